@@ -26,9 +26,11 @@ fn main() -> io::Result<()> {
         println!("cargo::rerun-if-changed=../../Cargo.lock");
         files.push(("index.html".to_owned(), BARE.into()));
     }
+
     let out = env::var_os("OUT_DIR").ok_or_else(|| io::Error::other("OUT_DIR is not set"))?;
     let out = Path::new(&out);
     let mut list = String::from("&[\n");
+
     // Paths are relative to a variable, so that a checkout can be moved together with its build output.
     let mut embed = |name: &str, variable: &str, path: &Path| {
         let path = format!("/{}", path.display());
@@ -36,6 +38,7 @@ fn main() -> io::Result<()> {
         let _ =
             writeln!(list, "({name:?}, include_bytes!(concat!(env!({variable:?}), {path:?}))),");
     };
+
     for (index, (name, path)) in files.iter().enumerate() {
         embed(name, "CARGO_MANIFEST_DIR", path);
         if path.with_added_extension("br").exists() {

@@ -137,6 +137,7 @@ impl Explorer {
                     start += size;
                 }
             }
+
             if size > 1 || steps.len() == length {
                 size /= 2;
             }

@@ -107,6 +107,7 @@ impl History {
                 _ => {}
             }
         }
+
         self.ops.retain_mut(|op| match &mut op.what {
             OpKind::Client(_, ClientOp::Saw { room, line: entry, .. }) => keeps(room, entry.mid),
             OpKind::Client(

@@ -28,6 +28,7 @@ pub fn render(title: &str, world: &World, failure: Option<&Failure>) -> String {
         .iter()
         .map(|(name, late)| json!({ "name": name, "server": true, "late": late }))
         .chain(world.client_names().map(|name| json!({ "name": name, "server": false })));
+
     let arrows = tape.arrows.iter().map(|arrow| {
         json!({
             "from": lane(arrow.from),
@@ -38,6 +39,7 @@ pub fn render(title: &str, world: &World, failure: Option<&Failure>) -> String {
             "what": truncate(&arrow.what),
         })
     });
+
     let marks = tape.marks.iter().map(|mark| {
         json!({ "lane": lane(mark.who), "at": mark.at.as_micros(), "what": truncate(&mark.what) })
     });
@@ -53,6 +55,7 @@ pub fn render(title: &str, world: &World, failure: Option<&Failure>) -> String {
             "until": happened.until.as_micros().min(end),
         })
     });
+
     let kinds = |to_server: bool| -> Vec<&str> {
         let mut kinds: Vec<&str> = tape
             .arrows
@@ -68,10 +71,12 @@ pub fn render(title: &str, world: &World, failure: Option<&Failure>) -> String {
         kinds.dedup();
         kinds
     };
+
     let mut about = world.swarm().to_string();
     if tape.left_out > 0 {
         about.push_str(&format!("; the first {} arrows are left out", tape.left_out));
     }
+
     let data = json!({
         "title": title,
         "about": about,
@@ -101,6 +106,7 @@ fn describe_fault(injected: &InjectedFault, servers: &[(String, bool)]) -> Strin
         .iter()
         .filter_map(|n| servers.get(*n).map(|(name, _)| name.as_str()))
         .collect();
+
     let target = match injected.client {
         Some(client) => format!("person{client}"),
         None => names.join(", "),

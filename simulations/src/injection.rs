@@ -122,6 +122,7 @@ impl World {
         if !self.faults_active {
             return;
         }
+
         let servers = self.servers.len() as u64;
         let users = self.users.len() as u64;
         let rng = self.randomness.of(RandomStream::Injection);
@@ -142,6 +143,7 @@ impl World {
         if !self.faults_active {
             return;
         }
+
         let plan = &mut self.injections[nth];
         plan.at = self.time;
         let seed = plan.injection.seed;
@@ -157,6 +159,7 @@ impl World {
         if plan.tries >= TRIES_MAX {
             return;
         }
+
         plan.tries += 1;
         let mut rng = Rng::new(plan.injection.seed + u64::from(plan.tries));
         plan.injection.pick_targets(&mut rng, &self.swarm);
@@ -250,6 +253,7 @@ impl World {
         {
             return InjectionStart::No;
         }
+
         match injection.fault {
             Fault::Crash => self.crash(n, long).into(),
             Fault::CrashAll => {

@@ -119,6 +119,7 @@ fn main() -> ExitCode {
         };
         choose(*bug);
     }
+
     match cli.command {
         Command::Access(command) => command.run(),
         Command::Annotations(selection) => run_scripts(annotations::SCRIPTS, &selection),
@@ -183,6 +184,7 @@ fn run_scripts(scripts: &[Script], selection: &Selection) -> ExitCode {
     let only = selection.script.as_deref();
     let seeds = selection.seeds;
     std::panic::set_hook(Box::new(|_| {})); // a failed seed prints its own line
+
     let mut code = ExitCode::SUCCESS;
     for script in scripts.iter().filter(|script| only.is_none_or(|only| only == script.name)) {
         let name = script.name;
@@ -236,6 +238,7 @@ fn compare_reductions(wanted: &[&(Size, Scope)]) -> ExitCode {
     let mut code = ExitCode::SUCCESS;
     println!("| scope | states | reduced | disks | ends | |");
     println!("|---|---|---|---|---|---|");
+
     for (_, scope) in wanted {
         let full = model::explore_all(&Scope { reduced: false, ..scope.clone() });
         let reduced = model::explore_all(scope);
@@ -250,6 +253,7 @@ fn compare_reductions(wanted: &[&(Size, Scope)]) -> ExitCode {
             (false, _) => "DIFFER",
         };
         println!("| {} | {states} | {fewer} | {disks} | {ends} | {verdict} |", scope.name);
+
         if !same || full.broken.is_some() {
             eprintln!("{} disks and {} ends in all", full.disks.len(), full.final_states.len());
             eprintln!("{:?}, reduced {:?}", full.broken, reduced.broken);
@@ -266,10 +270,12 @@ fn explore(wanted: &[&(Size, Scope)], seconds: Option<u64>, full: bool) -> ExitC
         }
         return ExitCode::from(2);
     }
+
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
     let mut code = ExitCode::SUCCESS;
     println!("| scope | states | steps | longest way | seconds | |");
     println!("|---|---|---|---|---|---|");
+
     for (size, scope) in wanted {
         let scope = &Scope { reduced: !full, ..scope.clone() };
         let report = model::check(*size, scope, threads, seconds.map(Duration::from_secs));
@@ -286,6 +292,7 @@ fn explore(wanted: &[&(Size, Scope)], seconds: Option<u64>, full: bool) -> ExitC
                 (None, false) => "time is over",
             }
         );
+
         if let Some(broken) = report.broken {
             eprintln!("{}: {broken}", scope.name);
             code = ExitCode::FAILURE;

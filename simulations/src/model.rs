@@ -58,11 +58,13 @@ impl Model for ScopeModel {
                 state.has_lost_a_tail()
             }));
         }
+
         if scope.prunes() {
             properties.push(Property::sometimes("somebody is pruned", |_, state: &Cluster| {
                 state.has_pruned()
             }));
         }
+
         if scope.start == InitialPush::Pruned {
             properties.push(Property::sometimes("a link pushes nothing", |_, state: &Cluster| {
                 state.is_quiescent() && state.has_planned()
@@ -104,6 +106,7 @@ pub fn check(size: Size, scope: &Scope, threads: usize, limit: Option<Duration>)
     if let Some(limit) = limit {
         builder = builder.timeout(limit);
     }
+
     match size {
         Size::Small => report(scope, &builder.spawn_bfs().join(), began.elapsed(), limit),
         Size::Large => report(scope, &builder.spawn_dfs().join(), began.elapsed(), limit),
@@ -127,11 +130,13 @@ fn report(
         if !failed || broken.is_some() {
             continue;
         }
+
         broken = Some(match found {
             Some(path) => describe_path(scope, &path.into_vec()),
             None => format!("it never happens that {}", property.name),
         });
     }
+
     Report {
         states: checker.unique_state_count(),
         steps: checker.state_count(),

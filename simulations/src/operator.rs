@@ -79,6 +79,7 @@ impl World {
         for n in founding.founders..self.swarm.servers {
             self.servers[n].leave(self.randomness.of(RandomStream::Server(n)));
         }
+
         self.record_voters((0, 0), 0, (0..self.site().unwrap_or(founding.founders)).collect());
         if founding.has_roster {
             self.plan_adoption(|_| Duration::ZERO);
@@ -99,6 +100,7 @@ impl World {
         if self.has_roster() || self.originals().any(|server| server.minor != SERVER_MINOR) {
             return false;
         }
+
         let member = |server: &Server| Member {
             name: server.server_name.clone(),
             generation: server.generation,
@@ -106,6 +108,7 @@ impl World {
             stage: Stage::Full,
             first_address: server.addr(),
         };
+
         let mut view = ClusterView::of(Roster::first(self.insiders().map(member).collect(), None));
         if let Some(server) = self.site().map(|n| &self.servers[n]) {
             Arc::make_mut(&mut view.roster).voters.remove(&server.server_name);
@@ -115,6 +118,7 @@ impl World {
                 0,
             );
         }
+
         self.operator.first = Some(Arc::new(StoredRoster::new(RosterKey::derive(b"key"), view)));
         self.operator.adoptions =
             (0..self.swarm.founders()).map(|n| (n, self.time + delay(n))).collect();
@@ -154,6 +158,7 @@ impl World {
         self.kill(n);
         self.servers[n].leave(self.randomness.of(RandomStream::Server(n)));
         self.trace_server(n, "has left");
+
         // For the cluster, what only this disk holds is lost until it joins again.
         let roster = newest(self.insiders());
         let is_member = |server: &&Server| roster.iter().any(|it| it.member(server.id).is_some());
@@ -178,9 +183,11 @@ impl World {
         if self.swarm.founding.is_none() {
             return;
         }
+
         if !self.faults_active {
             self.complete_cluster();
         }
+
         let now = self.time;
         let is_healed = !self.faults_active;
         for (n, at) in self.operator.adoptions.clone() {
@@ -188,6 +195,7 @@ impl World {
                 self.adopt(n);
             }
         }
+
         (0..self.operator.commands.len()).for_each(|nth| self.repeat_command(nth));
         for (n, (at, cause)) in self.operator.joins.clone() {
             if at <= now || is_healed {
@@ -250,6 +258,7 @@ impl World {
         let Command { at: (n, disk), outcome: None, .. } = self.operator.commands[nth] else {
             return;
         };
+
         let now = self.now_of(n);
         let command = &mut self.operator.commands[nth];
         let server = &mut self.servers[n];
@@ -257,6 +266,7 @@ impl World {
             command.outcome = Some(Err("its server is gone".into()));
             return;
         }
+
         let is_paused = server.is_paused(now.time);
         let Some(replica) = server.replica.as_mut().filter(|_| !is_paused) else { return };
         match replica.change_roster(now, &command.change) {
@@ -298,6 +308,7 @@ impl World {
         if members.is_empty() || is_running || self.has_copy() {
             return;
         }
+
         let rng = self.randomness.of(RandomStream::Server(n));
         let at = members[rng.below(members.len() as u64) as usize];
         let roster = newest(std::iter::once(&self.servers[at]));
@@ -318,6 +329,7 @@ impl World {
         let (Some(roster), Some(at)) = (newest(self.insiders()), self.best_informed()) else {
             return;
         };
+
         let is_healthy =
             |disk| self.insiders().any(|it| it.id == disk && it.disk.health() == DiskHealth::Sound);
         let era = roster.id.era.counter;

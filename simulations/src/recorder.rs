@@ -29,6 +29,7 @@ pub(crate) fn seen_message(event: &Event, key: Key) -> Option<SeenMessage> {
     if let Some(Body::Msg(message)) = &mut body {
         message.text.clear();
     }
+
     details.annotations = None;
     let mut hash = DefaultHasher::new();
     let body = body.map(|body| body.encode());
@@ -135,6 +136,7 @@ impl World {
             {
                 continue;
             }
+
             // A client that has seen one run of a cloned machine cannot know that it lacks the
             // other's events.
             if let ClientOp::Attached { server, stale, .. } = &mut did {
@@ -188,6 +190,7 @@ impl World {
                 }
             }
         }
+
         let sides: BTreeSet<usize> = side.iter().copied().collect();
         let members = |of: &usize| (0..all).filter(|n| side[*n] == *of).collect::<BTreeSet<_>>();
         if sides.len() > 1 {
@@ -212,6 +215,7 @@ impl World {
             }
         }
         self.history.deleted = self.deleted_messages();
+
         // A resent message that is deleted is acknowledged with the position of its deletion.
         let deletions = self.deletion_keys();
         for op in &mut self.history.ops {
@@ -219,12 +223,14 @@ impl World {
                 key.take_if(|key| deletions.contains(key));
             }
         }
+
         // A retention cutoff hides older messages immediately. If its disk is lost before it
         // replicates, the next cutoff may be lower, and the hidden messages reappear.
         let highest = |room| self.servers.iter().map(|server| server.highest_cutoff_ms(room)).max();
         let cutoffs = rooms.iter().map(|(room, _)| (*room, highest(*room).unwrap_or_default()));
         let cutoffs = cutoffs.collect();
         self.history.forget_below(&cutoffs);
+
         let twins = self.forked_messages();
         if !twins.is_empty() {
             self.history.forget(|room, mid| twins.get(&(*room, mid)) != Some(&ForkOutcome::Wiped));
@@ -232,6 +238,7 @@ impl World {
             // too.
             self.history.may_be_undelivered = twins.into_keys().collect();
         }
+
         self.history.forked_runs = self.cloned().collect();
         let history::Verdict { violations, exercised } = history::evaluate(&self.history);
         self.exercised = exercised;

@@ -82,6 +82,7 @@ fn property(milestone: Milestone) -> Property<RosterModel> {
     fn has_vote(state: &Cluster, is_wanted: fn(&VoteStep) -> bool) -> bool {
         state.frames().any(|(_, frame)| matches!(frame, Frame::Vote(vote) if is_wanted(&vote.step)))
     }
+
     let sometimes = Property::<RosterModel>::sometimes;
     match milestone {
         Milestone::Decided => sometimes("a roster is decided", |_, it| it.history.has_decided()),
@@ -121,6 +122,7 @@ pub fn check(scope: &Scope, limit: Duration) -> (Report, usize) {
             _ => None,
         }
     });
+
     let report = Report {
         states: checker.unique_state_count(),
         steps: checker.state_count(),

@@ -175,6 +175,7 @@ pub fn measure_with(setting: &Setting, timing: Timing) -> Result<Cost, String> {
     let died = run.measured();
     let traffic = run.network.traffic;
     run.wait_for_spread()?;
+
     let Spread { times, hops, repaired, alone, .. } = std::mem::take(&mut run.network.spread);
     Ok(Cost {
         setting: setting.clone(),
@@ -211,6 +212,7 @@ impl Run<'_> {
         let end = self.network.now() + self.setting.length;
         let apart = self.setting.crash_interval();
         let mut death = apart.map(|apart| self.network.now() + apart / 2);
+
         let mut away: Vec<(chatty_core::time::Time, usize)> = Vec::new();
         let mut died = 0;
         loop {
@@ -225,6 +227,7 @@ impl Run<'_> {
                 self.network.start(server);
                 continue;
             }
+
             death = apart.map(|apart| until + apart);
             let up: Vec<usize> =
                 (0..self.setting.servers).filter(|n| self.network.is_up(*n)).collect();
@@ -234,6 +237,7 @@ impl Run<'_> {
                 died += 1;
             }
         }
+
         for (_, server) in away {
             self.network.start(server);
         }

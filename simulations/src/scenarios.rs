@@ -234,6 +234,7 @@ impl ScenarioRun {
         if !rng.one_in(PLAYS_ONE_IN) {
             return Vec::new();
         }
+
         let mut play = || {
             let scenario = Scene::ALL[rng.below(Scene::ALL.len() as u64) as usize];
             // Small enough for a TOML integer.
@@ -275,6 +276,7 @@ pub fn run_all_fault_free(seed: u64) -> Result<(), Failure> {
     let delay_micros = (50 + rng.below(1000), 1 + rng.below(2000));
     let mesh = Mesh { start, ..Mesh::default() };
     let swarm = Swarm { delay_micros, feeds, mesh, ..Swarm::calm(3, 2) };
+
     // A timing-dependent scenario runs more than once.
     let often = std::iter::repeat_n(Scene::NameForTwo, 4);
     let all = Scene::IN_PEACE.iter().copied().chain(often);
@@ -290,6 +292,7 @@ pub fn run_all_fault_free(seed: u64) -> Result<(), Failure> {
         planted_fault: None,
         scenarios,
     });
+
     let played = world.run()?.played;
     match Scene::IN_PEACE.iter().find(|scenario| !played.contains_key(scenario)) {
         Some(scenario) => {

@@ -207,10 +207,12 @@ impl Schedule {
             let injection = Injection::draw(&mut rng, &swarm, fault, hard);
             entries.push(Entry { at, what: Planned::Injection(injection) });
         }
+
         for _ in 0..swarm.messages {
             let at = Duration::from_micros(rng.below(span));
             entries.push(Entry { at, what: Planned::Act(Act::draw(&mut rng, &swarm)) });
         }
+
         move_to_busy_room(seed, &mut entries);
         add_later_faults(seed, &mut swarm, &mut entries);
         if Self::changes_servers(seed) {
@@ -219,6 +221,7 @@ impl Schedule {
         if Self::has_site(seed) {
             sites::add(seed, &mut swarm, &mut entries);
         }
+
         // An older release refuses to open data with annotations.
         let upgrades = swarm.faults.iter().any(|(fault, _)| *fault == Fault::Upgrade);
         if Self::annotates(seed) && !upgrades {
@@ -227,9 +230,11 @@ impl Schedule {
                 files::add(seed, &mut swarm, &mut entries);
             }
         }
+
         if Self::has_lasting_faults(seed) {
             lasting::add(seed, &mut swarm, &mut entries);
         }
+
         entries.sort_by_key(|entry| entry.at);
         let scenarios = if Self::has_site(seed) { Vec::new() } else { ScenarioRun::draw(seed) };
         Self {
@@ -305,6 +310,7 @@ fn add_later_faults(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
         if !rng.one_in(LATER_ONE_IN) {
             continue;
         }
+
         let hardest = (LATER_STRENGTH_MIN + rng.below(101 - LATER_STRENGTH_MIN)) as u8;
         swarm.faults.push((*fault, hardest));
         for _ in 0..1 + rng.below(3) {
@@ -329,12 +335,14 @@ fn add_roster_changes(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
             injection.pick_targets(&mut rng, swarm);
         }
     }
+
     let changes = [
         (Fault::Adopt, u64::from(!has_roster), span / 4),
         (Fault::Join, 1 + rng.below(4), span - span / 8),
         (Fault::Remove, 1 + rng.below(3), span - span / 8),
         (Fault::Move, rng.below(3), span - span / 8),
     ];
+
     for (fault, count, within) in changes.into_iter().filter(|(_, count, _)| *count > 0) {
         swarm.faults.push((fault, 100));
         for _ in 0..count {

@@ -276,6 +276,7 @@ impl Server {
         let Some((_, batch)) = self.saving.take_if(|(_, batch)| can_tear(batch)) else {
             return false;
         };
+
         let whole = rng.below(batch.entries.len().max(1) as u64) as usize;
         if !self.full {
             self.save_roster(&batch);

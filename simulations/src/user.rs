@@ -192,21 +192,25 @@ impl SimUser {
             direct: Direct::Take,
             ..Config::default()
         };
+
         let all = swarm.rooms as u64;
         let mut rooms: BTreeSet<String> =
             (0..1 + rng.below(all)).map(|_| room_name(rng.below(all) as usize)).collect();
         if rng.one_in(2) {
             rooms.insert(BUSY_ROOM.into());
         }
+
         let seed = rng.bits();
         let own = Rng::new(rng.bits());
         if edition == Edition::Current && rng.one_in(2) {
             config.journal = Some(Journal::default());
         }
+
         let is_second = edition == Edition::Current
             && n > 1
             && n + 1 == swarm.clients
             && Rng::new(!seed).one_in(TWO_DEVICES_ONE_IN);
+
         Self {
             n,
             program: (n < swarm.programs).then(Program::default),
@@ -336,6 +340,7 @@ impl SimUser {
         if let Some(room) = room {
             self.recorded_ops.push(ClientOp::Sent { ticket: ticket.0, room });
         }
+
         let message = SentMessage {
             text,
             direct: room.is_none(),

@@ -138,6 +138,7 @@ impl World {
         world.seed = schedule.seed;
         world.redraws = schedule.redraws;
         world.planted_fault = schedule.planted_fault;
+
         // An older release refuses to open the data that scenarios write.
         if !schedule.has(Fault::Upgrade) {
             world.scenarios.clone_from(&schedule.scenarios);
@@ -177,6 +178,7 @@ impl World {
                 }
             }
         }
+
         let mut world = Self {
             time: Time::from_micros(0),
             began: Time::from_micros(0),
@@ -226,11 +228,13 @@ impl World {
             step_hasher: DefaultHasher::new(),
             narrate: false,
         };
+
         world.history = world.new_history();
         world.found_cluster();
         for server in 0..world.servers.len() {
             world.later(0, Action::Start { server });
         }
+
         world.later(1000, Action::Redial);
         for user in 0..world.users.len() {
             world.later(1_300_000, Action::Timer { user });
@@ -257,6 +261,7 @@ impl World {
             what: Planned::Injection(happened.injection.clone()),
         }));
         entries.sort_by_key(|entry| entry.at);
+
         Schedule {
             swarm: self.swarm.clone(),
             seed: self.seed,

@@ -13,6 +13,7 @@ pub fn in_namespaces(program: &Path) -> Command {
     if !nix::unistd::geteuid().is_root() {
         eprintln!("this needs root, to create network namespaces");
     }
+
     let mut command = Command::new("setpriv");
     command
         .args(["--pdeathsig", "KILL", "unshare"])

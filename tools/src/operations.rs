@@ -56,14 +56,17 @@ pub fn run(seed: u64, folder: &Path) -> Result<(), String> {
         backups: [None, None],
         backed_up_addresses: Vec::new(),
     };
+
     world.set_up()?;
     if released.is_some() {
         world.upgrade()?;
     }
+
     let mut is_harmless = true;
     for _ in 0..3 + world.rng.below(3) {
         is_harmless &= world.act();
     }
+
     world.cure(is_harmless)?;
     world.check_backups()?;
     if world.rng.one_in(2) {

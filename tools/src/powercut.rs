@@ -80,6 +80,7 @@ pub fn explore(plan: &Plan, folder: &Path) -> Result<Outcome, String> {
     let folder = folder.join(scenario.name());
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder).map_err(|error| error.to_string())?;
+
     let recording = record(scenario, &folder, ports.base(), plan.seed)?;
     let outcome = Mutex::new(Outcome::default());
     let (tell, hear) = sync_channel(usize::from(WORKERS));
@@ -93,11 +94,13 @@ pub fn explore(plan: &Plan, folder: &Path) -> Result<Outcome, String> {
             let port = ports.base() + worker;
             scope.spawn(move || work(scenario, recording, folder, port, hear, outcome));
         }
+
         let cut = cut(&recording, &folder, plan, |left| tell.send(left).is_ok());
         drop(tell);
         cut
     });
     cut?;
+
     let outcome = outcome.into_inner().unwrap_or_else(PoisonError::into_inner);
     if outcome.failures.is_empty() {
         let _ = fs::remove_dir_all(&folder);
@@ -149,6 +152,7 @@ fn cut(
         let torn = disk.has_unsynced();
         let to = folder.join(format!("cut-{nth}"));
         disk.cut(&mut rng, names, &to).map_err(|error| error.to_string())?;
+
         let at = recording.steps.get(moment).map_or(f64::MAX, |step| step.begun);
         let name = format!("before step {moment} of {}, names: {names:?}", recording.steps.len());
         if !give(CrashState { name, nth: nth as u64, at, torn }) {
@@ -178,6 +182,7 @@ fn work(
         let mut outcome = outcome.lock().unwrap_or_else(PoisonError::into_inner);
         outcome.states += 1;
         outcome.torn += u64::from(left.torn);
+
         match looked {
             Ok(took) => {
                 outcome.slowest = outcome.slowest.max(took);
@@ -209,6 +214,7 @@ fn compare(sent: &SentMessages, at: f64, found: &[String]) -> Result<(), String>
             return Err(format!("{:?} stands there twice", short(text)));
         }
     }
+
     let due = sent.iter().filter(|(_, when)| when.is_some_and(|when| when < at));
     let due: Vec<&String> = due.map(|(text, _)| text).collect();
     let lost: Vec<String> = due
@@ -216,6 +222,7 @@ fn compare(sent: &SentMessages, at: f64, found: &[String]) -> Result<(), String>
         .filter(|text| !counts.contains_key(text.as_str()))
         .map(|text| short(text))
         .collect();
+
     match lost.first() {
         None => Ok(()),
         Some(first) => Err(format!(

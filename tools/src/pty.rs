@@ -176,6 +176,7 @@ impl Window {
             if let Some(found) = find(&mut state) {
                 return Ok(found);
             }
+
             let left = until.saturating_duration_since(Instant::now());
             if left.is_zero() || state.is_over {
                 let screen = state.terminal.screen().contents();

@@ -164,6 +164,7 @@ impl CheckedRound {
             unknown,
             ..
         } = &self.figures;
+
         let named = [Rule::Lost, Rule::Duplicated, Rule::Reordered];
         let others: Vec<_> = Rule::ALL.into_iter().filter(|rule| !named.contains(rule)).collect();
         vec![

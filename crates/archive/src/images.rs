@@ -76,6 +76,7 @@ pub fn fit(image: &[u8], kind: Kind) -> Result<Vec<u8>, &'static str> {
     if check_image(&image).is_ok() {
         return Ok(image.into());
     }
+
     let sides = match kind {
         Kind::Photo => PHOTO_SIDES,
         Kind::Emoji => EMOJI_SIDES,

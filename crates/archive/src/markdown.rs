@@ -35,6 +35,7 @@ pub(crate) fn simplify(text: &str) -> String {
                 let words_start = start + line.len() - words.len();
                 let words_end = words_start + words.trim_end_matches([' ', '#']).len();
                 let mark = if words.is_empty() || words.contains("**") { "" } else { "**" };
+
                 // An underlined heading ends with its line of dashes.
                 let is_plain = typed.starts_with('#') || typed.lines().count() == 2;
                 edits.extend(
@@ -46,6 +47,7 @@ pub(crate) fn simplify(text: &str) -> String {
             _ => {}
         }
     }
+
     edits.extend(sized_images(text).into_iter().map(|range| (range, "")));
     edits.sort_by_key(|(range, _)| (range.start, range.end));
     let mut out = String::with_capacity(text.len());

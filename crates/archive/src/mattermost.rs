@@ -62,6 +62,7 @@ impl BulkExport {
             if kind == "version" || !has_version {
                 return check_version(&line, std::mem::replace(&mut has_version, true));
             }
+
             if let Some(thread) = Thread::of(&line) {
                 directory.add_conversation_of(&thread);
                 survey.add(&thread)?;
@@ -72,6 +73,7 @@ impl BulkExport {
                     .notes
                     .add(note, || format!("{}, line {number}: {kind:.40}", file.escape_debug()));
             }
+
             if directory.size() > CATALOG_MAX {
                 return Err(format!(
                     "it has over {CATALOG_MAX} users and rooms; export it in parts"
@@ -79,6 +81,7 @@ impl BulkExport {
             }
             Ok(())
         };
+
         let mut result = Ok(());
         source.read(&file, |bytes| {
             json::split(bytes, Layout::Lines, |number, record| {
@@ -91,6 +94,7 @@ impl BulkExport {
         if !has_version {
             return Err(source.invalid(NO_VERSION));
         }
+
         let guests = std::mem::take(&mut directory.guests);
         let (names, closed) = directory.finish(catalog);
         survey.name_source(source_name, catalog).map_err(|problem| source.invalid(problem))?;
@@ -154,6 +158,7 @@ fn find_lines(source: &mut Source, path: &Path) -> Result<String, Error> {
     if source.list_single_file(&name, &[DATA_FOLDER, EMOJI_FOLDER])? {
         return Ok(name.into_owned());
     }
+
     let mut candidates: Vec<_> = source
         .names()
         .filter_map(|path| {
@@ -163,6 +168,7 @@ fn find_lines(source: &mut Source, path: &Path) -> Result<String, Error> {
         })
         .collect();
     candidates.sort_unstable();
+
     let name = match candidates.as_slice() {
         [] => {
             return Err(source

@@ -108,6 +108,7 @@ impl Input {
                 Box::new(reader::Native)
             }
         };
+
         let files = reader.files(&source);
         if let Some(cache) = &options.download_cache {
             source.list_cache(cache)?;
@@ -239,6 +240,7 @@ impl Archive {
             .enumerate()
             .map(|(at, entry)| ((entry.position, entry.item), at))
             .collect();
+
         let positions: BTreeSet<Position> = window.iter().map(|entry| entry.position).collect();
         let mut found: Vec<Vec<(Message, Additions)>> = vec![Vec::new(); window.len()];
         self.read_records(&positions, |position, record| {
@@ -258,6 +260,7 @@ impl Archive {
                 }
             }
         })?;
+
         if found.iter().any(Vec::is_empty) {
             return Err(self.input.source.invalid("it changed while it was being read; try again"));
         }
@@ -274,6 +277,7 @@ impl Archive {
                 .iter()
                 .try_for_each(|at| spool.read(*at).map(|line| visit(*at, &line)));
         }
+
         for file in positions.iter().map(|position| position.file).collect::<BTreeSet<_>>() {
             self.input.split(file, |position, record| {
                 if positions.contains(&position) {
@@ -307,6 +311,7 @@ impl Messages<'_> {
         if let Some(message) = self.window.next() {
             return Some(Ok(message));
         }
+
         let entries = self.archive.index.window(self.next);
         self.next += entries.len();
         match self.archive.read_window(entries) {

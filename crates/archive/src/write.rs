@@ -137,6 +137,7 @@ impl Writer {
             let reason = "the folder is not empty; choose a new one";
             return Err(io::Error::new(io::ErrorKind::DirectoryNotEmpty, reason));
         }
+
         let mut writer = Self {
             folder: folder.to_owned(),
             records: BufWriter::new(File::create_new(folder.join(PARTIAL_RECORDS))?),
@@ -149,6 +150,7 @@ impl Writer {
             lacks_suspensions: false,
             summary: ExportSummary::default(),
         };
+
         let header = record::Header { version: VERSION, source: crate::source_of(cluster) };
         let additions = Additions {
             left_out: ALWAYS_LEFT_OUT.map(String::from).into(),
@@ -197,6 +199,7 @@ impl Writer {
             .extend(has_restricted_users.then(|| "who is banned or read-only".into()));
         self.pins = details.pins;
         self.summary.rooms += 1;
+
         write(
             &mut self.history,
             &additions,
@@ -244,6 +247,7 @@ impl Writer {
         else {
             return Ok(());
         };
+
         let details = event.details();
         let annotations = details.annotations.clone().unwrap_or_default();
         let notes = annotations.notes;
@@ -264,6 +268,7 @@ impl Writer {
             // Its text has its content and its state, and it must not page again.
             Content::Alert { .. } => None,
         };
+
         reactions.retain(|vote| !vote.users.is_empty());
         reactions.extend(
             annotations
@@ -271,16 +276,19 @@ impl Writer {
                 .iter()
                 .map(|reaction| self.reaction(&reaction.emoji, reaction, candidates)),
         );
+
         let mut additions =
             Additions { content, preview: notes.preview.map(|page| *page), ..Additions::default() };
         if !details.buttons.is_empty() {
             self.has_left_out_buttons = true;
             additions.left_out.push("apps' buttons".into());
         }
+
         if event.is_alert() {
             self.has_left_out_alerts = true;
             additions.left_out.push(ALERTS.into());
         }
+
         let reference = MessageRef::new(event.actor, event.mid);
         let message = record::Message {
             room: event.room.to_string(),
@@ -336,6 +344,7 @@ impl Writer {
         let thumbnail = thumbnail_path(file).filter(is_saved);
         self.summary.files += u64::from(path.is_some());
         self.summary.missing_files += u64::from(path.is_none());
+
         let (width, height) = file.dimensions.map(|size| (size.width, size.height)).unzip();
         let name = file.name.clone();
         let hash = Some(hex::encode(&file.hash));
@@ -411,6 +420,7 @@ impl Writer {
             self.summary.missing_files += 1;
             return Ok(None);
         };
+
         let extension =
             sniff(&image).and_then(|media_type| media_type.strip_prefix("image/")).unwrap_or("bin");
         let hash = short_hash(blake3::hash(&image).as_bytes());
@@ -435,10 +445,12 @@ impl Writer {
             };
             write(&mut self.records, &additions, &Record::User(user))?;
         }
+
         let mut history = self.history.into_inner()?;
         history.rewind()?;
         io::copy(&mut history, &mut self.records)?;
         self.records.into_inner()?.sync_data()?;
+
         // It exists only if the last file could not be completed.
         let _ = fs::remove_file(self.folder.join(PARTIAL_FILE));
         fs::rename(self.folder.join(PARTIAL_RECORDS), self.folder.join(RECORDS_FILE))?;

@@ -92,6 +92,7 @@ impl DetailedMessage {
                 _ => Target::Account(message.account),
             },
         };
+
         let details = entry.event.details();
         let annotations = details.annotations.unwrap_or_default();
         Some(Self {

@@ -242,6 +242,7 @@ impl Chat {
             config.token = Vec::new();
             config.nick = None;
         }
+
         let waiting = config.journal.iter().flat_map(Journal::messages);
         let left: Vec<Left> = waiting.map(|(nth, message)| left(*nth, message)).collect();
         let drafts = config.journal.as_ref().map(drafts).unwrap_or_default();
@@ -259,6 +260,7 @@ impl Chat {
         if let Some(outbox) = outbox {
             driver = driver.keeping(outbox);
         }
+
         let identity = account.file();
         let device = || accounts::device_name(identity.as_ref());
         match entry {
@@ -276,6 +278,7 @@ impl Chat {
             }
             SignIn::Invited(secret) => driver = driver.invited(secret),
         }
+
         let (calls, called) = mpsc::channel(64);
         let (events, receiver) = mpsc::channel(256);
         let (state, watched) = watch::channel(State::default());
@@ -287,6 +290,7 @@ impl Chat {
         let is_cut_off = task.watch_cut_off();
         let may_reach_majority = task.watch_majority();
         tokio::spawn(task.run(called, events));
+
         let tickets = Arc::new(AtomicU64::new(0));
         let timeout = options.patience;
         let left = Arc::new(left);

@@ -177,8 +177,10 @@ impl Cluster {
         if let Some(own) = own_folder().filter(|own| own.join(FILE).exists()) {
             return Self::load(&own);
         }
+
         let remembered = remembered::read().and_then(|url| Self::parse_url(&url).ok());
         let of_server = server_folders().find_map(|folder| Self::of_server(&folder));
+
         // The server's own addresses are the ones that work from here.
         let found = match (remembered, of_server) {
             (Some(remembered), Some(local)) if remembered.authority == local.authority => {
@@ -274,9 +276,11 @@ impl Cluster {
             }
             servers.push(ServerAddr { name, addr });
         }
+
         if servers.is_empty() {
             return Err(bad("no servers are listed".into()));
         }
+
         let folder = Some(folder.to_owned());
         Ok(Self { id: Some(raw.cluster), authority, servers, seeds: Vec::new(), folder })
     }
@@ -299,6 +303,7 @@ impl Cluster {
                             be authenticated; copy the whole URL, in quotes",
             ));
         };
+
         let authority =
             hash.parse().map_err(|_| bad("the part after # is not 64 hexadecimal digits"))?;
         let hosts = hosts.strip_suffix('/').unwrap_or(hosts);
@@ -321,6 +326,7 @@ impl Cluster {
         if is_address(name_or_addr) {
             return Ok(name_or_addr.to_owned());
         }
+
         let names: Vec<_> = self.servers.iter().map(|server| server.name.as_str()).collect();
         let known = if names.is_empty() {
             "a URL has no server names, and no server has supplied them: use host:port".to_owned()

@@ -300,6 +300,7 @@ impl<M: Machine> Driver<M> {
             return;
         }
         let happened = self.wait().await;
+
         // These wakeups come before the check for incoming frames, so timeouts wait for the next
         // call.
         let looked =
@@ -348,6 +349,7 @@ impl<M: Machine> Driver<M> {
         if let Some(keeper) = self.outbox_writer.take() {
             keeper.finish().await;
         }
+
         let left = self.link.and_then(|link| link.close("")).or(self.closed_endpoint);
         if let (Some(endpoint), Sockets::Own) = (left, &self.sockets) {
             endpoint.close("");
@@ -372,6 +374,7 @@ impl<M: Machine> Driver<M> {
                     self.last_unconnected_dial = conn.0;
                     upgrade = self.quic_upgrade.take(&addr);
                 }
+
                 let dial: Dial = match (&self.custom_transport, upgrade) {
                     (Some(transport), _) => {
                         Box::pin(dial::dial_custom(conn, transport(addr.clone())))
@@ -472,12 +475,14 @@ impl<M: Machine> Driver<M> {
             );
             done.map_or(Poll::Pending, Poll::Ready)
         });
+
         let written = async {
             match &mut self.outbox_writer {
                 Some(keeper) => keeper.written().await,
                 None => std::future::pending().await,
             }
         };
+
         let side_frame = self.side_connections.next_frame();
         let Some(link) = &mut self.link else {
             return tokio::select! {
@@ -487,6 +492,7 @@ impl<M: Machine> Driver<M> {
                 () = until(&mut self.timer, deadline) => Wakeup::Timer,
             };
         };
+
         let found = self.quic_upgrade.wait_ready();
         let ServerConnection { reader, writer, transport, .. } = &mut **link;
         let canary_at = transport.canary_at().filter(|_| !self.machine.is_resting());
@@ -496,6 +502,7 @@ impl<M: Machine> Driver<M> {
             }
             writer.flush().await.map_err(|error| error.to_string())
         };
+
         let wake = [deadline, canary_at].into_iter().flatten().min();
         let canary = canary_at.is_some() && wake == canary_at;
         tokio::select! { biased;
@@ -635,6 +642,7 @@ impl<M: Machine> Driver<M> {
                     return self.disconnect(conn, error.to_string());
                 }
             }
+
             // The last iteration must not take a frame that it won't handle.
             if left > 0 {
                 match link.reader.next_ready() {

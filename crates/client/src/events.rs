@@ -120,6 +120,7 @@ impl Message {
             }
             _ => return None,
         };
+
         Some(Self {
             room,
             room_id: event.room,
@@ -212,6 +213,7 @@ impl Happening {
                 return None;
             }
         };
+
         Some(Self {
             room: room.map(str::to_owned),
             key: message.key(),

@@ -166,6 +166,7 @@ impl IdentityFile {
             if let Some(stored) = self.load()? {
                 return Ok(Found::Account(stored));
             }
+
             if let Some(lock) = self.try_lock()? {
                 // The account may have been created between the check and the lock.
                 return Ok(match self.load()? {
@@ -177,6 +178,7 @@ impl IdentityFile {
                     }
                 });
             }
+
             if began.elapsed() >= timeout {
                 return Err(IdentityError::Busy { file: self.0.clone() });
             }
@@ -310,6 +312,7 @@ fn find_in(folder: &Path, nick: &str) -> PathBuf {
     if as_spelt.exists() || file.exists() {
         return if as_spelt.exists() { as_spelt } else { file };
     }
+
     let found = std::fs::read_dir(folder).into_iter().flatten().flatten();
     let same = |other: &String| other.to_lowercase() == name.to_lowercase();
     let mut spelt = found.filter_map(|entry| entry.file_name().into_string().ok()).filter(same);

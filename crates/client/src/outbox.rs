@@ -186,6 +186,7 @@ impl OutboxFile {
         if self.length + frame.len() as u64 > REWRITE_BYTES_MIN.max(self.base.saturating_mul(4)) {
             return self.rewrite();
         }
+
         self.file.write_all(&frame)?;
         self.length += frame.len() as u64;
         self.file.sync_data()
@@ -209,6 +210,7 @@ impl OutboxFile {
             let frame = frame(bytes.len() as u64, &notes)?;
             bytes.extend(frame);
         }
+
         let draft = private_files::beside(&self.path, "new");
         self.file = private_files::replace(&self.path, &draft, |file| {
             // No other process opens the temporary file of a locked outbox.
@@ -232,6 +234,7 @@ fn lock(path: &Path) -> Result<(PathBuf, File), OutboxError> {
         let Some(file) = private_files::lock(path).map_err(error)? else {
             return Err(OutboxError::Busy { file: path.to_owned() });
         };
+
         let path = path.canonicalize().map_err(error)?;
         // Another process may have replaced the file between the open and the lock.
         let mine = file.metadata().map_err(error)?;
@@ -298,6 +301,7 @@ fn read(path: &Path, cluster: &[u8; 32], bytes: &[u8]) -> Result<Contents, Outbo
     if bytes.is_empty() {
         return Ok(Contents::default());
     }
+
     let file = || path.to_owned();
     let Some((head, _)) = bytes.split_at_checked(HEADER_BYTES) else {
         return Err(OutboxError::Foreign { file: file() });
@@ -305,6 +309,7 @@ fn read(path: &Path, cluster: &[u8; 32], bytes: &[u8]) -> Result<Contents, Outbo
     if !head.starts_with(MAGIC) {
         return Err(OutboxError::Foreign { file: file() });
     }
+
     if head != header(cluster) {
         let (fields, stored_checksum) = head.split_at(HEADER_BYTES - CHECKSUM_BYTES);
         if checksum(&[fields]) == stored_checksum {
@@ -312,6 +317,7 @@ fn read(path: &Path, cluster: &[u8; 32], bytes: &[u8]) -> Result<Contents, Outbo
         }
         return Err(OutboxError::Damaged { file: file(), at: 0, count: 0 });
     }
+
     let mut contents = Contents::default();
     let mut at = HEADER_BYTES;
     while at < bytes.len() {
@@ -323,6 +329,7 @@ fn read(path: &Path, cluster: &[u8; 32], bytes: &[u8]) -> Result<Contents, Outbo
             }
             break;
         };
+
         for note in notes {
             contents.apply(note);
         }

@@ -87,6 +87,7 @@ pub async fn full_status(
             files = FileStatus::read(update).or(files);
             network = NetworkStatus::read(update).or(network.take());
         }
+
         let Item::Status(mut part) = item else { return None };
         rooms.append(&mut part.rooms);
         (!part.more).then(|| FullStatus {
@@ -258,6 +259,7 @@ async fn send_request<T>(
     let trust = trust.map_err(|error| error.to_string())?;
     let answer = query_at(&endpoint, &trust, route, limit, requests, take).await;
     endpoint.close("");
+
     // A server that misses the close frame times out instead.
     let _ = endpoint.wait_idle(Duration::from_millis(50)).await;
     answer
@@ -281,6 +283,7 @@ async fn query_at<T>(
             writer.push(request.kind(), put).map_err(|error| error.to_string())
         })
     };
+
     let greet = async {
         let (Route::Direct(addr) | Route::Through(addr, _)) = route;
         let dialled = endpoint.dial_name(addr, trust, limit).await;
@@ -295,12 +298,14 @@ async fn query_at<T>(
             send.finish().map_err(|error| error.to_string())?;
             return Ok((connection, FrameWriter::new(send), FrameReader::new(receive)));
         }
+
         let mut writer = FrameWriter::new(send);
         push(&mut writer)?;
         writer.flush().await.map_err(|error| error.to_string())?;
         // Dropping the writer would end the session.
         Ok::<_, String>((connection, writer, FrameReader::new(receive)))
     };
+
     let greeted = tokio::time::timeout(limit, greet).await.map_err(late)?;
     let (connection, mut writer, mut reader) = greeted?;
     let limit = chatty_net::endpoint::patience(connection.min_rtt(), limit);

@@ -176,6 +176,7 @@ impl ViewSession {
         let Prepared { trust, mut account, config, outbox, learned } =
             prepare(cluster, &options).await?;
         let file = account.drafts_path();
+
         // An unreadable file is treated as missing. Losing drafts is not fatal.
         let saved = file.as_ref().and_then(|file| std::fs::read(file).ok()).unwrap_or_default();
         let drafts = file.map(|file| Drafts { file, writing: None, next: None });
@@ -185,10 +186,12 @@ impl ViewSession {
         if let Some(restrictions) = account.take_new_restrictions() {
             view.adopt_restrictions(Time::default(), &restrictions);
         }
+
         let has_outbox = outbox.is_some();
         if !has_outbox {
             view.answer(NO_OUTBOX.to_owned());
         }
+
         let mut driver = Driver::of(view, Sockets::Own, trust)
             .with_listeners(account.listeners_path())
             .with_learned_servers(learned)
@@ -196,6 +199,7 @@ impl ViewSession {
         if let Some(outbox) = outbox {
             driver = driver.with_outbox(outbox);
         }
+
         Ok(Self {
             driver,
             account,
@@ -266,6 +270,7 @@ impl ViewSession {
         if self.has_offered_password || !view.should_offer_password() {
             return;
         }
+
         // A name with a suffix cannot be registered.
         let name =
             Some(view.client().called()).filter(|name| !name.contains('~')).unwrap_or("NAME");
@@ -402,6 +407,7 @@ impl ViewSession {
             view::Output::Net(Output::Emit(event)) => return self.handle_event(event),
             view::Output::Net(_) => return None,
         };
+
         self.account.save_restrictions(self.driver.machine().client());
         if self.account.is_save_due() {
             self.save();
@@ -417,6 +423,7 @@ impl ViewSession {
             self.save();
             self.account.renew_copies();
         }
+
         match event {
             ClientEvent::Attached(_) => self.save(),
             ClientEvent::Named { nick, taken: None } => self.account.renamed(&nick),

@@ -165,10 +165,12 @@ impl Chat {
         self.show_withheld(node, now);
         activity::watchers::handle_timeout(self, node, now);
         self.scheduler.handle_timeout(&mut self.sessions.reads, node, now);
+
         let Notifiers { pushes, mut context, .. } = Notifiers::of(self);
         for effect in pushes.handle_timeout(&mut context, node, now) {
             effect.apply(self, node, now);
         }
+
         let Notifiers { emails, mut context, .. } = Notifiers::of(self);
         emails.handle_timeout(&mut context, node, now);
         GatewayContext::new(self, node, now).poll();
@@ -212,17 +214,20 @@ impl Chat {
                 self.changed(now, *room);
             }
         }
+
         if let Some(swept) = committed.swept {
             self.on_swept(node, swept);
         }
         if let Some(tidied) = committed.compacted {
             self.on_compacted(node, tidied);
         }
+
         for (entry, outcome) in batch.entries.iter().zip(&committed.outcomes) {
             if entry.log.origin.is_import() && !bug!(ImportShownLive) {
                 imported_messages::on_persisted(self, node, now, entry, *outcome, committed);
                 continue;
             }
+
             let read = self.merged_read_state(&entry.event);
             let before = GatewayContext::new(self, node, now).before_event(entry);
             let modes = ModesBefore::of(self, node.clock.client_time_ms(now), &entry.event);
@@ -230,6 +235,7 @@ impl Chat {
             if let Some(before) = before {
                 GatewayContext::new(self, node, now).after_event(entry, before);
             }
+
             // A thread's update goes first, because its reply advances the client's cursor.
             self.show_updates(node, now, entry, *outcome, &committed.annotated);
             let current = self.on_durable(node, now, entry, *outcome, &committed.annotated);
@@ -243,16 +249,19 @@ impl Chat {
             if let Some(modes) = modes {
                 modes.announce(self, node);
             }
+
             self.feature_changed(node, now, entry);
             for room in applied.renamed_rooms {
                 self.changed(now, room);
             }
+
             self.retention.moved |= matches!(outcome, Outcome::Moved { .. });
             for account in applied.renamed {
                 self.send_nick(node, account);
                 self.follow_name(now, account);
             }
         }
+
         self.withheld.end_batch(node);
         restrictions::on_persisted(self, node, now, batch);
         self.show_withheld(node, now);
@@ -261,6 +270,7 @@ impl Chat {
         for effect in pushes.on_persisted(&context, node, now, batch, committed) {
             effect.apply(self, node, now);
         }
+
         self.emails.on_persisted(&self.state, node, now, batch);
         self.scheduler.on_persisted(now.time, committed);
         scheduler::execute::announce_changes(self, node, committed);
@@ -318,6 +328,7 @@ impl Chat {
         self.positions.assert_invariants();
         self.withheld.assert_invariants();
         self.restrictions.assert_invariants();
+
         let watching =
             self.activity.watching_sessions().filter(|(_, id)| !self.sessions.is_api(*id));
         let notified = watching.map(|(account, _)| (account, presence::NOTIFIED));

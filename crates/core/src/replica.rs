@@ -182,6 +182,7 @@ impl Replica {
                 }
             }
         }
+
         self.node.broadcast.handle_timeout(now);
         self.chat.presence.expire(now, self.node.config.timing.grace);
         self.node.check_progress(now);
@@ -196,6 +197,7 @@ impl Replica {
         while node.poll_settled(now) {
             chat.release(node, now);
         }
+
         chat.check_acks(node, now);
         chat.resume_senders(node, now);
         handover::advance(chat, node, now.time);
@@ -203,6 +205,7 @@ impl Replica {
         health::notify_administrators(chat);
         GatewayContext::new(chat, node, now).poll();
         chat.collect_presence_changes(now);
+
         let links: Vec<LinkId> = node.local_links().map(|(link, _)| *link).collect();
         for update in chat.presence.changes() {
             chat.site_batch.add_presence(node, &update);
@@ -210,6 +213,7 @@ impl Replica {
                 node.broadcast.send_presence(links.clone(), Frame::Presence(update));
             }
         }
+
         chat.write_marks(node, now);
         crate::chat::history::positions::write_due(chat, node, now);
         crate::chat::calls::flush(chat, node, now);
@@ -302,6 +306,7 @@ impl Replica {
         if node.link_up(now, link, peer) {
             chat.presence.link_up(&peer.slot, peer.origin);
             chat.servers_changed();
+
             // The peer's configuration may have changed. It announces its listeners next.
             chat.listeners.set(&peer.slot, Vec::new());
             for update in chat.presence.full_state() {

@@ -59,11 +59,13 @@ pub async fn serve<H: Host>(host: H, settings: Arc<Settings>) {
         received_at: Duration::ZERO,
         is_pinged: false,
     };
+
     let reason = loop {
         if let Err(Error::Closing(reason)) = connection.step().await {
             break reason;
         }
     };
+
     // At worst, some messages repeat.
     let _ = Box::pin(connection.confirm_before_leaving()).await;
     connection.client.out.send(&Message::new("", "ERROR").text(reason));
@@ -79,6 +81,7 @@ impl<H: Host> Connection<H> {
             Box::pin(self.recover_messages()).await?;
             self.handle_deliveries()?;
         }
+
         if let Some(line) = self.reader.next_line() {
             match line {
                 Ok(line) => Box::pin(self.on_line(line)).await?,
@@ -86,6 +89,7 @@ impl<H: Host> Connection<H> {
             }
             return self.flush_if_long().await;
         }
+
         self.flush().await?;
         let recovery = self.must_recover_messages().then_some(Duration::ZERO);
         let deadlines = [recovery, self.parts.deadline(), self.messages.replay.deadline()];
@@ -99,6 +103,7 @@ impl<H: Host> Connection<H> {
             Some(Input::Disconnected) => return Box::pin(self.close("Connection closed")).await,
             _ => {}
         }
+
         // Not only after a timeout: a busy room would keep that from ever happening.
         if deadline <= self.host.elapsed() { Box::pin(self.on_deadline()).await } else { Ok(()) }
     }
@@ -130,6 +135,7 @@ impl<H: Host> Connection<H> {
         if let Some(label) = label.filter(|_| client.has(Cap::LabeledResponse)) {
             client.out.begin_label(&label);
         }
+
         let error = match problem {
             Problem::TooLong => Error::numeric(ERR_INPUTTOOLONG, &[], "The line is too long"),
             Problem::NotText => Error::fail(
@@ -150,6 +156,7 @@ impl<H: Host> Connection<H> {
             self.drain_outbox().await?;
             self.client.out.begin_label(label);
         }
+
         let outcome = self.execute(&line).await;
         let mut outcome = self.client.report(&line.command, outcome);
         if label.is_some() && outcome.is_ok() {
@@ -184,6 +191,7 @@ impl<H: Host> Connection<H> {
         if self.is_pinged {
             return self.close("Ping timeout").await;
         }
+
         self.is_pinged = true;
         self.send_ping().await?;
         // The response corrects the connection's clock.

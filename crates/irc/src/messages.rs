@@ -75,6 +75,7 @@ impl<H: Host> Connection<H> {
                 target: Target::Room(self.client.room_reference(name)?),
             });
         }
+
         let found = self.find_nicks(&[name]).await?.pop();
         let user = found.ok_or_else(|| Error::no_such_nick(name))?.user;
         let room = RoomId::direct(self.client.account, user.account);

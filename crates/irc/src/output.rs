@@ -78,19 +78,23 @@ impl Output {
         let Some(first) = replies.first() else {
             return self.send(&Message::new(server, "ACK").tag("label", &label));
         };
+
         let rest = self.bytes.split_off(first.start);
         if replies.len() == 1 {
             return self.push_tagged("label", &label, &rest);
         }
+
         let batch = self.new_batch();
         let offset = first.start;
         let mut copied = 0;
         let open = Message::new(server, "BATCH").tag("label", &label);
         self.send(&open.param(format!("+{batch}")).param("labeled-response"));
+
         for reply in replies {
             let start = reply.start - offset;
             let end = reply.end - offset;
             self.bytes.extend_from_slice(&rest[copied..start]);
+
             // Of an inner batch, only the opening and closing lines belong to the outer one.
             let last = rest[start..end - 1].iter().rposition(|byte| *byte == b'\n');
             let last = last.map_or(start, |newline| start + newline + 1);

@@ -175,6 +175,7 @@ impl<H: Host> Connection<H> {
             if let Some(received) = self.session.next_item() {
                 return Ok(Some(received));
             }
+
             self.flush_if_long().await?;
             match self.wait(false, deadline).await? {
                 Some(Input::Disconnected) => {
@@ -212,6 +213,7 @@ impl<H: Host> Connection<H> {
         let mut parts = Vec::new();
         let mut retry_at = None;
         self.host.submit(request.clone()).await;
+
         loop {
             let Some(received) = self.receive(retry_at.unwrap_or(deadline)).await? else {
                 if retry_at.take().is_none() {
@@ -220,6 +222,7 @@ impl<H: Host> Connection<H> {
                 self.host.submit(request.clone()).await;
                 continue;
             };
+
             let is_last = match &received.item {
                 Item::Refused(refused) if refused.request == id => {
                     let rejection = self.session.rejection(refused);
@@ -234,10 +237,12 @@ impl<H: Host> Connection<H> {
                 Item::Rooms(list) if list.more => false,
                 item => id != RequestId(0) && item.request() == id,
             };
+
             if !is_last {
                 parts.extend(self.route(received)?);
                 continue;
             }
+
             if let Item::Pong(pong) = &received.item {
                 self.set_clock(pong.clock_ms);
             }

@@ -111,6 +111,7 @@ impl Client {
             self.show_read_marker(entered.room, &channel);
             self.rooms.insert(entered.room, channel.clone());
         }
+
         let members = entered.members.iter().map(|(user, privileges)| (user, *privileges));
         self.show_names(&channel, entered.hidden, members);
         if !entered.more {
@@ -166,6 +167,7 @@ impl Client {
         if user.account == self.account {
             return self.on_own_change(user, change);
         }
+
         let is_followed = *is_neighbor || self.has(Cap::ExtendedMonitor);
         let line = match change {
             UserChange::Joined(room, privileges) => {
@@ -176,6 +178,7 @@ impl Client {
                     user.login.as_deref(),
                     &user.profile.real_name,
                 ));
+
                 let modes = [
                     privileges.moderator.then(|| RoomMode::Moderator(user.nick.clone(), true)),
                     privileges.voiced.then(|| RoomMode::Voice(user.nick.clone(), true)),

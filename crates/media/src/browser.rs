@@ -82,6 +82,7 @@ pub(crate) fn config(has_red: bool) -> RtcConfig {
         Extension::RtpStreamId,
         Extension::RepairedRtpStreamId,
     ];
+
     let config = RtcConfig::new()
         .set_crypto_provider(crypto::provider())
         .set_rtp_mode(true)
@@ -111,11 +112,13 @@ impl Browser {
         if candidates.is_empty() {
             return Err(CallEnd::NoAddress);
         }
+
         let sections: Vec<_> = offer
             .lines()
             .filter_map(|line| line.strip_prefix("a=mid:"))
             .map(|mid| mid.trim_end())
             .collect();
+
         // Browsers name it only in the sections in which they receive, so nothing redundant arrives.
         let has_red = offer.contains(" red/48000");
         let accept = AssertUnwindSafe(|| {
@@ -124,6 +127,7 @@ impl Browser {
                 .set_stats_interval(Some(STATISTICS_PERIOD))
                 .build(now);
             candidates.into_iter().for_each(|candidate| _ = rtc.add_local_candidate(candidate));
+
             let offer = SdpOffer::from_sdp_string(offer)
                 .inspect_err(|error| tracing::debug!(%error, "a call's offer is malformed"))
                 .ok()?;
@@ -132,6 +136,7 @@ impl Browser {
                 .accept_offer(offer)
                 .inspect_err(|error| tracing::debug!(%error, "a call's offer is refused"))
                 .ok()?;
+
             let browser = Self {
                 addresses: addresses.clone(),
                 sections: sections.iter().map(|mid| Mid::from(*mid)).collect(),
@@ -156,6 +161,7 @@ impl Browser {
             };
             Some((browser, answer.to_sdp_string()))
         });
+
         (sections.len() == SECTIONS)
             .then(|| catch_unwind(accept).ok()?)
             .flatten()
@@ -170,6 +176,7 @@ impl Browser {
         if self.has_failed {
             return T::default();
         }
+
         let result = catch_unwind(AssertUnwindSafe(|| act(self))).map_err(|_| "a panic".to_owned());
         result.and_then(|result| result.map_err(|error| error.to_string())).unwrap_or_else(
             |error| {
@@ -196,6 +203,7 @@ impl Browser {
             advertised.iter().find(|to| Some(to.ip()) == datagram.to.map(|ip| ip.to_canonical()));
         let of_family = || advertised.iter().find(|to| to.is_ipv4() == from.is_ipv4());
         let Some(&to) = exact.or_else(of_family).or(advertised.first()) else { return false };
+
         // A stranger's packet must not end the connection.
         let accept = AssertUnwindSafe(|| {
             Receive::new(protocol, from, to, &datagram.bytes)
@@ -280,12 +288,14 @@ impl Browser {
         if now >= self.received.0 + Duration::from_secs(1) {
             self.received = (now, 0);
         }
+
         self.received.1 += packet.payload.len();
         let is_too_much =
             self.received.1 > BYTES_PER_SECOND_MAX || packet.payload.len() > PAYLOAD_BYTES_MAX;
         if is_too_much || self.red == Some(packet.header.payload_type) {
             return None;
         }
+
         let (mid, rid) = self
             .rtc
             .direct_api()
@@ -296,6 +306,7 @@ impl Browser {
                 Track::LargeCamera if rid != Some(LARGE_RID.into()) => Track::SmallCamera,
                 track => *track,
             };
+
         let (payload, loudness) = if track == Track::Voice {
             let level = packet.header.ext_vals.audio_level.map_or(127, i8::unsigned_abs);
             (packet.payload, 127_u8.saturating_sub(level))
@@ -319,6 +330,7 @@ impl Browser {
             _ => (2, &[Some("l".into()), None]),
         };
         self.deadline = now;
+
         self.guard(|browser| {
             let mid = browser.sections[section];
             let mut api = browser.rtc.direct_api();
@@ -345,10 +357,12 @@ impl Browser {
                 _ => stream,
             });
             *chosen = possible.filter(|stream| throttle.allows(stream.track()));
+
             // A camera's other layer goes on until the switch.
             if numbering.stream().map(StreamId::speaker) != chosen.map(StreamId::speaker) {
                 numbering.clear();
             }
+
             let lacks_layers = numbering.is_thinned() && throttle == Throttle::None;
             waiting.extend(
                 chosen.filter(|stream| lacks_layers || numbering.stream() != Some(*stream)),
@@ -380,6 +394,7 @@ impl Browser {
             else {
                 return false;
             };
+
             if !numbering.continues(packet) {
                 if !packet.starts_keyframe() {
                     if numbering.stream() == stream {
@@ -389,14 +404,17 @@ impl Browser {
                 }
                 numbering.switch(now, packet);
             }
+
             let is_screen = packet.stream.track() == Track::Screen;
             numbering.thin(packet, is_screen && self.pace.throttle() > Throttle::None);
             (VOICE_SLOTS + at, numbering)
         };
+
         let Some((sequence, time)) = numbering.number(now, packet).filter(|_| self.is_connected)
         else {
             return false;
         };
+
         let (payload_type, payload) = match self.red {
             _ if !is_voice => (self.vp8, packet.payload.clone()),
             Some(red) => {
@@ -410,6 +428,7 @@ impl Browser {
             voice_activity: Some(true),
             ..ExtensionValues::default()
         };
+
         let write = if is_voice {
             write.ext_vals(level).csrc(&[packet.stream.speaker()])
         } else {

@@ -61,6 +61,7 @@ impl Participant {
         );
         let mut change = rtc.sdp_api();
         let microphone = change.add_media(MediaKind::Audio, Direction::SendOnly, None, None, None);
+
         for at in 1..SECTIONS {
             let is_voice = (SENT_TRACKS.len()..SENT_TRACKS.len() + VOICE_SLOTS).contains(&at);
             let direction =
@@ -73,6 +74,7 @@ impl Participant {
                 None,
             );
         }
+
         let (offer, pending) = change.apply().ok_or(io::ErrorKind::InvalidData)?;
         let pending = Some(pending);
         let heard = BTreeMap::new();
@@ -121,6 +123,7 @@ impl Participant {
                 self.handle(now, Input::Receive(now, packet))?;
             }
         }
+
         while let Some(at) = self.send_at.filter(|at| *at <= now) {
             self.sent = self.sent + 1;
             self.send_at = Some(at + PACKET_TIME);
@@ -131,6 +134,7 @@ impl Participant {
                 voice_activity: Some(true),
                 ..Default::default()
             };
+
             let write =
                 RtpWrite::new(opus, u64::from(self.sent).into(), self.sent * 960, at, payload)
                     .ext_vals(level);
@@ -141,6 +145,7 @@ impl Participant {
                 .write_rtp(write);
             self.handle(now, Input::Timeout(now))?;
         }
+
         if self.send_at.is_none() {
             self.handle(now, Input::Timeout(now))?;
         }
@@ -160,6 +165,7 @@ impl Participant {
                     let Some((number, [name, ..])) = packet.payload.split_first_chunk() else {
                         continue;
                     };
+
                     let number = u32::from_be_bytes(*number);
                     let first = Heard {
                         packets: 0,

@@ -48,6 +48,7 @@ impl Media {
         let (video, packets) = mpsc::channel(VIDEO_PACKETS_MAX);
         let is_video_late = Arc::<AtomicBool>::default();
         tokio::spawn(write_video(connection.clone(), packets, is_video_late.clone()));
+
         let pace = Pace::new(Instant::now());
         let voices = BTreeMap::new();
         let link = Link {
@@ -60,6 +61,7 @@ impl Media {
             voices,
         };
         self.send(Input::LinkUp(id, link));
+
         let media = self.clone();
         tokio::spawn(async move {
             let receive = |bytes: &[u8]| {
@@ -72,6 +74,7 @@ impl Media {
                     receive(&datagram);
                 }
             };
+
             let streams = async {
                 while let Ok(stream) = connection.accept_uni().await {
                     let mut stream = BufReader::new(stream);
@@ -109,6 +112,7 @@ async fn write_video(
                 next = timeout_at(end, packets.recv()).await.ok().flatten();
             }
         }
+
         let _ = stream.finish();
         let is_late = is_late.clone();
         tokio::spawn(async move {
@@ -165,10 +169,12 @@ impl Link {
             self.pace = Pace::new(now);
         }
         let arrived = self.connection.stats().udp_rx.datagrams;
+
         // A link that is down is not slow. It must carry everything again as soon as it is back.
         if std::mem::replace(&mut self.arrived, arrived) == arrived {
             return self.pace.recover(now);
         }
+
         let backlog =
             DATAGRAM_BUFFER_BYTES.saturating_sub(self.connection.datagram_send_buffer_space());
         self.backlog_since = (backlog > BACKLOG_BYTES).then(|| self.backlog_since.unwrap_or(now));

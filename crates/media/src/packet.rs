@@ -88,6 +88,7 @@ impl LinkMessage {
         if kind != PACKET {
             return (kind == KEYFRAME_REQUEST).then_some(Self::KeyframeRequest(stream));
         }
+
         let sequence = bytes.try_get_u32().ok()?;
         let time = bytes.try_get_u32().ok()?;
         let bits = bytes.try_get_u8().ok()?;

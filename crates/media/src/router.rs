@@ -106,6 +106,7 @@ impl Router {
                 .values()
                 .map(|browser| browser.deadline)
                 .fold(self.check_at, Instant::min);
+
             let is_idle =
                 self.browsers.is_empty() && self.streams.is_empty() && self.tcp.is_empty();
             let wait = if is_idle {
@@ -117,6 +118,7 @@ impl Router {
                 Err(RecvTimeoutError::Disconnected) => return,
                 first => first.ok(),
             };
+
             for input in first.into_iter().chain(inputs.try_iter()).take(BATCH_MAX) {
                 let now = Instant::now();
                 match input {
@@ -133,10 +135,12 @@ impl Router {
                     }
                 }
             }
+
             let now = Instant::now();
             if now >= self.check_at {
                 self.check(now);
             }
+
             for id in self
                 .browsers
                 .iter()
@@ -163,6 +167,7 @@ impl Router {
         {
             self.close(now, id);
         }
+
         for (id, offer) in offers {
             let arrived_at = plan.connections.get(&id).and_then(|own| own.arrived_at);
             let nearest = arrived_at.map(&self.addresses_at).unwrap_or_default();
@@ -176,9 +181,11 @@ impl Router {
             }
             (self.report)(MediaEvent::Connection(id, accepted));
         }
+
         for stream in self.streams.values_mut() {
             (stream.source, stream.browsers, stream.links) = Default::default();
         }
+
         for (id, own) in plan.connections {
             let Some(browser) = self.browsers.get_mut(&id) else { continue };
             own.sends.iter().for_each(|stream| {
@@ -188,9 +195,11 @@ impl Router {
                 .for_each(|stream| self.streams.entry(stream).or_default().browsers.push(id));
             browser.plan = own;
         }
+
         for (stream, link) in plan.incoming {
             self.streams.entry(stream).or_default().source = Some(Source::Link(link));
         }
+
         for (link, streams) in plan.outgoing {
             streams.into_iter().for_each(|(stream, room)| {
                 self.streams.entry(stream).or_default().links.push((link, room))
@@ -241,6 +250,7 @@ impl Router {
             .get(from)
             .map(|(id, _)| *id)
             .filter(|id| self.browsers.get_mut(id).is_some_and(&mut takes));
+
         // Only STUN, which has the connection's credentials, can come from a new address.
         let is_stun = bytes.first().is_some_and(|first| *first < 2);
         let mut others = self.browsers.iter_mut().filter(|_| is_stun);
@@ -249,6 +259,7 @@ impl Router {
         else {
             return;
         };
+
         if known.is_none() && self.paths.values().filter(|(of, _)| *of == id).count() >= PATHS_MAX {
             self.paths.retain(|_, (of, _)| *of != id);
         }
@@ -299,6 +310,7 @@ impl Router {
         else {
             return;
         };
+
         stream.loudness = stream.loudness.saturating_sub(1).max(packet.loudness);
         stream.arrived_at = Some(now);
         let to_browser = |id: &&ConnectionId| {
@@ -306,6 +318,7 @@ impl Router {
                 .get_mut(id)
                 .is_some_and(|browser| browser.forward(now, packet, stream.loudness))
         };
+
         let to_link = |(id, room): &&(LinkId, RoomId)| {
             self.links
                 .get_mut(id)
@@ -322,6 +335,7 @@ impl Router {
         };
         let Some(stream) = self.streams.get_mut(&id).filter(is_due) else { return };
         stream.keyframe_requested_at = Some(now);
+
         match stream.source {
             Some(Source::Browser(from)) => drop(
                 self.browsers
@@ -353,6 +367,7 @@ impl Router {
             if std::mem::replace(&mut browser.reported_throttle, throttle) != throttle {
                 (self.report)(MediaEvent::BrowserThrottled(*id, throttle));
             }
+
             let is_known = browser.is_connected || now >= browser.created_at + DELAYED_AFTER;
             let is_delayed = !browser.is_connected;
             if is_known && browser.reported_delay.replace(is_delayed) != Some(is_delayed) {

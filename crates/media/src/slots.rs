@@ -125,6 +125,7 @@ impl Numbering {
         let current = self.current.as_mut()?;
         let ahead = packet.sequence.wrapping_sub(current.sequence).cast_signed();
         let time = packet.time.wrapping_add(current.time_offset);
+
         let distance = ahead.unsigned_abs();
         let sequence = if ahead > 0 {
             // A packet that is left out takes no number, but the missing ones before it keep theirs.

@@ -25,6 +25,7 @@ impl Media {
         let from = canonical(from);
         let (writer, mut packets) = mpsc::channel(WAITING_MAX);
         self.send(Input::TcpOpened(from, writer));
+
         let (reader, mut writer) = stream.split();
         let mut reader = BufReader::new(reader);
         let read = async {
@@ -35,6 +36,7 @@ impl Media {
                 }
             }
         };
+
         let write = async {
             while let Some(packet) = packets.recv().await
                 && writer

@@ -121,6 +121,7 @@ impl Endpoint {
             Some(config::accepting(&tls)),
         )
         .map_err(|source| BindError::Socket { address: listen, source })?;
+
         let tls = Arc::new(RwLock::new(Arc::new(tls)));
         let limiter = HandshakeLimiter::default();
         let transfers = Arc::<OnceLock<Handle>>::default();
@@ -205,6 +206,7 @@ impl Endpoint {
             await_admission(address, &connection),
         )
         .await?;
+
         let identity = accept::identity(&connection, tls.cluster).map_err(|error| {
             connection.close(CloseCode::NotAMember.into(), error.to_string().as_bytes());
             DialError::WrongCluster { address, reason: error.to_string() }
@@ -307,10 +309,12 @@ impl Endpoint {
         if can_reach(local.ip(), address.ip()) {
             return Ok(DialSocket { quinn: quinn.clone(), socket: socket.clone() });
         }
+
         let mut other = other.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(way) = &*other {
             return Ok(way.clone());
         }
+
         let any: SocketAddr = match canonical(address) {
             SocketAddr::V4(_) => (Ipv4Addr::UNSPECIFIED, 0).into(),
             SocketAddr::V6(_) => (Ipv6Addr::UNSPECIFIED, 0).into(),
@@ -339,6 +343,7 @@ impl Endpoint {
             .quinn
             .connect_with(config, to, name)
             .map_err(|error| DialError::from_connect(address, error))?;
+
         let refused = async {
             while let Some(hint) = hints.next().await {
                 if hint == canonical(address) {
@@ -347,6 +352,7 @@ impl Endpoint {
             }
             std::future::pending().await
         };
+
         let handshake = async {
             let began = Instant::now();
             let lost = |error| DialError::from_connection(address, error);
@@ -359,6 +365,7 @@ impl Endpoint {
             })
             .await
         };
+
         tokio::select! {
             biased;
             connected = handshake => connected,
@@ -387,6 +394,7 @@ impl Endpoint {
         if tls.identity.server != read(&server.tls).identity.server {
             return Err(ReloadError::OtherServer { certificate: tls.identity.server });
         }
+
         self.0.quinn.set_server_config(Some(config::accepting(&tls)));
         *server.tls.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(tls);
         Ok(())

@@ -91,12 +91,14 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
             if let Some(frame) = self.next_ready()? {
                 return Ok(Some(frame));
             }
+
             self.reserve();
             let room = self.buffer.capacity() - self.buffer.len();
             let read = self.from.read_buf(&mut self.buffer).await?;
             if read == 0 {
                 return if self.buffer.is_empty() { Ok(None) } else { Err(FrameError::Truncated) };
             }
+
             if read >= room.min(self.room) {
                 self.room = (self.room * 2).min(READ_BYTES_MAX);
             }
@@ -150,6 +152,7 @@ pub fn put_frame(
     to.put_u32(0);
     to.put_u8(kind);
     body(to);
+
     let length = to.len().saturating_sub(start + LENGTH_BYTES);
     match (framing::length_prefix(length), to.get_mut(start..start + LENGTH_BYTES)) {
         (Some(written), Some(head)) => {

@@ -122,12 +122,14 @@ impl ClassStreams {
         if self.seen == [StreamState::Opened; 4] {
             return Ok(None);
         }
+
         let stream = match &mut self.opening {
             Some(stream) => stream,
             none => none.insert(self.connection.accept_uni().await?),
         };
         let mut byte = [0];
         stream.read_exact(&mut byte).await.map_err(LinkError::NoClass)?;
+
         let [byte] = byte;
         let class = class_from_byte(byte).ok_or(LinkError::UnknownClass(byte))?;
         let Some(seen) = self.seen.get_mut(class as usize) else {

@@ -367,12 +367,14 @@ impl Authority {
             let requested = identity.cluster;
             return Err(PkiError::OtherCluster { authority, asked: requested });
         }
+
         let mut params = params(&format!("chatty server {}", identity.slot), validity);
         params.subject_alt_names =
             vec![SanType::DnsName(dns_name(identity.cluster).try_into()?), uri(&identity.uri())?];
         params.is_ca = IsCa::ExplicitNoCa;
         params.use_authority_key_identifier_extension = true;
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
+
         // A server is the TLS client when it dials other servers.
         params.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];

@@ -53,6 +53,7 @@ where
             let dial = dial(address);
             dials.spawn(async move { dial.await.map(|reached| (address, reached)) });
         }
+
         let answered = async {
             let answered = dials.join_next().await?;
             answered.ok()

@@ -74,6 +74,7 @@ impl<W: AsyncWrite + Unpin + Send> FrameSink for FlushingSink<W> {
                 count => self.written += count,
             }
         }
+
         self.to.flush().await?;
         self.written = 0;
         self.chunks_flushed += 1;

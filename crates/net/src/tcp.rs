@@ -99,6 +99,7 @@ async fn dial_stream(
         // Skip names that no longer resolve.
         addresses.extend(resolve::look_up(other).await.unwrap_or_default());
     }
+
     let dial = |address| {
         let trust = trust.clone();
         async move {
@@ -119,11 +120,13 @@ async fn connect(address: SocketAddr, trust: &Trust) -> Result<TlsStream<TcpStre
         _ => DialError::Tcp { address, reason: error.to_string() },
     };
     let stream = TcpStream::connect(address).await.map_err(no_way)?;
+
     // Disable Nagle's algorithm, since frames are already batched.
     stream.set_nodelay(true).map_err(no_way)?;
     if !trust.is_for_transfers() {
         SockRef::from(&stream).set_send_buffer_size(SEND_BYTES).map_err(no_way)?;
     }
+
     let name = ServerName::try_from(ANY_SERVER)
         .map_err(|error| DialError::Tcp { address, reason: error.to_string() })?;
     let connecting = TlsConnector::from(trust.tcp.clone()).connect(name, stream);

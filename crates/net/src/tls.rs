@@ -110,6 +110,7 @@ impl ServerTls {
         let name = dns_name(identity.cluster);
         let server_name = ServerName::try_from(name.clone())
             .map_err(|_| PkiError::NotOfChatty { expected: "server" })?;
+
         // A server with a wrong clock still starts, but accepts no writes: see `check_validity`.
         verify_leaf(&leaf, &roots, &server_name, unix(validity.not_after())).map_err(leaf_error)?;
         let key = PrivateKeyDer::from_pem_slice(credentials.key_pem.as_bytes())
@@ -162,6 +163,7 @@ fn read_authorities(
     if authorities.is_empty() {
         return Err(PkiError::NotACertificate.into());
     }
+
     let mut roots = RootCertStore::empty();
     for der in &authorities {
         let authority = authority_cluster(der)?;
@@ -228,6 +230,7 @@ fn dial_config(
         .with_custom_certificate_verifier(verifier)
         .with_client_cert_resolver(Arc::new(SingleCertAndKey::from(certified.clone())));
     tls.alpn_protocols = vec![alpn.to_vec()];
+
     // A resumed handshake presents no certificate, and every link must authenticate afresh.
     tls.resumption = Resumption::disabled();
     QuicClientConfig::try_from(tls).map(Arc::new).map_err(no_initial_suite)
@@ -333,6 +336,7 @@ impl Trust {
             .with_no_client_auth();
         tls.alpn_protocols = vec![alpn.to_vec()];
         let mut plain = tls.clone();
+
         // QUIC session tickets must not be used over TCP.
         plain.resumption = Resumption::disabled();
         let dial = QuicClientConfig::try_from(tls).map(Arc::new).map_err(no_initial_suite)?;

@@ -66,6 +66,7 @@ impl<Out: Wire, In: Wire> Channel<Out, In> {
         let prefix =
             length_prefix(bytes.len() - LENGTH_BYTES).ok_or(io::ErrorKind::InvalidInput)?;
         bytes[..LENGTH_BYTES].copy_from_slice(&prefix);
+
         let mut rest = bytes.as_slice();
         while !rest.is_empty() {
             if timeout(STALL_LIMIT, self.to.write_buf(&mut rest)).await?? == 0 {

@@ -192,6 +192,7 @@ impl AsyncUdpSocket for HintSocket {
                 }
             }
         }
+
         // The error is about this datagram, so treat it as lost.
         Ok(())
     }
@@ -206,12 +207,14 @@ impl AsyncUdpSocket for HintSocket {
             if ready!(self.socket.poll_recv_ready(cx)).is_err() {
                 break;
             }
+
             let mut count = 0;
             let result = self.socket.try_io(Interest::READABLE, || {
                 count = self.state.recv((&self.socket).into(), bufs, meta)?;
                 // A partial batch has emptied the socket. Telling the runtime saves a system call.
                 if count < bufs.len() { Err(io::ErrorKind::WouldBlock.into()) } else { Ok(()) }
             });
+
             match result {
                 _ if count > 0 => {
                     self.take_media(bufs, &mut meta[..count]);
@@ -224,6 +227,7 @@ impl AsyncUdpSocket for HintSocket {
                 _ => {}
             }
         }
+
         // A persistent error means that the runtime is shutting down; yield to other tasks until
         // then.
         cx.waker().wake_by_ref();
@@ -324,9 +328,11 @@ mod tests {
         let bind = || UdpSocket::bind("127.0.0.1:0").unwrap();
         let socket = HintSocket::new(bind()).unwrap();
         let sender = bind();
+
         // A connected socket holds its port, but refuses everyone else's datagrams.
         let closed = bind();
         closed.connect(sender.local_addr().unwrap()).unwrap();
+
         let mut buffers = [[0; 8]; 4];
         let mut meta = [RecvMeta::default(); 4];
         let mut buffers = buffers.each_mut().map(|buffer| IoSliceMut::new(buffer));
@@ -337,6 +343,7 @@ mod tests {
             if has_error {
                 socket.probe(closed.local_addr().unwrap()).unwrap();
             }
+
             let mut received = 0;
             while received < burst {
                 let next = poll_fn(|cx| socket.poll_recv(cx, &mut buffers, &mut meta));

@@ -175,6 +175,7 @@ impl Client {
             let newest = outbox.restore(Time::default(), journal);
             newest.into_iter().for_each(|mid| tip.used(mid));
         }
+
         Self {
             phase: Phase::Disconnected,
             last_conn: 0,
@@ -392,6 +393,7 @@ impl Client {
                 self.pump(now);
             }
         }
+
         self.advance_search(now);
         self.update_resting(now);
         self.flush_journal();
@@ -464,12 +466,14 @@ impl Client {
             Phase::Attached(_) => self.on_session_timeout(now),
             Phase::Ended => {}
         }
+
         for ticket in self.requests.expire(now) {
             self.emit(ClientEvent::Failed { ticket, failure: Failure::TimedOut });
         }
         if let Phase::Attached(session) = &mut self.phase {
             session.looks_until.take_if(|until| *until <= now);
         }
+
         self.look_for_nearer(now);
         self.advance_search(now);
         self.pump(now);
@@ -546,6 +550,7 @@ impl Client {
         if now == ran_at {
             return; // another item of the same read
         }
+
         let timing = &self.config.timing;
         let Phase::Attached(session) = &mut self.phase else { return };
         session.add_grace(now, timing, ran_at);
@@ -596,6 +601,7 @@ impl Client {
             }
             return;
         }
+
         let Some(session) = self.session(conn) else { return };
         session.record_traffic(now);
         self.on_session_item(now, item);

@@ -164,6 +164,7 @@ impl Broadcast {
         for (server, log, upto) in &loaded.disks {
             disks.entry(*server).or_default().insert(*log, *upto);
         }
+
         let mut broadcast = Self {
             own,
             server: config.me.server,
@@ -198,6 +199,7 @@ impl Broadcast {
             counts: BroadcastStats::default(),
             out: VecDeque::new(),
         };
+
         broadcast.digest_at = now.time + broadcast.timing.digest_period;
         broadcast.hold_server_name(&Peer {
             slot: config.me.slot.clone(),
@@ -261,6 +263,7 @@ impl Broadcast {
             DiskHealth::Lossy => self.on_peer_reports_damage(&peer),
             DiskHealth::RolledBack => self.on_peer_reports_rollback(&peer),
         }
+
         self.links.insert(
             link,
             Link {
@@ -289,10 +292,12 @@ impl Broadcast {
                 proof: Confirmation::default(),
             },
         );
+
         self.plan(link, known);
         if !self.is_lossy() {
             self.send_digest(link);
         }
+
         let made_there = self.links.get(&link).map(|link| Log::of(link.peer.origin));
         if let Some(log) = made_there.filter(|log| self.is_forked(*log)) {
             self.send_control(link, Frame::Forked(Logs { logs: vec![log] }));
@@ -304,6 +309,7 @@ impl Broadcast {
         let Some(gone) = self.links.remove(&link) else { return };
         self.reads.retain(|_, of| *of != link);
         self.unfeed(now, link);
+
         // The crash relay of lazy reliable broadcast (algorithm 3.2): immediately announce to the
         // others what the dead server may have pushed only to us.
         let log = Log::of(gone.peer.origin);
@@ -404,6 +410,7 @@ impl Broadcast {
         for pushing in std::mem::take(&mut self.pushing) {
             self.push(&pushing);
         }
+
         self.pump_all();
         #[cfg(any(test, feature = "models"))]
         if self.is_lossy() {
@@ -485,11 +492,13 @@ impl Broadcast {
         for log in due {
             self.repair(now, log);
         }
+
         #[cfg(any(test, feature = "models"))]
         if self.is_lossy() {
             self.check_proofs(now);
             return;
         }
+
         if self.digest_at <= now.time {
             self.digest_at = now.time + self.timing.digest_period;
             let nth = self.rng.below(self.links.len() as u64) as usize;
@@ -511,6 +520,7 @@ impl Broadcast {
                 assert_eq!(last.event.seq, state.held(), "{log}: the tail ends at the last event");
                 assert_eq!(last.chain, state.chain, "{log}: the tail ends at the chain");
             }
+
             assert!(state.tail.len() <= self.limits.tail_events, "{log}: tail over its bound");
             let bytes: usize = state.buffer.values().map(|(event, _)| event.cost()).sum();
             assert_eq!(bytes, state.buffer_bytes, "{log}: buffered bytes are counted");
@@ -521,6 +531,7 @@ impl Broadcast {
             buffers += bytes;
             state.feeding.assert_invariants(self.feeds.max());
         }
+
         self.assert_caches();
         assert_eq!(buffers, self.buffers_bytes, "all buffered bytes are counted");
         assert!(buffers <= self.limits.buffers_bytes, "buffers over their bound");

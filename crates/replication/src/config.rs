@@ -326,6 +326,7 @@ impl Limits {
             return self;
         }
         let usual = Self::default();
+
         // Each keeps room for the largest thing that passes through it.
         let least = usual.range_window_bytes * 2;
         for (limit, usual) in [

@@ -153,6 +153,7 @@ impl Node {
         let mut clock = Clock::load(loaded.last_stamps(), max_skew_ms, time.now(now.time));
         clock.allow_drift(timekeeping::allows_drift(&broadcast));
         loaded.last_stamps().for_each(|stamp| clock.observe(time.now(now.time), stamp));
+
         let start = Startup::new(&broadcast.members, now.time);
         Self {
             started: now.time,
@@ -249,6 +250,7 @@ impl Node {
             self.emit(Output::Close(link, error));
             return false;
         }
+
         self.health.link_up(now, link, peer.slot.clone(), self.members().link_kind(&peer.slot));
         self.link_records.away_since_ms.remove(&peer.slot);
         self.links.insert(link, peer.clone());
@@ -567,6 +569,7 @@ impl Node {
         if self.membership.roster().is_some() {
             return self.membership.admits(peer).and_then(|()| self.version.admits(peer));
         }
+
         self.broadcast.admits(peer).map_err(|generation| {
             format!(
                 "fenced: {} is held by the certificate of generation {generation}, yours is {}. \

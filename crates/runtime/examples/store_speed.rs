@@ -33,6 +33,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     };
     let folder = std::env::temp_dir().join(format!("chatty-store-speed-{}", std::process::id()));
     std::fs::create_dir(&folder)?;
+
     let database = folder.join("db");
     let mut store = FjallStore::open(&database)?;
     println!("open, idle: {} resident", resident());
@@ -40,11 +41,13 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     for (size, batches) in [(1, 5000), (32, 2000), (500, 400)] {
         measure(&mut store, &mut writer, size, batches)?;
     }
+
     for _ in 0..10 {
         if fill > 0 {
             measure(&mut store, &mut writer, FILL_BATCH, fill / FILL_BATCH / 10)?;
         }
     }
+
     drop(store);
     let began = Instant::now();
     FjallStore::open(&database)?.load()?;
@@ -69,6 +72,7 @@ fn measure(
         store.commit(&batch)?;
         times.push(began.elapsed());
     }
+
     let total: Duration = times.iter().sum();
     times.sort();
     let at = |share: usize| times.get(times.len().saturating_sub(1) * share / 100);
@@ -109,6 +113,7 @@ impl Writer {
         let mid = Mid::at(ms, self.rng.bits128());
         let (seq, chain) = &mut self.logs[at];
         *seq += 1;
+
         let event = Event {
             seq: *seq,
             hlc: Hlc::from_bits((ms << 16) | (*seq & 0xff)),

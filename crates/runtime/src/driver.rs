@@ -195,6 +195,7 @@ impl Driver {
             probe,
             releaser,
         } = services;
+
         let passwords = PasswordWorker::start(&sender)?;
         Ok(Self {
             replica,
@@ -238,12 +239,14 @@ impl Driver {
         // Postponing a timer is cheap, whereas a new one can cost a system call to wake the runtime.
         let mut timer = pin!(tokio::time::sleep_until(self.next_wakeup()));
         self.stop_if_no_member();
+
         loop {
             self.heartbeat.beat();
             self.heartbeat.set_activity(Activity::Waiting);
             if next_tick > Instant::now() {
                 tokio::time::sleep_until(next_tick.into()).await;
             }
+
             timer.as_mut().reset(self.next_wakeup());
             let first = tokio::select! { biased;
                 event = self.inbox.next() => Some(event),
@@ -254,6 +257,7 @@ impl Driver {
                 InboxDrained::All => began + self.pacer.gap(),
                 InboxDrained::Some => began,
             };
+
             match std::mem::replace(&mut self.stage, Stage::Running) {
                 Stage::Running => {}
                 Stage::Failed(reason) => return Err(DriverError::Failed(reason)),
@@ -266,10 +270,12 @@ impl Driver {
                 }
             }
         }
+
         // Don't wait for a write that keeps failing; it was never acknowledged.
         if self.writing == Writing::No {
             self.disk.stop();
         }
+
         match self.damage {
             Some(reason) if self.is_stop_requested => Err(DriverError::DamagedAtEnd(reason)),
             Some(reason) => Err(DriverError::Damaged(reason)),
@@ -299,6 +305,7 @@ impl Driver {
         while let Some(report) = self.inbox.next_report() {
             self.handle(report);
         }
+
         let mut next = first;
         let mut taken = InboxDrained::All;
         while let Some((event, bytes)) = next.take() {
@@ -310,35 +317,42 @@ impl Driver {
                 taken = InboxDrained::Some;
             }
         }
+
         while let Some(ready) = self.duplicate_checks.take_accepted(&self.links) {
             self.link(ready);
         }
+
         let now = self.clock.now();
         if self.replica.next_deadline().is_some_and(|due| due <= now.time) {
             self.heartbeat.set_activity(Activity::Timeout);
             self.replica.handle_timeout(now);
         }
+
         self.heartbeat.set_activity(Activity::Flush);
         self.replica.flush(now);
         while let Some(output) = self.replica.poll_output() {
             self.heartbeat.set_activity(output_activity(&output));
             self.on_output(output);
         }
+
         self.deliver();
         (self.send_requests)(&mut self.replica);
         if let Some((plan, offers)) = self.replica.poll_media() {
             self.media.set_plan(plan, offers);
         }
+
         let now = Instant::now();
         self.pacer.end_tick(now);
         if now >= self.traffic_due {
             self.traffic_due = now + TRAFFIC_INTERVAL;
             self.links.count_traffic(&mut self.replica.link_records().traffic);
         }
+
         self.probe.tick_ended(&self.replica, now);
         if self.hand_over_at.take_if(|at| *at <= now).is_some() {
             self.sessions.values().for_each(SessionQueue::finish);
         }
+
         self.publish_state();
         let files = self.replica.files().version();
         self.files.send_if_modified(|known| std::mem::replace(known, files) != files);
@@ -360,6 +374,7 @@ impl Driver {
         let mut deliveries = None;
         let hold = self.pacer.hold();
         let is_held = !hold.is_zero() || bundle.sessions.len() > SLICE;
+
         let mut held = Vec::new();
         for &id in &bundle.sessions {
             let Some(queue) = self.sessions.get(&id) else { continue };
@@ -374,6 +389,7 @@ impl Driver {
                     queue.add(shared.clone(), is_held)
                 }
             };
+
             if added == Hold::First {
                 held.push(queue.clone());
             }
@@ -387,6 +403,7 @@ impl Driver {
         if self.cluster.borrow().is_current(&self.replica) {
             return;
         }
+
         let old = self.cluster.send_replace(ClusterState::of(&self.replica));
         let health = self.replica.broadcast().disk_health();
         if health == DiskHealth::RolledBack && old.disk_health != health {
@@ -421,6 +438,7 @@ impl Driver {
                 if matches!(input, Input::Request(..) | Input::Frame(..)) {
                     self.pacer.add(1);
                 }
+
                 match &input {
                     Input::Persisted(..) => {
                         self.writing = Writing::No;
@@ -578,11 +596,13 @@ impl Driver {
         if self.recent_logs.contains_key(&line) {
             return;
         }
+
         match severity {
             Severity::Info => tracing::info!("{line}"),
             Severity::Warn => tracing::warn!("{line}"),
             Severity::Error => tracing::error!("{line}"),
         }
+
         if self.recent_logs.len() < LOGGED_MAX {
             self.recent_logs.insert(line, Instant::now());
         }

@@ -134,6 +134,7 @@ impl Files {
                 orphans.insert(message);
             }
         }
+
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(NETWORK_THREADS)
             .max_blocking_threads(DISK_THREADS)
@@ -143,6 +144,7 @@ impl Files {
             .enable_all()
             .build()?;
         endpoint.run_transfers_on(runtime.handle().clone());
+
         let inbox = services.inbox.clone();
         let report = Box::new(move |message, is_whole| {
             inbox.submit(move |replica, _| replica.set_file_whole(&message, is_whole));
@@ -156,6 +158,7 @@ impl Files {
             demands,
             orphans: tokio::sync::Mutex::new(orphans),
         }));
+
         runtime.spawn(fetcher::run(files.clone(), endpoint, gates, demanded));
         runtime.spawn(cleanup::run(files.clone()));
         Ok((files, FileThreads(Some(runtime))))

@@ -141,6 +141,7 @@ impl Links {
         if ready.connection.close_reason().is_some() {
             return Admission::Refused;
         }
+
         let old = self.live.iter().find(|(_, link)| link.peer.slot == ready.peer.slot);
         let old = old.map(|(id, link)| (*id, link));
         if let Some((_, link)) = old
@@ -149,16 +150,19 @@ impl Links {
             close::close(&ready.connection, DUPLICATE, "already linked by another connection");
             return Admission::Refused;
         }
+
         let old = old.map(|(id, _)| id);
         if let Some(old) = old {
             self.close(old, DUPLICATE, "replaced by a newer connection");
         }
+
         self.last += 1;
         let id = LinkId(self.last);
         let PendingLink { peer, dialled_by, connection, outgoing, incoming, .. } = ready;
         let queues: [Arc<SendQueue>; 4] = Default::default();
         self.announcements.link_up(id, peer.clone(), Class::Control.of(queues.each_ref()).clone());
         streams::start(id, &connection, outgoing, &queues, incoming, inbox, &self.announcements);
+
         let address = connection.remote_address();
         let info = LinkInfo {
             id,
@@ -168,6 +172,7 @@ impl Links {
             address,
             round_trip: connection.min_rtt(),
         };
+
         self.publish(&peer.slot, Linked::Yes(info));
         self.live.insert(
             id,
@@ -197,6 +202,7 @@ impl Links {
             let total = totals.entry(link.peer.slot.clone()).or_default();
             total.sent_bytes += sent_bytes - before.sent_bytes;
             total.received_bytes += received_bytes - before.received_bytes;
+
             // A NAT may have given the peer another port.
             if std::mem::replace(&mut link.info.address, link.connection.remote_address())
                 != link.info.address

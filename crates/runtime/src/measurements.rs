@@ -89,6 +89,7 @@ impl Probe {
         if self.unreplicated.is_empty() {
             return;
         }
+
         let replicated = replica.broadcast().replicated_upto(replica.own_log());
         while let Some((_, at)) = self.unreplicated.pop_front_if(|(seq, _)| *seq <= replicated) {
             self.measurements.replication.observe((now - at).as_secs_f64());

@@ -172,6 +172,7 @@ impl FjallStore {
         check_heads(&tables, &heads)?;
         let recent_ids = RecentIds::after(SnapshotReader::now(&tables).newest_mid_ms()?).into();
         let (high_water, before) = HighWaterMark::open(folder)?;
+
         // New entries in a folder are durable only once the folder is synced, and the database does
         // not do that for its keyspaces.
         let keyspaces = folder.join(integrity::manifest::KEYSPACES);
@@ -180,6 +181,7 @@ impl FjallStore {
         folders
             .try_for_each(files::sync_folder)
             .map_err(|error| StoreError::Io(error.to_string()))?;
+
         let store = Self {
             folder: folder.to_owned(),
             stagger,
@@ -251,6 +253,7 @@ impl FjallStore {
             if held.is_none() || held != tables.meta.get(tag::LISTED_BY).map_err(store_error)? {
                 activity_lists::rebuild(tables)?;
             }
+
             // A run that wrote nothing is not a predecessor, because no other server knows of it.
             let prev = before.and_then(|(run, prev)| match heads.get(&Log::of(run)) {
                 Some(held) => Some((run, held.upto)),
@@ -274,11 +277,13 @@ impl FjallStore {
         *shared = None;
         integrity::journal::check(&self.folder)?;
         let tables = Tables::open(&self.folder, self.stagger)?;
+
         // The data just read came from the page cache, so sync it.
         tables.db.persist(PersistMode::SyncAll).map_err(store_error)?;
         let found = read_heads(&tables)?;
         let mut with = self.heads.clone();
         with.extend(unsure.iter().flat_map(|unsure| unsure.heads.clone()));
+
         let arrived = if found == self.heads {
             None
         } else if found == with {
@@ -316,6 +321,7 @@ impl FjallStore {
             }
             error => WriteState::Unconfirmed(error.to_string()),
         };
+
         match &self.write_state {
             WriteState::Unconfirmed(reason) => unconfirmed(reason),
             WriteState::Healthy | WriteState::Full(_) => store_error(error),
@@ -334,6 +340,7 @@ impl FjallStore {
         if let Err(error) = written {
             return Err(self.failed(error, unsure));
         }
+
         self.durable.send_if_modified(|durable| {
             unsure.heads.values().for_each(|head| _ = durable.raise(head.log, head.upto));
             !unsure.heads.is_empty()
@@ -358,6 +365,7 @@ impl FjallStore {
                     event.seq
                 )));
             }
+
             let head = LoadedLog { log, upto: next, chain: entry.chain, hlc: event.hlc };
             heads.insert(log, head);
         }
@@ -422,6 +430,7 @@ impl Store for FjallStore {
                 let key = read_register_key(&key)?;
                 loaded.registers.push((key, read_register(&key, &value)?));
             }
+
             loaded.registers.sort_by_key(|(key, _)| *key);
             loaded.sums = meta_rows(tables, tag::SUM, read_sum).collect::<Result<_, _>>()?;
             loaded.files =
@@ -432,6 +441,7 @@ impl Store for FjallStore {
             if let Some(row) = tables.meta.get(tag::HEALTH).map_err(store_error)? {
                 loaded.disk_health = read_health(&row)?;
             }
+
             let time = tables.meta.get(tag::TIME).map_err(store_error)?;
             loaded.time = time.as_deref().map(read_time).transpose()?;
             Ok(loaded)
@@ -452,6 +462,7 @@ impl Store for FjallStore {
                 }
             }
         }
+
         self.check_minimum_space()?;
         let heads = self.heads_after(batch)?;
         let (rows, done) = with_tables(&self.shared, |tables| {
@@ -532,6 +543,7 @@ impl Reader for FjallReader {
             let step = |tables: &Tables| integrity::table_files::step(tables, (*keyspace, *table));
             return with_tables(&self.shared, step).map(Rows::Scrubbed);
         }
+
         let mut rows = self.with_view(|snapshot| answer(snapshot, query))?;
         if let Rows::Scrubbed(step) = &mut rows {
             step.next.get_or_insert(ScrubPosition::Table(0, 0));

@@ -131,6 +131,7 @@ impl Address {
         UdpSocket::bind(self.listen()).map_err(|error| {
             format!("cannot use UDP port {port} ({error}); give another one, as in {host}:7410")
         })?;
+
         if self.answers() {
             return Err(format!(
                 "another server already answers at {self}; give this machine's own address"

@@ -68,9 +68,11 @@ pub fn up(
         // Servers that joined from other folders are started there.
         cluster = cluster.with_only(|server| cluster.layout.server(&server.name).dir.exists());
     }
+
     if let Some(other) = cluster.servers.iter().find(|server| !location::is_local(&server.addr)) {
         return Err(UpError::NotLocal { name: other.name.clone(), addr: other.addr.clone() });
     }
+
     join_empty_servers(&cluster)?;
     let seen =
         start(&cluster, "all servers are ready and linked to each other", status::all_ready)?;
@@ -79,6 +81,7 @@ pub fn up(
         print_out(table.trim_end())?;
         return Err(UpError::NotReady { servers: cluster.layout.servers() });
     }
+
     warn_of_quick_build();
     let mut steps = output::next_steps(&cluster, dir);
     if output::lead_with_owner_link(&cluster) {
@@ -157,10 +160,12 @@ fn create_or_open(
         count = Some(servers);
         base_port = Some(first);
     }
+
     let spec = ClusterSpec { count, base_port, named: Vec::new() };
     let cluster = as_owner_of(dir, || -> Result<Cluster, UpError> {
         // Secrets are protected by their own folders; clients need to read the rest.
         files::create_folder(dir, Readable::ByAll).map_err(UpError::Folder)?;
+
         // Canonicalize, since processes are found by this path.
         let dir = dir.canonicalize().map_err(FileError::new(dir, "resolving"))?;
         let _guard = server::lock_file(&dir, File::open(&dir))?;
@@ -172,6 +177,7 @@ fn create_or_open(
         }
         Ok(cluster)
     })?;
+
     if is_new {
         print_err(format!("created a cluster in {}", cluster.layout.dir().display()));
     }
@@ -193,6 +199,7 @@ fn start(
         for server in &mut servers {
             server.poll();
         }
+
         let is_late = began.elapsed() >= LINK_LIMIT;
         if is_late || !servers.iter().any(Server::is_starting) {
             let seen = status::query_all(cluster)?;
@@ -231,6 +238,7 @@ pub fn down(dir: Option<&Path>) -> Result<(), UpError> {
             found.map_err(FileError::new(&file, "accessing"))?;
         }
     }
+
     let dir = dir.canonicalize().map_err(FileError::new(&dir, "resolving"))?;
     let cluster = init::open(&dir)?;
     let mut running = Vec::new();
@@ -239,11 +247,13 @@ pub fn down(dir: Option<&Path>) -> Result<(), UpError> {
             running.push((server.name.to_string(), process));
         }
     }
+
     for (name, process) in &running {
         process.signal(name, Signal::TERM)?;
         // A paused process only handles the signal once it continues.
         process.signal(name, Signal::CONT)?;
     }
+
     for (name, process) in &running {
         if !process.ends_within(STOP_LIMIT) {
             print_err(format!("{name} did not stop in {} s: killing it", STOP_LIMIT.as_secs()));
@@ -253,6 +263,7 @@ pub fn down(dir: Option<&Path>) -> Result<(), UpError> {
             }
         }
     }
+
     let names: Vec<&str> = running.iter().map(|(name, _)| name.as_str()).collect();
     Ok(print_out(if names.is_empty() {
         format!("no server of {} is running", dir.display())

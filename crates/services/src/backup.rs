@@ -304,6 +304,7 @@ fn contents<T: FnMut(Vec<u8>) -> bool>(
                     walk.next
                 ));
             }
+
             let events = reader
                 .with_view(|view| {
                     entries.into_iter().map(|entry| redactor.redact(view, entry)).collect()
@@ -315,6 +316,7 @@ fn contents<T: FnMut(Vec<u8>) -> bool>(
             count += walk.next - base;
         }
     }
+
     for message in files {
         if !attachments::back_up(reader, folder, message, to)? {
             return Ok(());
@@ -347,9 +349,11 @@ fn backup_stopped(
 ) -> Result<Summary, BackupError> {
     let credentials = credentials::load(config).map_err(CheckError::from)?;
     let broken = |source| BackupError::Store { data: config.data.clone(), source };
+
     // Check first, because opening would create the folder, and a restore would then find it not
     // empty.
     store::check_readable(&data_dir::database(&config.data)).map_err(broken)?;
+
     let data = DataDir::open(&config.data, &credentials.identity).map_err(CheckError::from)?;
     let opened = as_owner_of(&config.data, || store::open_to_read(&data.database()));
     let mut store = opened.map_err(broken)?;
@@ -360,11 +364,13 @@ fn backup_stopped(
         holders: loaded.slots,
     };
     let setup = Setup::of(config, with_keys)?;
+
     let source = Source {
         cluster: credentials.identity.cluster,
         slot: credentials.identity.slot,
         server: credentials.identity.server,
     };
+
     out.save(|to| {
         let mut to = ReserveGuard::new(config, out, to);
         let mut failed = Ok(());

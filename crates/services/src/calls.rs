@@ -54,11 +54,13 @@ async fn follow_address(
             .find(|server| server.name == config.name)
             .cloned();
         let address = own.map_or_else(|| config.address().to_owned(), |server| server.addr);
+
         // If the lookup fails, the last result is still the best guess.
         if let Ok(all) = tokio::net::lookup_host(address).await {
             found = all.map(canonical).collect();
         }
         let mut offered = addresses(config.listen, &config.web.listen, found.iter().copied());
+
         // Debian's hosts file gives a machine's own name a loopback address, which means nothing to other machines.
         if is_only_local(config.listen, &offered.udp) {
             let seen = seen_by_peers(&announcements, &config.name);
@@ -66,6 +68,7 @@ async fn follow_address(
             offered.udp.extend(more.udp);
             offered.tcp.extend(more.tcp);
         }
+
         let is_incomplete = is_only_local(config.listen, &offered.udp);
         media.set_addresses(offered);
         let period = if is_incomplete { RETRY_PERIOD } else { LOOKUP_PERIOD };
@@ -96,6 +99,7 @@ pub(crate) fn arrival(local: IpAddr, client: IpAddr) -> Option<IpAddr> {
     if client.is_loopback() {
         return None;
     }
+
     let any: IpAddr =
         if client.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
     // Connecting only chooses a route, and sends nothing.
@@ -119,6 +123,7 @@ pub(crate) fn loopback_notice(config: &Config) -> Option<String> {
     if is_meant || config.web.listen.is_empty() {
         return None;
     }
+
     let found: Vec<_> = address.to_socket_addrs().ok()?.map(canonical).collect();
     is_only_local(config.listen, &found).then(|| {
         format!(
@@ -141,10 +146,12 @@ fn addresses(
         if !is_new || !can_reach(listen.ip(), address.ip()) {
             continue;
         }
+
         addresses.udp.push(address);
         let is_public = |web: &&SocketAddr| {
             address.ip().is_loopback() || !web.ip().is_loopback() || web.ip() == listen.ip()
         };
+
         // A port that has the same number as UDP's is forwarded like it.
         let port = web
             .iter()

@@ -61,10 +61,12 @@ pub fn check(file: &std::path::Path) -> Result<(Config, ServerCredentials), Chec
             None
         }
     };
+
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
         .map_err(CheckError::Runtime)?;
+
     // If the running server does not report its address, assume that it holds the port.
     let is_own = |listens: Option<SocketAddr>| {
         listens.is_none_or(|address| address.port() == config.listen.port())
@@ -77,6 +79,7 @@ pub fn check(file: &std::path::Path) -> Result<(Config, ServerCredentials), Chec
         }
         bound => bound?,
     }
+
     // The server would start but accept no writes, so report it now.
     check_validity(credentials.validity, SystemTime::now()).map_err(|error| CheckError::Bind {
         file: config.certificate.clone(),
@@ -217,6 +220,7 @@ pub(crate) fn bind(
         authority_pem: credentials.authority_pem.clone(),
         reset_secret: credentials.reset_secret,
     };
+
     let endpoint = Endpoint::server(endpoint).map_err(|source| {
         // The certificate itself was already parsed.
         let file = match source {

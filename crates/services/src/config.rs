@@ -435,6 +435,7 @@ fn feeds(top: &mut Section<'_>) -> Result<Feeds, ConfigError> {
             .map(Feeds::Some),
         _ => None,
     };
+
     feeds.ok_or_else(|| {
         at.error(format!(
             "{} is not valid; use \"all\" or a number from 1 to 255",
@@ -449,6 +450,7 @@ fn log(top: &mut Section<'_>) -> Result<LogConfig, ConfigError> {
         None => "info".to_owned(),
         Some((text, at)) => log_level::filter(&text).map_err(|what| at.error(what))?,
     };
+
     let format = match given.optional_text("format", "human")? {
         None => LogFormat::default(),
         Some((text, at)) => match text.to_lowercase().as_str() {
@@ -477,6 +479,7 @@ fn roster_servers(
         // It has been removed, and runs only to make sure that the others know.
         members.push(ServerAddr { name: me.clone(), addr: listen.to_string() });
     }
+
     let listed = |server: &ServerAddr| {
         let entry = fixed.iter().zip(&entries).find(|(fixed, _)| fixed.name == server.name);
         let page = entry.and_then(|(_, entry)| entry.page.clone());
@@ -506,6 +509,7 @@ fn servers_of(
         raw.push(RawServer { name, addr });
         positions.push(section.location());
     }
+
     let wrong = |at: Option<usize>, what: String| match at.and_then(|at| positions.get(at)) {
         Some(position) => position.error(what),
         None => {
@@ -518,6 +522,7 @@ fn servers_of(
     if servers.iter().any(|server| server.name == *me) {
         return Ok((servers, listed));
     }
+
     let names: Vec<&str> = servers.iter().map(|server| server.name.as_str()).collect();
     let what = format!("{me} itself is not in the list ({}); add it", names.join(", "));
     Err(wrong(None, what))
@@ -537,6 +542,7 @@ pub(crate) fn servers(raw: &[RawServer]) -> Result<Vec<ServerAddr>, ServerListEr
         let what = format!("a cluster has 1 to {SERVERS_MAX} servers, not {}", raw.len());
         return Err(ServerListError { at: None, what });
     }
+
     let mut servers: Vec<ServerAddr> = Vec::new();
     for (at, RawServer { name, addr }) in raw.iter().enumerate() {
         let wrong = |what| Err(ServerListError { at: Some(at), what });
@@ -551,6 +557,7 @@ pub(crate) fn servers(raw: &[RawServer]) -> Result<Vec<ServerAddr>, ServerListEr
         if !is_address(addr) {
             return wrong(format!("the addr {addr:?} of {name} is not host:port"));
         }
+
         if servers.iter().any(|other| other.name == name || other.addr == *addr) {
             return wrong(format!(
                 "{name} at {addr} has the same name or address as another server"

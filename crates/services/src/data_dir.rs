@@ -139,6 +139,7 @@ impl DataDir {
         let lock = opened.map_err(FileError::new(&path, "opening"))?;
         try_lock(dir, &lock)?;
         check_permissions(&database(dir))?;
+
         // Check again under the lock, since the folder may have changed.
         if check_identity(dir, identity)? == Contents::Nothing {
             let Identity { cluster, server, .. } = *identity;
@@ -285,6 +286,7 @@ fn check_permissions(folder: &Path) -> Result<(), FileError> {
         // The database reports other errors.
         entries => entries.into_iter().flatten().flatten(),
     };
+
     for path in entries.map(|entry| entry.path()) {
         if path.is_dir() {
             check_permissions(&path)?;
@@ -345,11 +347,13 @@ fn check_identity(dir: &Path, identity: &Identity) -> Result<Contents, DataDirEr
         }
         Err(error) => return Err(FileError::new(&file, "reading")(error).into()),
     };
+
     let held: IdentityFile = from_toml(&file, &text)?;
     let dir = dir.to_owned();
     if !(FIXED_FORMAT..=FORMAT).contains(&held.format) {
         return Err(DataDirError::Format { dir, held: held.format });
     }
+
     if held.cluster != identity.cluster {
         let certificate = identity.cluster;
         return Err(DataDirError::OtherCluster { dir, held: held.cluster, certificate });

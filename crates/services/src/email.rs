@@ -91,6 +91,7 @@ impl Mailer {
                 };
                 let result = attempt.await;
                 let may_have_arrived = matches!(result, Err(smtp::SmtpError::Unconfirmed));
+
                 let outcome = result.map_or_else(
                     |error| {
                         // SMTP servers repeat the address, which must be erased with its account.

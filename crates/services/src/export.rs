@@ -54,6 +54,7 @@ pub(crate) async fn answer(
     if inbox.request(|replica, _| replica.state()).await == Some(ServerState::CatchingUp) {
         return Err("the server is catching up; wait, or export from another one".into());
     }
+
     match query {
         ExportQuery::Step { after } => {
             if after.is_none() {
@@ -107,6 +108,7 @@ fn read_page(reader: &FjallReader, room: RoomId, key: Key) -> Result<Page, Store
         let Rows::Page(messages, more) = store::answer(snapshot, &query)? else {
             return Err(StoreError::Corrupt("a selection did not yield a page".into()));
         };
+
         let with_reactors = |entry: Line| {
             let annotations = entry.event.details().annotations.unwrap_or_default();
             let mut reactions = annotations.reactions.iter().chain(&annotations.notes.votes);
@@ -118,6 +120,7 @@ fn read_page(reader: &FjallReader, room: RoomId, key: Key) -> Result<Page, Store
             let reactors = record.unwrap_or_default().reactions.into_iter();
             Ok((entry, reactors.map(|reaction| (reaction.account, reaction.nick)).collect()))
         };
+
         Ok(Page {
             messages: messages.into_iter().map(with_reactors).collect::<Result<_, _>>()?,
             more,
@@ -139,6 +142,7 @@ pub fn export(config: &Config, folder: &Path) -> Result<ExportSummary, ExportErr
         if let Some(warning) = room.name.as_ref().and_then(|name| details.warning(name)) {
             spinner.suspend(|| print_err(warning));
         }
+
         writer.room(&room, &step.members, details)?;
         let mut next = Some(Key::MIN);
         while let Some(after) = next {
@@ -154,6 +158,7 @@ pub fn export(config: &Config, folder: &Path) -> Result<ExportSummary, ExportErr
                 }
                 writer.message(&entry.event, reactors)?;
             }
+
             spinner.set_message(writer.summary().to_string());
             next = page.messages.last().map(|(last, _)| last.key()).filter(|_| page.more);
             if page.more && next.is_none() {
@@ -162,6 +167,7 @@ pub fn export(config: &Config, folder: &Path) -> Result<ExportSummary, ExportErr
         }
         step = request(config, ExportQuery::Step { after: Some(room.id) })?;
     }
+
     write_profiles_and_emoji(config, &mut writer)?;
     spinner.suspend(|| print_err(writer.left_out()));
     Ok(writer.finish()?)
@@ -174,6 +180,7 @@ fn write_profiles_and_emoji(config: &Config, writer: &mut Writer) -> Result<(), 
         let photo = user.profile.photo.map_or(Ok(None), image)?;
         writer.profile(user, photo)?;
     }
+
     for emoji in request_if_supported::<Vec<CustomEmoji>>(config, ExportQuery::Emoji)? {
         writer.emoji(emoji.name, image(emoji.image)?)?;
     }
@@ -211,6 +218,7 @@ fn copy_file(
         Ok(source) => source,
         Err(error) => return Ok(Err(error)),
     };
+
     let copy = |new: Option<NewFile>, parts: &mut dyn Iterator<Item = Part>| {
         let Some(new) = new else { return Ok(Ok(())) };
         let mut sink: File = new.create()?;
@@ -222,6 +230,7 @@ fn copy_file(
         }
         new.finish(&sink).map(Ok)
     };
+
     let copied = copy(writer.new_file(file), &mut (0..file.pieces()).map(Part::Piece))?;
     if copied.is_err() {
         return Ok(copied);

@@ -76,6 +76,7 @@ impl Follower {
         let Some((log, upto)) = target.iter().find(|(log, upto)| next(log) <= *upto) else {
             return Ok(Vec::new());
         };
+
         let from = next(&log);
         let entries =
             self.store.with_view(|snapshot| snapshot.events(log, from, upto, STEP_BYTES))?;

@@ -278,6 +278,7 @@ pub fn init_with(dir: &Path, spec: &ClusterSpec, setup: Setup) -> Result<Cluster
             if !is_as_created {
                 spec.check_against(dir, &cluster.servers)?;
             }
+
             let with_data = cluster.with_only(|server| layout.server(&server.name).has_data());
             setup.check_guests(&layout, &with_data.servers)?;
             return Ok(cluster);
@@ -293,17 +294,20 @@ pub fn init_with(dir: &Path, spec: &ClusterSpec, setup: Setup) -> Result<Cluster
             files::create_folder(&layout.authority_dir(), Readable::ByOwner)?;
             let authority = make_authority(&layout)?;
             let record = Record::new(authority.cluster(), &servers)?;
+
             // Write this before the record, which marks the cluster as existing.
             files::write(&layout.owner_link_pending(), PENDING_MARKER, Readable::ByOwner)?;
             record.save(&layout)?;
             (authority, record)
         }
     };
+
     if !layout.token_key().exists() {
         let key = random::hex_key()?;
         let text = token_key_text(record.cluster, &key);
         files::write(&layout.token_key(), &text, Readable::ByOwner)?;
     }
+
     for server_name in &record.slots {
         make_server(&layout, &authority, &record, server_name, setup)?;
     }
@@ -339,6 +343,7 @@ pub fn reissue(dir: &Path, name: &str) -> Result<Identity, InitError> {
         );
         return Err(InitError::Adopted { dir: dir.to_owned(), advice });
     }
+
     let mut record = load_record(dir)?;
     let authority = load_authority(&layout)?;
     let at = record.position(name)?;
@@ -346,6 +351,7 @@ pub fn reissue(dir: &Path, name: &str) -> Result<Identity, InitError> {
     server_name.generation += 1;
     server_name.server = ServerId::new(random::bits128()?);
     let server_name = server_name.clone();
+
     // Save the record first, so that a generation is never issued twice.
     record.save(&layout)?;
     let identity = identity(&record, &server_name);
@@ -367,10 +373,12 @@ pub fn renew(dir: &Path, names: &[String], validity: Duration) -> Result<Vec<Ide
     for name in names {
         record.position(name)?;
     }
+
     let wanted = |server_name: &&NameRecord| {
         names.is_empty() || names.contains(&server_name.name.to_string())
     };
     let adoption = Adoption::load(&layout)?;
+
     let mut renewed = Vec::new();
     for server_name in record.slots.iter().filter(wanted) {
         if adoption.as_ref().is_some_and(|adoption| !adoption.awaits(server_name.server)) {
@@ -380,11 +388,13 @@ pub fn renew(dir: &Path, names: &[String], validity: Duration) -> Result<Vec<Ide
             ));
             continue;
         }
+
         let server = layout.server(&server_name.name);
         let file = server.cert();
         if !key_pair::restore_copy(&layout, &server_name.name)? {
             return Err(InitError::NoCertificate { file, name: server_name.name.clone() });
         }
+
         let old = files::read(&file)?;
         let (identity, _) = identity_of(&old)
             .map_err(|source| InitError::Certificate { file: file.clone(), source })?;
@@ -395,6 +405,7 @@ pub fn renew(dir: &Path, names: &[String], validity: Duration) -> Result<Vec<Ide
                 name: server_name.name.clone(),
             });
         }
+
         key_pair::renew(&server, &authority, &identity, &old, validity)?;
         key_pair::save_copy(&layout, &server_name.name)?;
         renewed.push(identity);
@@ -419,6 +430,7 @@ fn make_authority(layout: &Layout) -> Result<Authority, InitError> {
     if layout.authority_cert().exists() {
         return load_authority(layout);
     }
+
     let file = layout.authority_cert();
     let created = Authority::generate(ClusterId::new(random::uuid_v4()?));
     let authority = created.map_err(|source| InitError::Pki { file: file.clone(), source })?;
@@ -438,6 +450,7 @@ pub fn load_authority(layout: &Layout) -> Result<Authority, InitError> {
             return Err(InitError::NoAuthority { file });
         }
     }
+
     let cert = files::read(&layout.authority_cert())?;
     let key = files::read(&layout.authority_key())?;
     let file = layout.authority_key();
@@ -459,6 +472,7 @@ fn make_server(
         let text = config::template(&server_name.name, listen, &record.servers());
         files::write(&server.config(), &setup.configure(text, listen), Readable::ByAll)?;
     }
+
     if !server.authority().exists() {
         files::write(&server.authority(), authority.cert_pem(), Readable::ByAll)?;
     }
@@ -466,6 +480,7 @@ fn make_server(
         let key = files::read(&layout.token_key())?;
         files::write(&server.token_key(), &key, Readable::ByOwner)?;
     }
+
     let newest = identity(record, server_name);
     let is_new = layout.owner_link_pending().exists();
     let is_local = server_name.addr.parse().is_ok_and(|addr: SocketAddr| addr.ip().is_loopback());
@@ -478,6 +493,7 @@ fn make_server(
         let is_replaced = !is_new && files::read(&server.key()).ok() != old_key;
         note.or_else(|| is_replaced.then(|| key_pair::new_key_note(&server, &server_name.name)))
     };
+
     if let Some(note) = note {
         // Printed here because `up` also creates clusters through this function.
         print_err(note);
@@ -498,6 +514,7 @@ fn write_client(layout: &Layout, authority: &Authority, record: &Record) -> Resu
     if layout.client().exists() {
         return Ok(());
     }
+
     let client = record::ClientFile {
         cluster: record.cluster,
         authority: authority.fingerprint(),

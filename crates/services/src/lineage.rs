@@ -67,6 +67,7 @@ impl Lineage {
         if !files::exists(&file)? {
             return Ok(Self::default());
         }
+
         serde_json::from_str(&files::read(&file)?).map_err(|error| {
             FileError::new(&file, "reading")(std::io::Error::other(format!(
                 "{error}; copy this file from another server"

@@ -51,6 +51,7 @@ pub(crate) fn start(name: &ServerName, config: &LogConfig) -> io::Result<()> {
         .with_target(false)
         // Otherwise it would report write errors on standard error, and panic when that fails too.
         .log_internal_errors(false);
+
     // An error means that a logger is already installed.
     let begun = match config.format {
         LogFormat::Human => {
@@ -77,9 +78,11 @@ pub(crate) fn start(name: &ServerName, config: &LogConfig) -> io::Result<()> {
             lines.try_init().map(|()| set)
         }
     };
+
     let Ok(set_filter) = begun else { return Ok(()) };
     let level = Mutex::new(config.level.clone());
     let _ = LOG.set(Log { server: name.clone(), format, level, set_filter, queue });
+
     // The default hook writes to standard error directly.
     std::panic::set_hook(Box::new(|panic| {
         let thread = std::thread::current();

@@ -119,6 +119,7 @@ async fn command(link: &mut ControlConnection, context: &OperatorContext) -> std
             return link.reply(&Reply::Error(reason)).await;
         }
     };
+
     match command {
         Command::Drain { limit_ms, otherwise } => {
             drain::drain(link, &context.inbox, Duration::from_millis(limit_ms), otherwise).await
@@ -237,6 +238,7 @@ async fn send_owner_link(
     let Some(now_ms) = context.inbox.request(|replica, now| replica.time_ms(now)).await else {
         return link.reply(&Reply::Error("the server is stopping".into())).await;
     };
+
     let links = OwnerLinks { url: context.web.cluster_url(), ..context.ownership.clone() };
     let reply = match create(&links, now_ms) {
         Ok(created) => {
@@ -272,10 +274,12 @@ async fn send_backup(
         return link.reply(&Reply::Error("the server is stopping".into())).await;
     };
     link.reply(&Reply::Bytes).await?;
+
     // Scheduled backups use this socket too. They would hide an operator's among their entries.
     if !link.is_from_own_process() {
         context.audit(AuditAction::BackupStarted, if with_keys { "--with-keys" } else { "" }).await;
     }
+
     tracing::info!(logs = held.vector.len(), with_keys, "backup started");
     let files = FileFolder::in_data_folder(&context.reloader.config().data);
     let mut pieces =
@@ -283,6 +287,7 @@ async fn send_backup(
     while let Some(piece) = pieces.recv().await {
         link.stream.write_all(&piece).await?;
     }
+
     link.stream.shutdown().await?;
     tracing::info!("backup finished");
     Ok(())

@@ -63,6 +63,7 @@ impl Previews {
             if own >= USER_FETCHES_MAX || self.recent.len() >= FETCHES_MAX {
                 continue;
             }
+
             self.recent.push_back((Instant::now(), request.message.account));
             let inbox = self.inbox.clone();
             let shared = self.shared.clone();
@@ -170,6 +171,7 @@ async fn get(tls: &Tls, url: &Url) -> Result<Fetched, FetchError> {
     if allowed.is_empty() {
         return Err(FetchError::NotAllowed);
     }
+
     let stream = connect(allowed).await?;
     let request = Request::get(&url[Position::BeforePath..Position::AfterQuery])
         .header(HOST, &url[Position::BeforeHost..Position::AfterPort])
@@ -193,11 +195,13 @@ async fn read(response: Response<Incoming>) -> Result<Fetched, FetchError> {
     if !head.status.is_success() {
         return Err(FetchError::Status(head.status));
     }
+
     let content_type = header(CONTENT_TYPE)
         .filter(|kind| kind.to_ascii_lowercase().contains("html"))
         .ok_or(FetchError::NotHtml)?;
     let is_gzip = header(hyper::header::CONTENT_ENCODING)
         .is_some_and(|coding| coding.to_ascii_lowercase().contains("gzip"));
+
     let mut has_title = false;
     let mut bytes = Vec::new();
     while bytes.len() < PAGE_BYTES_MAX

@@ -89,9 +89,11 @@ impl PushSender {
             replica
                 .enable_push(PushSettings::new(vapid.public_key(), settings.extra_hosts.clone()));
         }
+
         for result in ["accepted", "gone", "failed"] {
             counts.get_or_create(&[("result", result)]).inc_by(0);
         }
+
         let client = Client::trusting(stored.get(PUSH_CA).unwrap_or_default());
         Ok(Self(Arc::new(Inner {
             config: config.clone(),
@@ -123,6 +125,7 @@ impl PushSender {
         {
             *self = new;
         }
+
         while let Some(push) = replica.poll_push() {
             tokio::spawn(self.0.clone().send(push));
         }
@@ -167,6 +170,7 @@ impl Inner {
                 .map_err(|error| (PushOutcome::Rejected, error.to_string()))?,
             None => self.request(push, &endpoint)?,
         };
+
         let response = tokio::time::timeout(ATTEMPT_LIMIT, self.client.send(&endpoint, request));
         let mut response =
             response.await.unwrap_or_else(|_| Err((PushOutcome::Failed, "timed out".into())));
@@ -184,6 +188,7 @@ impl Inner {
                 self.rejections.record(&endpoint.authority, PushOutcome::Accepted, Instant::now())
             }
         }
+
         // The rest of the URL is a secret.
         response.map_err(|(outcome, reason)| (outcome, format!("{}: {reason}", endpoint.authority)))
     }
@@ -197,6 +202,7 @@ impl Inner {
                 EncryptError::TooLong => (PushOutcome::Rejected, error.to_string()),
                 EncryptError::Crypto => failed(&error),
             })?;
+
         let authorization = self.vapid.authorization(&endpoint.authority, SystemTime::now());
         let mut request = Request::post(&endpoint.path);
         let urgent =
@@ -204,6 +210,7 @@ impl Inner {
         if let Some(topic) = payload::topic(&push.subscription, push.message.room, urgent) {
             request = request.header("topic", topic);
         }
+
         request
             .header(HOST, endpoint.authority.to_string())
             .header(AUTHORIZATION, authorization.map_err(|error| failed(&error))?)

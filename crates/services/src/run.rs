@@ -144,6 +144,7 @@ fn run(config: Config, peers: Option<Peers>, web_files: WebFiles) -> Result<(), 
         systemd::notify_ready();
         return retire(&config);
     }
+
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(threads::CoreShare::of(&config).threads())
         .enable_all()
@@ -160,11 +161,13 @@ fn run(config: Config, peers: Option<Peers>, web_files: WebFiles) -> Result<(), 
                 running.peer_problem.clone(),
             ));
         }
+
         last_resources = Some(Arc::clone(&running.last_resources));
         signals.forward_to(running.inbox.clone(), running.reloader.clone(), drain_limit);
         systemd::notify_ready();
         running.finish().await
     });
+
     shut_down(runtime);
     drop(last_resources);
     done
@@ -175,6 +178,7 @@ fn retire(config: &Config) -> Result<(), RunError> {
     if let Err(error) = as_owner_of(&config.data, || authority::delete_keys(config)) {
         tracing::error!("delete this server's keys by hand: {error}");
     }
+
     tracing::info!(
         "stopped: this server has been removed from the cluster. Its messages are still in {}; \
          `chatty-server join` adds it again",
@@ -532,6 +536,7 @@ impl RunningServer {
         let ended = (&mut self.driver).await;
         self.sources.shutdown().await;
         self.endpoint.close("the server is stopping");
+
         // Peers that miss the close will time out.
         let _ = self.endpoint.wait_idle(CLOSE_LIMIT).await;
         let status = self.cluster.borrow().status;

@@ -107,6 +107,7 @@ impl SearchIndex {
                     None
                 }
             };
+
         self.store.with_view(|view| match candidates {
             Some(keys) => search::check(view, query, keys.newest_first().map(Ok), CANDIDATES_MAX),
             None => search::scan(view, query),

@@ -147,6 +147,7 @@ impl SingleSignOn {
             self.demand.notify_waiters();
             _ = tokio::time::timeout(PROBE_WAIT, probes.changed()).await;
         }
+
         // Earlier settings may admit other people.
         self.last_probe.borrow().clone().filter(|probe| probe.values == values)
     }

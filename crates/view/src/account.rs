@@ -229,6 +229,7 @@ impl Account {
         // Any earlier failure was already shown where it was requested.
         self.state.status = RequestStatus::Idle;
         self.state.security.refusal = None;
+
         match action {
             AccountAction::Security(action) => {
                 if let Err(failure) =
@@ -464,11 +465,13 @@ impl Account {
         if then == Refresh::Mailing && self.continue_mailing(session) {
             return;
         }
+
         self.state.status = RequestStatus::Done;
         self.renewals += u64::from(then == Refresh::Account);
         if let Refresh::RoomsWithout(deleted) = then {
             self.state.rooms.retain(|room| room.id != deleted);
         }
+
         if then == Refresh::People && self.administration.accounts.is_in_use() {
             self.administration.accounts.reload(&mut self.state.accounts, session);
         } else {
@@ -489,6 +492,7 @@ impl Account {
         {
             return;
         }
+
         if let Some(DeviceList { devices }) = ListDevices::response_in(update) {
             state.devices = devices.into_iter().map(Into::into).collect();
         } else if let Some(info) = ChatInfo::read(update) {
@@ -526,11 +530,13 @@ impl Account {
             for reason in people.iter_mut().filter_map(|user| user.suspended.as_mut()) {
                 *reason = translate_reason(session.client(), reason, None);
             }
+
             let rooms: Vec<RoomSummary> = rooms.into_iter().map(Into::into).collect();
             let account = |people: Option<&UserSummary>| people.map(|user| user.account);
             if !people.is_empty() && account(people.first()) <= account(state.users.last()) {
                 state.users.clear();
             }
+
             state.users.extend(people);
             let id = |rooms: Option<&RoomSummary>| rooms.map(|room| room.id);
             if !rooms.is_empty() && id(rooms.first()) <= id(state.rooms.last()) {

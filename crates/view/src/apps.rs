@@ -86,6 +86,7 @@ fn find_click<'a>(
         {
             return Ok(click);
         }
+
         let same = clicks(entry).filter(|(_, target)| target.words.to_lowercase() == typed);
         let labels = same.map(|(_, target)| target.label).collect::<Vec<_>>().join(", ");
         if !labels.is_empty() {
@@ -129,6 +130,7 @@ impl Apps {
         let is_of_app = blocks::is_of_app(entry);
         let drawn =
             entry.layout.as_ref().filter(|layout| self.has_forms && blocks::adds_to_text(layout));
+
         let in_text = entry.layout.as_ref().filter(|layout| {
             let is_in_row = |block: &_| {
                 matches!(
@@ -140,6 +142,7 @@ impl Apps {
                 layout.blocks().any(is_in_row) || layout.controls().count() > buttons.len();
             self.is_wanted && !self.has_forms && is_of_app && needs_rows
         });
+
         let shown = AppEntry {
             is_private: entry.private.is_some(),
             parts: drawn.map(|layout| blocks::parts(layout, names, &[], None)),
@@ -163,6 +166,7 @@ impl Apps {
             _ if is_built_in(word) => return None,
             _ => (None, (word, rest)),
         };
+
         let command = command.to_lowercase();
         let has_it = |app: &&AppInfo| {
             app.commands.contains(&command)
@@ -228,6 +232,7 @@ impl Apps {
         else {
             return;
         };
+
         let is_earlier = |entry: &&RawEntry| {
             entry
                 .private
@@ -236,6 +241,7 @@ impl Apps {
         };
         let earlier = timeline.newest_first().find(is_earlier).map(|entry| entry.id);
         earlier.into_iter().for_each(|id| _ = timeline.remove(id));
+
         if !reply.text.is_empty() {
             let who = Some((reply.app, reply.nick.clone()));
             let buttons = reply.buttons.clone();
@@ -262,6 +268,7 @@ impl Apps {
         let Some(mut entry) = conversation.timeline.newest_first().find(is_reply).cloned() else {
             return;
         };
+
         conversation.timeline.remove(entry.id);
         entry.layout = Some(Arc::new(view.content.layout.clone()));
         entry.private_view = Some(Box::new(view));
@@ -314,6 +321,7 @@ impl Apps {
                 )),
             },
         };
+
         match outcome {
             Ok(()) => composer.set_draft(String::new(), conversations, session),
             Err(text) => conversations.show_note(conv, EntryKind::Error, text, session),
@@ -449,6 +457,7 @@ impl Apps {
                 refusal: details.refusal,
             })
         };
+
         let draft_recipient = match self.parse(composer.draft(conversations)) {
             Some(AppInput::Command(apps, ..)) if apps.len() == 1 => Some(apps[0].name.clone()),
             _ => None,
@@ -462,6 +471,7 @@ impl Apps {
             .surfaces
             .iter()
             .filter(|(_, surfaces)| surfaces.has_home || !surfaces.shortcuts.is_empty());
+
         AppsState {
             forms: self.views.render_forms(),
             home: self.views.render_home(),

@@ -104,6 +104,7 @@ impl Calls {
         self.all.retain(|room, _| {
             !list.is_complete || list.calls.iter().any(|call| call.room == *room)
         });
+
         for call in list.calls {
             let room = call.room;
             let has_me = call.participants.iter().any(|participant| participant.account == me);
@@ -112,19 +113,23 @@ impl Calls {
             {
                 *started_ms = Some(call.started_ms);
             }
+
             let earlier = self.all.remove(&room).map(|known| (known.was_answered, known.declined));
             if has_me {
                 let joined = Reaction { started_ms: call.started_ms, is_declined: false };
                 self.reactions.insert(room, joined);
             }
+
             if !call.participants.is_empty() {
                 let reaction =
                     self.reactions.get(&room).filter(|known| known.started_ms == call.started_ms);
+
                 // The caller's server may have missed it.
                 if earlier.is_none() && reaction.is_some_and(|reaction| reaction.is_declined) {
                     let decline = DeclineCall::new(room);
                     session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &decline);
                 }
+
                 let (was_answered, declined) = earlier.unwrap_or_default();
                 self.all.insert(
                     room,
@@ -300,6 +305,7 @@ impl Calls {
                 },
             lacks_audio: participant.throttle == Throttle::NoAudio,
         };
+
         let summary = |known: &KnownCall| {
             let Call { room, started_ms, ref participants, .. } = known.call;
             let conversation = conversations.in_room(room, session)?;
@@ -315,6 +321,7 @@ impl Calls {
                 declined: known.declined.clone(),
             })
         };
+
         CallsState {
             is_enabled: self.is_enabled,
             attachment: session.client().server().map(|_| self.attachment),

@@ -92,6 +92,7 @@ impl ChangeQueue {
         self.queued.retain(|queued| {
             !(queued.message == message && queued.id.is_none() && is_replaced(&queued.change))
         });
+
         let conv = conv.into();
         self.queued.push(Queued {
             account,
@@ -118,6 +119,7 @@ impl ChangeQueue {
         let Some(at) = self.queued.iter().position(|queued| queued.ticket == Some(ticket)) else {
             return false;
         };
+
         let is_retried = failure.is_some_and(is_temporary);
         if is_retried {
             self.queued[at].ticket = None;

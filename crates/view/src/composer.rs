@@ -96,6 +96,7 @@ impl Composer {
             ahead.draft = text;
             return;
         }
+
         let conversation = conversations.active_mut();
         let draft = conversation.map_or(&mut self.initial_draft, |conversation| {
             conversation.is_confirming &= conversation.draft == text;
@@ -124,6 +125,7 @@ impl Composer {
         let active = active.map(|(conv, c)| (conv, c.name.clone()));
         // Never save a password that is being typed.
         let is_saved = |draft: &str| !draft.is_empty() && password_at(draft).is_none();
+
         // Until a server has a text that is being scheduled, a restart brings it back as a draft.
         let draft_of = |conv: ConversationId, conversation: &Conversation| {
             let pending = session
@@ -136,10 +138,12 @@ impl Composer {
                 .map(str::to_owned)
                 .reduce(join_drafts)
         };
+
         let drafts = conversations
             .iter()
             .filter_map(|(conv, c)| draft_of(*conv, c).map(|text| (*conv, c.name.clone(), text)))
             .collect();
+
         let rooms = conversations.iter().filter_map(|(conv, c)| match conv {
             ConversationId::Room(room)
                 if conversations.active_id() == Some(*conv)
@@ -150,6 +154,7 @@ impl Composer {
             }
             _ => None,
         });
+
         let rooms = rooms.collect();
         let me = session.my_name().to_owned();
         let people = recent_partners(conversations);
@@ -162,6 +167,7 @@ impl Composer {
                 ConversationId::Room(room) => closed_groups.push(room),
             }
         }
+
         let opened_groups = conversations.opened_groups().iter().copied().collect();
         let replies = conversations.iter().filter_map(|(conv, c)| {
             let reply = c.lasting_reply();
@@ -174,6 +180,7 @@ impl Composer {
                 threads,
             })
         });
+
         let replies = replies.collect();
         let urgent =
             conversations.iter().filter(|(_, c)| c.is_draft_urgent && is_saved(c.lasting_draft()));

@@ -115,6 +115,7 @@ impl ConnectionTracker {
         if self.is_attached {
             return ConnectionState::Connected;
         }
+
         let since = self.since.unwrap_or(now);
         let elapsed_ms = u64::try_from(now.since(since).as_millis()).unwrap_or(u64::MAX);
         ConnectionState::Connecting {

@@ -147,20 +147,24 @@ impl Conversations {
         for (conv, name, draft) in saved.drafts {
             self.get_or_insert(conv, &name).draft = draft;
         }
+
         for replies in saved.replies {
             let conversation = self.get_or_insert(replies.conversation.into(), &replies.name);
             conversation.composer_mode = replies.reply.map(Mode::Reply);
             conversation.thread_drafts = replies.threads;
         }
+
         if let Some((conv, name)) = saved.active {
             self.get_or_insert(conv, &name);
             self.active = Some(conv);
         }
+
         for conv in saved.urgent {
             if let Some(conversation) = self.listed.get_mut(&conv.into()) {
                 conversation.is_draft_urgent = true;
             }
         }
+
         for room in saved.names.rooms {
             if let Some(conversation) = self.listed.get_mut(&ConversationId::Room(room)) {
                 conversation.has_its_id = true;

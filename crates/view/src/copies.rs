@@ -34,6 +34,7 @@ fn annotate(
             has_changed |= entry.annotate(annotations);
         }
     }
+
     if let Some(Some(entry)) = conversation.referenced.get_mut(&message) {
         has_changed |= entry.annotate(annotations);
     }
@@ -50,6 +51,7 @@ fn remove_copies(
     if session.has_activity() {
         conversations.keep_thread_of(conv, message);
     }
+
     let unsent = session.client().ticket_of(message.mid).filter(|_| message.author == session.me());
     let Some(conversation) = conversations.get_mut(&conv) else { return };
     conversation.timelines_mut().for_each(|timeline| timeline.delete(message));
@@ -58,6 +60,7 @@ fn remove_copies(
     if let Some(ticket) = unsent {
         conversation.timeline.take_outgoing(ticket);
     }
+
     let timeline = &conversation.timeline;
     let has_lost_position =
         timeline.below() == NewerEntries::Evicted && timeline.newest().is_none();
@@ -68,6 +71,7 @@ fn remove_copies(
             tr!("view-edited-message-deleted", "The message that you were editing was deleted.");
         conversations.show_note(conv, EntryKind::Info, text, session);
     }
+
     if has_lost_position {
         navigation.jump_to_latest(conv, conversations, session);
     }
@@ -87,6 +91,7 @@ impl Messages {
         let details = line.event.details();
         let annotations = details.annotations.unwrap_or_default();
         conversations.mark_changed(search.update_hit(message, &annotations));
+
         let Some(conv) = session.conversation_of(line) else { return };
         let conversation = conversations.get(&conv);
         if conversation.is_some_and(|c| c.referenced.get(&message.into()) == Some(&None)) {
@@ -96,6 +101,7 @@ impl Messages {
             }
             conversations.mark_changed(true);
         }
+
         // The user's own copy does not know whom the server found in it.
         if details.attention != Default::default() {
             for timeline in conversations.get_mut(&conv).into_iter().flat_map(|c| c.timelines_mut())
@@ -120,6 +126,7 @@ impl Messages {
         if annotations.is_deleted {
             return self.on_deleted(*message, navigation, search, conversations, session);
         }
+
         search.update_hit(*message, annotations);
         let Some(conv) = conversations.showing(*message, session) else { return };
         annotate(conv, (*message).into(), annotations, conversations);
@@ -178,6 +185,7 @@ impl Messages {
         if let Some(account) = stale.erased {
             self.on_erased(account, navigation, search, conversations, session);
         }
+
         let affected = match stale.room {
             Some(room) => conversations.in_room(room, session).into_iter().collect::<Vec<_>>(),
             None => conversations.iter().map(|(conv, _)| *conv).collect(),

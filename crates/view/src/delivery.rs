@@ -57,6 +57,7 @@ impl Conversations {
             if conversation.timelines().all(|timeline| timeline.message(sent).is_none()) {
                 conversation.add_to_thread(key, &entry);
             }
+
             // A message from an earlier run gets no echo, and may have been edited or deleted since.
             if has_annotations {
                 conversation.staleness.insert(sent);
@@ -134,18 +135,22 @@ impl Conversations {
                 session,
             );
         }
+
         let me = session.me();
         let mid = session.client().given_up(ticket);
         let Some(conversation) = self.get_mut(&conv) else { return };
+
         if let Some(mut entry) = conversation.timeline.take_outgoing(ticket) {
             entry.state = match failure {
                 Failure::Refused(_, reason) => DeliveryState::Rejected(reason.clone()),
                 failure => DeliveryState::Unconfirmed(translate(&failure)),
             };
+
             // Its correction is urgent too.
             conversation.is_draft_urgent |=
                 entry.is_urgent && matches!(failure, Failure::Refused(..));
             entry.mid = mid.or(entry.mid);
+
             // The journal still has the messages of a session that has ended.
             entry.has_unsaved_text = *failure != Failure::Ended
                 && (!session.client().is_ended() || session.has_given_up_journal());
@@ -153,6 +158,7 @@ impl Conversations {
             let open = conversation.thread.as_ref().map(|thread| thread.root);
             let is_hidden = entry.only_in_thread().is_some_and(|root| Some(root) != open);
             conversation.timeline.note(entry);
+
             if is_hidden && session.has_activity() {
                 let text = if failure.is_certain() {
                     tr!(

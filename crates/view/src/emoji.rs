@@ -54,6 +54,7 @@ pub(crate) fn replace_shortcodes(text: &str) -> String {
             rest = after;
             continue;
         }
+
         let code = rest.trim_start_matches('`');
         let length = match &rest[..rest.len() - code.len()] {
             "" => 1,

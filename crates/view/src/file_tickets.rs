@@ -150,6 +150,7 @@ impl Tickets {
                 FileState::Uploading => FileStatus::Uploading,
                 _ => FileStatus::Incomplete,
             };
+
             match file.state {
                 FileStatus::Replicated => file.due = now + RENEW_AFTER,
                 FileStatus::Uploading => {
@@ -166,6 +167,7 @@ impl Tickets {
         if self.files.len() > wanted.len() + SPARE_MAX {
             self.files.retain(|(message, _)| wanted.contains(message));
         }
+
         let mut batch: Vec<Identity> = Vec::new();
         for message in wanted {
             let file = self.entry(*message);

@@ -44,6 +44,7 @@ impl Files {
             entry.message().map(|message| session.identity(conv, message));
         (file.ticket, file.state) = self.tickets.get(message);
         file.upload = self.upload_of(entry.id, message);
+
         if let Some(upload) = &file.upload
             && !matches!(file.state, FileStatus::Stored | FileStatus::Replicated)
         {

@@ -101,10 +101,12 @@ impl Follower {
         let ConversationsUpdate { conversations: listed, gone, read_upto, later } = list;
         let left = CONVERSATIONS_MAX.saturating_sub(self.awaited.len());
         self.awaited.extend(later.into_iter().take(left));
+
         for listing in listed {
             if listing.newest.is_some() {
                 conversations.forget_opened(listing.room);
             }
+
             let is_awaited = self.awaited.remove(&listing.room);
             let (conv, name) = match &listing.with {
                 ConversationKind::Room { name, .. } => (ConversationId::Room(listing.room), name),
@@ -116,10 +118,12 @@ impl Follower {
             if listing.unread == 0 && conversations.closed().contains(&conv) {
                 continue;
             }
+
             conversations.on_room_renamed(conv, name, session);
             let conversation = conversations.get_or_insert(conv, name);
             conversation.name.clone_from(name);
             conversation.has_its_id = true;
+
             if let ConversationKind::Room {
                 door: join_policy,
                 rank,
@@ -135,6 +139,7 @@ impl Follower {
                     Some(ErrorReason::CannotWrite),
                 );
             }
+
             let counts = &mut conversation.counts;
             let has_more = listing.mentions > counts.mentions;
             counts.unread = listing.unread;
@@ -146,20 +151,24 @@ impl Follower {
                 read_upto.iter().find(|upto| upto.room == listing.room).cloned();
             let is_later = conversation.last < last;
             conversation.last = conversation.last.max(last);
+
             // It was gone and is listed again, so the user rejoined on another device.
             let was_removed = matches!(conversation.status, ConversationStatus::Removed(_));
             let is_back = was_removed && conversation.listed_at.is_none();
             if is_back {
                 conversation.status = ConversationStatus::Listed;
             }
+
             let is_known = conversation.listed_at.replace(last_ticket) > Some(LISTED_BY_CACHE);
             if is_back && conversations.active_id() == Some(conv) {
                 conversations.open(conv, session);
             }
+
             // For rooms that are not open here, this is the only source of notifications. A room's
             // first update describes earlier messages. The next server resends everything, and only
             // what the previous one did not know is new.
             let is_first = self.following != Following::Yes || is_awaited;
+
             // A group conversation is listed by its first message, and again after it was closed.
             let has_appeared = listing.room.is_conversation() && !is_first;
             let is_news = has_appeared || is_known && (is_later || !is_first);
@@ -170,6 +179,7 @@ impl Follower {
                 (true, ConversationId::Room(_)) => has_more,
                 (true, ConversationId::Person(_)) => false,
             };
+
             let is_open =
                 conversations.get(&conv).is_some_and(|c| c.status == ConversationStatus::Open);
             let is_wanted =
@@ -186,6 +196,7 @@ impl Follower {
                 reading.notify(conv, LastMessage { nick, text, ..newest }, outputs, conversations);
             }
         }
+
         if !gone.is_empty() {
             let me = session.me();
             gone.iter().for_each(|room| conversations.forget_opened(*room));

@@ -104,10 +104,12 @@ impl Navigation {
                 && conversations.active_id() != Some(**conv)
                 && (has_mentions || !preferences.is_silenced(**conv, session))
         });
+
         let next = with_news.min_by_key(|(conv, c)| (counts(conv, c).1 == 0, c.counts.first));
         let next = next.map(|(conv, _)| *conv);
         let back = self.back_to.filter(|_| follower.knows_all_unread());
         let to = next.or(back)?;
+
         // Returning clears the way back.
         let back_to = next.and(self.back_to.or(conversations.active_id()));
         Some(UnreadStep { to, back_to })

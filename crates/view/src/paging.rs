@@ -67,6 +67,7 @@ impl Paging {
                 let Some(timeline) = conversations.get(&conv).map(|room| &room.timeline) else {
                     return;
                 };
+
                 // An alert that fires after the click stays open, unless the timeline's end isn't loaded anyway.
                 let is_at_end = timeline.below() == NewerEntries::Nothing;
                 let upto = timeline.newest().filter(|_| is_at_end).unwrap_or(Key::MAX);
@@ -120,6 +121,7 @@ pub(crate) fn render<'a>(
         needs_my_acknowledgement: is_open,
         ..Urgency::default()
     });
+
     shown.alert = Some(Box::new(AlertCard {
         state: match alert.state(&entry.reactions) {
             State::Firing => AlertState::Firing,

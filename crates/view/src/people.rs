@@ -189,6 +189,7 @@ impl People {
             }
             self.on_changed(session);
         }
+
         if self.can_fetch(session) {
             self.profiles.advance(pinned(conversations, session), session);
             self.searches.advance(session);

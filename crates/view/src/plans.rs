@@ -214,6 +214,7 @@ impl Plans {
             let author = session.author_of(&entry)?;
             let link = link::format(message);
             let time_ms = entry.time_ms;
+
             let text = entry.preview();
             Some((
                 message,
@@ -230,6 +231,7 @@ impl Plans {
             ))
         };
         self.reminders = list.reminders.into_iter().filter_map(item).collect();
+
         let waited =
             self.scheduled.iter().flatten().filter(|scheduled| scheduled.failure.is_none());
         let waited: BTreeSet<_> = waited.map(|scheduled| scheduled.message).collect();
@@ -247,6 +249,7 @@ impl Plans {
                 ..Notification::default()
             });
         }
+
         self.scheduled = Some(list.scheduled);
         self.access_end = self.next_access_end.take();
         self.check_at = Some(session.now());
@@ -265,6 +268,7 @@ impl Plans {
         if self.check_at.is_none_or(|at| now < at) {
             return false;
         }
+
         let mut has_changed = false;
         let notified = std::mem::take(&mut self.notified);
         for (message, item) in self.reminders.iter_mut().filter(|(_, item)| item.at_ms <= now_ms) {
@@ -275,6 +279,7 @@ impl Plans {
             if is_news && !preferences.notifications.is_quiet(session) {
                 let text =
                     tr!("view-reminder", "Reminder: {text}", text = shown_text(item, preferences));
+
                 // Front ends show only one notification at a time for each conversation.
                 let mut waiting =
                     self.notifications.iter_mut().filter(|other| other.link.is_some());
@@ -282,6 +287,7 @@ impl Plans {
                     first.text = format!("{} · {text}", first.text);
                     continue;
                 }
+
                 self.notifications.push(Notification {
                     conversation: item.conversation,
                     name: item.name.clone(),
@@ -293,6 +299,7 @@ impl Plans {
                 });
             }
         }
+
         let next_ms = self
             .reminders
             .iter()
@@ -368,6 +375,7 @@ impl Plans {
             ));
             return;
         };
+
         let conv = conversation_of(&old);
         let content = &old.content;
         let next = replacement.map(|(text, at_ms)| {
@@ -382,6 +390,7 @@ impl Plans {
                 session,
             ))
         });
+
         // Its text would have nowhere to go if the new one were refused.
         if next.is_some() && !conversations.contains_key(&conv) {
             self.status = RequestStatus::Failed(tr!(
@@ -390,6 +399,7 @@ impl Plans {
             ));
             return;
         }
+
         match next {
             // The original stays until its replacement has been accepted.
             Some(next) if next.at_ms != 0 => {
@@ -437,6 +447,7 @@ impl Plans {
                         .map(|warning| translate(&warning)),
                 }
             });
+
         let drafts = conversations.iter().flat_map(|(conv, conversation)| {
             let threads = conversation
                 .thread_drafts
@@ -452,6 +463,7 @@ impl Plans {
                 },
             )
         });
+
         Some(PlansState {
             reminders: self.reminders(messages, conversations, session).collect(),
             scheduled: scheduled.collect(),

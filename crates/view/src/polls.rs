@@ -78,6 +78,7 @@ impl Polls {
                 .or(current)
                 .into_iter()
                 .flat_map(|list| &list.users);
+
             PollOption {
                 text: (*text).to_owned(),
                 spans: spans(text, names).into_iter().map(Into::into).collect(),
@@ -129,6 +130,7 @@ pub(crate) fn act(action: PollAction, conversations: &mut Conversations, session
     let (message, Some(poll)) = (session.identity(conv, message), poll_of(entry)) else {
         return;
     };
+
     match action {
         PollAction::Toggle(_, nth) if usize::from(nth) < poll.options.len() => {
             let kept = if poll.is_multiple { u16::MAX } else { 1 << nth };

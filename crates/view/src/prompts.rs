@@ -82,6 +82,7 @@ impl Prompts {
             shown.title != title || shown.reason != reason || *action != retry
         });
         self.last_id += 1;
+
         self.failures.push((
             FailedAction {
                 id: self.last_id,

@@ -90,6 +90,7 @@ impl Push {
         if self.sent_for == current || session.client().server().is_none() {
             return;
         }
+
         self.sent_for = current;
         if let Some(subscription) = self.subscription.clone() {
             let request = SubscribePush::new(subscription);

@@ -165,6 +165,7 @@ fn fill(quotation: &mut Quotation, message: Identity, quoted: &RawEntry, sources
             vec![TextSpan::Text(quoted.summary())]
         }
     };
+
     let conv = ConversationId::Room(message.room);
     let has_name = !conv.is_group_conversation() && sources.session.imported.state(conv).is_none();
     quotation.room =

@@ -132,6 +132,7 @@ impl Reading {
         if timeline.is_cached() {
             return None;
         }
+
         // A marker covers everything before it, also what the user has jumped over.
         let has_jumped = if session.has_activity() {
             navigation.holds_reading()
@@ -182,12 +183,14 @@ impl Reading {
             conversation.late = None;
             conversation.marked = None;
         }
+
         let is_news =
             conversation.read.is_none_or(|read| read < key) || conversation.marked.is_none();
         conversation.read = conversation.read.max(Some(key));
         if is_news && session.has_activity() {
             conversation.remember_read_logs();
         }
+
         if conversation.read >= conversation.counts.newest && conversation.counts.unread > 0 {
             conversation.counts.clear();
             conversations.mark_changed(true);
@@ -246,6 +249,7 @@ impl Reading {
         if conversation.notified_at.is_some_and(|at| key <= at) {
             return;
         }
+
         conversation.notified_at = Some(key);
         let name = conversation.name.clone();
         outputs.push_back(Output::Notify(Notification {
@@ -265,6 +269,7 @@ pub(crate) fn send_marks(conversations: &mut Conversations, session: &mut Sessio
     if session.client().server().is_none() {
         return; // sent on the next connection
     }
+
     let me = session.me();
     let now = session.now();
     let has_activity = session.has_activity();
@@ -272,12 +277,14 @@ pub(crate) fn send_marks(conversations: &mut Conversations, session: &mut Sessio
     for (conv, conversation) in conversations.iter_mut() {
         let is_reported =
             conversation.marked.is_some_and(|(key, _)| Some(key) >= conversation.read);
+
         // Servers count everything before a marker as read, so late messages must be seen
         // first.
         let has_jumped = conversation.timeline.is_detached() && !has_activity;
         if is_reported || conversation.late.is_some() || has_jumped {
             continue;
         }
+
         let room = room_of(*conv, me);
         let keys =
             if has_activity { conversation.read_logs.clone() } else { conversation.to_mark() };
@@ -287,6 +294,7 @@ pub(crate) fn send_marks(conversations: &mut Conversations, session: &mut Sessio
         }
         conversation.marked = conversation.read.map(|read| (read, now));
     }
+
     for shown in shown.chunks(chatty_protocol::session::MARKS_MAX) {
         let conv = ConversationId::Room(RoomId::new(0));
         let shown = shown.to_vec();

@@ -115,6 +115,7 @@ impl Reports {
                 let Some((message, (recipients, _))) = self.prepared.zip(recipients) else {
                     return;
                 };
+
                 self.filing = RequestStatus::Pending;
                 let purpose = RequestPurpose::Report(ReportRequest::File(message));
                 session.request_feature(
@@ -134,6 +135,7 @@ impl Reports {
                 else {
                     return;
                 };
+
                 let room = by_id(message.room, &context.room_name.unwrap_or_default());
                 let purpose = RequestPurpose::Report(ReportRequest::Handle(message));
                 session.request(
@@ -147,6 +149,7 @@ impl Reports {
                 else {
                     return;
                 };
+
                 let suspend = Suspend { account, term: Term::ForGood, reason: String::new() };
                 session.request_feature(
                     NO_CONVERSATION,
@@ -237,6 +240,7 @@ impl Reports {
                 earlier.reports.push(summary);
                 continue;
             }
+
             let is_deleted = deleted.contains(message) || messages.deleted().contains(message);
             let returned = self.returned.iter().find(|returned| returned.message == *message);
             queue.push(ReportedMessage {

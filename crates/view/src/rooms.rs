@@ -238,6 +238,7 @@ impl Rooms {
         {
             return;
         }
+
         self.status = if self.refusals.is_empty() {
             RequestStatus::Done
         } else {

@@ -120,6 +120,7 @@ impl SavedState {
         let Ok((SavedDrafts { active, drafts }, rest)) = postcard::take_from_bytes(body) else {
             return Self::default();
         };
+
         let (names, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         let (closed_directs, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         let (opened_groups, rest) = postcard::take_from_bytes(rest).unwrap_or_default();

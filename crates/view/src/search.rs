@@ -90,6 +90,7 @@ impl Searcher {
                 {
                     *name = conversation.room_reference(room);
                 }
+
                 search.request = request;
                 self.open = Some(search);
                 self.request_hits(None, session);
@@ -145,6 +146,7 @@ impl Searcher {
             search.hits = Vec::new();
             search.is_incomplete = false;
         }
+
         // A request is repeated after a failover, so the same page may arrive twice.
         for hit in hits {
             if search.hits.iter().all(|other| other.message != hit.message) {
@@ -167,6 +169,7 @@ impl Searcher {
         let (Some(search), Some(edit)) = (&mut self.open, &annotations.edit) else {
             return false;
         };
+
         let is_outdated = |hit: &Hit| hit.message == message && hit.entry.edit < Some(edit.mid);
         let Some(at) = search.hits.iter().position(is_outdated) else { return false };
         let hit = &mut search.hits[at];
@@ -219,6 +222,7 @@ fn hit_of(
         matches.iter().filter_map(|range| Some(text.get(range.clone())?.to_owned())).collect();
     words.sort();
     words.dedup();
+
     let summary = entry.summary();
     let matches = if summary == text { matches } else { find_words(&summary, &words) };
     let shown = SearchMatch {
@@ -260,6 +264,7 @@ fn excerpt(text: &str, matches: &[Range<usize>]) -> Vec<TextSpan> {
             spans.push(TextSpan::Highlight(line(range.start..at)));
         }
     }
+
     spans.push(TextSpan::Text(line(at..end) + if end < text.len() { "…" } else { "" }));
     spans.retain(|span| !span.to_plain().is_empty());
     spans

@@ -365,6 +365,7 @@ impl Session {
                 })
                 .collect();
         }
+
         let seen = |ServerReachability { name, is_up }: &ServerReachability| ServerStatus {
             name: name.clone(),
             is_up: (*is_up && !self.connection.is_server_list_stale()) || list == Some(name),

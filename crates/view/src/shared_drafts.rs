@@ -49,6 +49,7 @@ impl Draft {
         if other.text.contains(&self.text) {
             return other.clone();
         }
+
         Self {
             text: join_drafts(self.text, other.text.clone()),
             reply: self.reply.or(other.reply),
@@ -96,12 +97,14 @@ pub(crate) fn take_drafts(saved: &mut SavedState) -> Drafts {
         reply: None,
         is_urgent: false,
     };
+
     let mut drafts = Drafts::new();
     let urgent = std::mem::take(&mut saved.urgent);
     for (conv, name, text) in saved.drafts.drain(..) {
         let draft = Draft { text, is_urgent: urgent.contains(&conv.into()), ..empty(conv, name) };
         drafts.insert(draft.key(), draft);
     }
+
     for replies in saved.replies.drain(..) {
         let main = empty(replies.conversation.into(), replies.name);
         for (root, ThreadDraft { text, reply, .. }) in replies.threads.iter().cloned() {

@@ -67,6 +67,7 @@ impl Typists {
         if status.as_ref().is_some_and(String::is_empty) {
             return self.stop(conv, account);
         }
+
         let until = session.now() + if status.is_some() { STATUS_LASTS } else { TYPING_LASTS };
         let new = Typist { conv, account, nick, status, until };
         let has_space = self.others.len() < TYPISTS_MAX;

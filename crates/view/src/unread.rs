@@ -67,6 +67,7 @@ impl Wanted {
                 limit: item.new_replies.clamp(1, MESSAGES_MAX).into(),
             })
             .collect();
+
         if latest > 0 {
             selections.push(Selection::RoomBefore { key: Key::MAX, limit: latest.into() });
         }
@@ -97,6 +98,7 @@ impl UnreadPage {
         else {
             return;
         };
+
         preview.tickets.retain(|other| *other != ticket);
         preview.received.extend(entries);
         if preview.tickets.is_empty() {

@@ -289,6 +289,7 @@ impl View {
         if self.composer.deadline().is_some_and(|at| at <= now) {
             self.keep();
         }
+
         self.messages.refresher.handle_timeout(now);
         self.changed |= self.typists.expire(now);
         self.changed |= self.apps.expire(now, &mut self.conversations, &self.session);
@@ -452,11 +453,13 @@ impl View {
             self.outputs.push_back(Output::Notify(notification));
             self.composer.save_later(&self.session);
         }
+
         self.advance_jump();
         if let Some(conv) = self.calls.take_linked(&self.conversations, &self.session) {
             self.changed = true;
             self.go_to(conv);
         }
+
         self.advance_attention();
         self.push.sync(self.follower.latest_request(), self.account.renewals(), &mut self.session);
         self.rooms.panel.advance(
@@ -464,6 +467,7 @@ impl View {
             &mut self.conversations,
             &mut self.session,
         );
+
         self.messages.refresh(&mut self.conversations, &mut self.session);
         self.files.advance_uploads(&self.messages, &mut self.conversations, &mut self.session);
         self.files.refresh_tickets(self.quotations.files(), &self.conversations, &mut self.session);
@@ -491,6 +495,7 @@ impl View {
                     {
                         reported = Some(line.key());
                     }
+
                     let translated = translate_event(self.session.client(), &event);
                     self.on_event(translated.clone());
                     self.account.observe(&translated, &self.session);
@@ -538,6 +543,7 @@ impl View {
         for (room, change) in std::mem::take(&mut saved.flags) {
             self.attention.items.flags.set(room, change);
         }
+
         self.plans.notified.extend(&saved.notified_reminders);
         let refused = std::mem::take(&mut saved.refused);
         self.conversations.restore(saved);

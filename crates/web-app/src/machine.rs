@@ -164,12 +164,14 @@ impl Machine {
     pub fn new(config: Config) -> Self {
         let Config { pages, seed, token, drafts, left, changes, cache, visitor } = config;
         let mut journal = left.as_deref().map(outbox::merge_journals);
+
         // What is written before a server has answered must not be sent by whoever logs in next.
         if let Some(journal) = journal.as_mut().filter(|journal| journal.account().is_none())
             && let Some(token) = Token::unverified(&token)
         {
             journal.apply(JournalRecord::Account(token.account));
         }
+
         let client = client::Config {
             seeds: pages.clone(),
             roam: pages.first().cloned().map_or(Roam::Anywhere, Roam::First),
@@ -180,6 +182,7 @@ impl Machine {
             timing: timing(),
             ..client::Config::default()
         };
+
         let landing = DEFAULT_ROOM.to_owned();
         let offline = OfflineData::new(cache, left.is_some().then_some(changes));
         let mut view = View::new(view::Config { client, seed, landing, kept: drafts })
@@ -188,6 +191,7 @@ impl Machine {
             .with_forms()
             .completing_markup()
             .with_offline_data(&offline);
+
         if !visitor.device.is_empty() {
             view = view.on_device(visitor.device);
         }
@@ -197,6 +201,7 @@ impl Machine {
         if let Some((_, purpose, secret)) = parts(&format!("#{}", visitor.link)) {
             view = view.by_link(purpose, secret);
         }
+
         let mut machine = Self {
             view,
             pages,
@@ -217,6 +222,7 @@ impl Machine {
             composers: view::Composers::default(),
             todo: VecDeque::new(),
         };
+
         if left.is_some_and(|left| left.len() > 1) {
             machine.save_outbox();
         }
@@ -239,6 +245,7 @@ impl Machine {
             action = Action::SetDraft(caption);
             self.todo.extend([HostCommand::Changed, HostCommand::PickFile]);
         }
+
         let now = self.at(now_ms);
         self.busy_until = now + ACTIVE_AFTER_INPUT;
         self.view.handle(now, view::Input::Action(action));
@@ -339,6 +346,7 @@ impl Machine {
         self.visibility = visibility;
         self.busy_until = now + ACTIVE_AFTER_INPUT;
         self.view.handle(now, view::Input::Visibility(visibility));
+
         // The connection may have died while the tab was hidden. Skip the probe if data is still
         // arriving, because on a slow link its response would queue behind that data.
         if visibility == Visibility::Visible && now.since(self.heard_at) >= RECENTLY_HEARD {
@@ -475,6 +483,7 @@ impl Machine {
         if self.now.since(self.token_at) >= TOKEN_SAVE_PERIOD {
             self.save_token();
         }
+
         if self.todo.is_empty() && self.view.composers() != self.composers {
             self.composers = self.view.composers().into_owned();
             return Some(HostCommand::ComposerChanged);

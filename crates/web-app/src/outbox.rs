@@ -67,6 +67,7 @@ pub(crate) fn merge_journals(left: &[Vec<u8>]) -> Journal {
         if one.is_empty() || (all.account().is_some() && all.account() != one.account()) {
             one = one.into_unowned();
         }
+
         one.account().into_iter().for_each(|account| all.apply(JournalRecord::Account(account)));
         for note in one.notes() {
             match note {

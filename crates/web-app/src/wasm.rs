@@ -284,6 +284,7 @@ impl Machine {
                 ("ended", vec![how.into(), reason.into()])
             }
         };
+
         let step: Array =
             std::iter::once(JsValue::from(JsString::from(what))).chain(with).collect();
         Some(JsValue::from(step).unchecked_into())

@@ -151,6 +151,7 @@ impl Explorer {
         for (setting, value) in [(EMAIL_HOST, "smtp.example"), (EMAIL_DELAY, "1")] {
             self.cluster.operate(0, |it, now| it.store_setting(now, setting, Some(value))).ok()?;
         }
+
         self.each::<SetEmail>(room, &[confirmed])?;
         let user = self.credential(confirmed).holder.account;
         for kind in
@@ -159,6 +160,7 @@ impl Explorer {
             self.pass(BETWEEN_STEPS);
             self.perform(0, None, kind, room, user)?;
         }
+
         self.each::<SetEmail>(room, &[unconfirmed])?;
         self.pass(BETWEEN_STEPS);
         Some(())

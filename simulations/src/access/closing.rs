@@ -149,6 +149,7 @@ impl Explorer {
             events.for_each(|entry| stored.extend(canaries_in(&entry.event.body)));
             disk.annotations.values().for_each(|it| stored.extend(canaries_in(&to_bytes(it))));
         }
+
         let known = self.knowledge(0);
         let rooms = known.state();
         let purged_ms = self.cluster.now_ms() - 10_000;
@@ -156,6 +157,7 @@ impl Explorer {
         let was_sent = |message: Identity| events().any(|entry| entry.event.mid == message.mid);
         let evidence = known.in_open_reports();
         stored.retain(|number| !evidence.contains(number));
+
         let gone = stored.into_iter().filter_map(|number| {
             let (is_gone, what) = match *self.model.canaries.get(&number)? {
                 Canary::Topic(room) | Canary::Key(room) if rooms.is_deleted(room) => {
@@ -193,6 +195,7 @@ impl Explorer {
             };
             (is_gone && is_purged).then_some(what)
         });
+
         let when = if is_purged { "a purge" } else { "20 seconds" };
         for what in gone.collect::<Vec<_>>() {
             self.report(Rule::Erasure, format!("{what} is stored after {when}"));

@@ -194,6 +194,7 @@ impl Cluster {
                 self.emails.push((n, email));
             }
         }
+
         let others = others.extract_if(.., |(_, output)| !matches!(output, Output::Close(..)));
         for (server, output) in others.collect::<Vec<_>>() {
             if let Output::CloseSession(id) | Output::DropSession(id) = output {
@@ -282,6 +283,7 @@ impl Cluster {
                 Item::Fact(update) => update.number == LoggedIn::NUMBER,
                 item => item.request() == id,
             });
+
             match response.map(|item| &**item) {
                 Some(Item::Refused(refused))
                     if refused.code == Code::Busy && self.is_open(session) =>

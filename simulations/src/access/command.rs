@@ -31,6 +31,7 @@ impl Explorer {
             let own = (first..first + seeds).skip(nth).step_by(threads);
             own.map(|seed| (seed, self.explore(seed))).collect::<Vec<_>>()
         };
+
         let mut all = Findings::default();
         let mut first_seeds = BTreeMap::new();
         thread::scope(|scope| {
@@ -64,12 +65,14 @@ impl Command {
         };
         let (findings, mut violations) = explorer.explore_all(self.first, self.seeds);
         violations.retain(|it, _| self.rule.is_none_or(|rule| rule == it.rule as u8));
+
         for (nth, (violation, seed)) in violations.iter().enumerate() {
             eprintln!("seed {seed} FAILED, {violation}");
             if nth < self.shrink {
                 eprintln!("  {}", explorer.shrink(*seed, violation).join("\n  "));
             }
         }
+
         let unreached = findings.unreached();
         if !unreached.is_empty() {
             println!("never succeeded, so run more seeds: {}", unreached.join(", "));

@@ -101,6 +101,7 @@ impl Draw<'_> {
             ),
         ];
         self.intent.needs_code = known.holds(Subject::Factor(account));
+
         let objection = objections.into_iter().find(|(holds, ..)| *holds);
         self.intent.objection =
             objection.map(|(_, rule, what)| (rule, format!("an emailed reset link works {what}")));

@@ -52,9 +52,11 @@ fn hidden(explorer: &Explorer, viewer: AccountId) -> (BTreeSet<RoomId>, BTreeSet
     };
     let (own, mut others): (BTreeSet<_>, BTreeSet<_>) =
         rooms.rooms().map(|(room, _)| room).partition(is_own);
+
     // Of two rooms with one name, one has a suffix, which says that the name is taken.
     let name = |room: &RoomId| rooms.name(*room)?.split('~').next();
     others.retain(|room| own.iter().all(|it| name(it) != name(room)));
+
     let events = explorer.cluster.servers.disks[0].logs.values().flatten();
     let authors: BTreeSet<_> =
         events.filter(|it| own.contains(&it.event.room)).map(|it| it.event.actor).collect();
@@ -72,11 +74,13 @@ fn remove(cluster: &mut Cluster, rooms: &BTreeSet<RoomId>, users: &BTreeSet<Acco
     let is_gone = |room: &RoomId| {
         rooms.contains(room) || users.iter().any(|user| RoomId::own(*user) == *room)
     };
+
     // A suffix says that the group's name is taken, which is no secret.
     let state = cluster.state(0);
     let is_contested = state
         .accounts_after(AccountId::new(0))
         .any(|user| state.wanted_nick(user) == Some(USER_GROUP));
+
     for disk in &mut cluster.servers.disks {
         disk.places.retain(|room, _| !is_gone(room));
         disk.registers.retain(|register, _| match register {
@@ -158,12 +162,14 @@ impl Explorer {
             AccountId::default(),
         )?;
         self.close_to_strangers(server);
+
         // A newcomer presents any link of the model.
         let link = self.model.links.last()?.clone();
         let secret = link.1.secret.clone();
         let name = format!("xan{}", self.dice.number() % 1000);
         let links = std::mem::replace(&mut self.model.links, vec![link]);
         self.tell(|_| format!("s{}: {name} arrives with that link", server + 1));
+
         let index = self.add_newcomer(server, Kind::Guest, &name);
         self.model.links = links;
         let credential = self.credential(index?).clone();
@@ -180,6 +186,7 @@ impl Explorer {
         let found = all.rposition(|it| known.is_external(it.holder.account) && !it.has_failed);
         let Some(index) = found.or_else(|| self.invite_external(server)) else { return false };
         self.check_deliveries();
+
         let Some(difference) = self.clone().compare(server, index) else { return false };
         if let Err((name, [with, without])) = difference {
             let same = with.iter().zip(&without).take_while(|(one, other)| one == other).count();
@@ -206,9 +213,11 @@ impl Explorer {
         if !self.cluster.is_converged() || !self.knowledge(0).is_external(me) {
             return None;
         }
+
         let (rooms, users) = hidden(&self, me);
         let mut chats = [self.cluster.clone(), self.cluster.clone()];
         remove(&mut chats[1], &rooms, &users);
+
         let is_cut_off = self.dice.flip();
         let is_gateway = self.dice.one_in(3);
         let since = Hlc::at_ms(self.cluster.now_ms());
@@ -226,10 +235,12 @@ impl Explorer {
                 };
                 chat.send(session, feature_request(RequestId(0), Mid::new(0), &gateway));
             }
+
             chat.exchange(session, RequestId(u64::MAX), &attach(&credential.token, open.clone()));
             chat.send(session, feature_request(RequestId(0), Mid::new(0), &FollowAccount {}));
             session
         });
+
         // The hidden users are online in the chat that has them.
         for (_, other) in self
             .model
@@ -240,6 +251,7 @@ impl Explorer {
             let session = chats[0].connect((server + 1) % SERVERS);
             chats[0].send(session, attach(&other.token, Vec::new()));
         }
+
         let mut name = "Attach";
         for _ in 0..REQUESTS_COMPARED {
             chats.iter_mut().for_each(|chat| chat.advance(BETWEEN_STEPS));
@@ -256,12 +268,14 @@ impl Explorer {
             if !chats[0].is_open(sessions[0]) {
                 return (name != "Attach").then_some(Ok(()));
             }
+
             let ActionKind::Request(kind) = ACTIONS[self.dice.below(ACTIONS.len())].kind else {
                 continue;
             };
             if kind.scope == Scope::Anonymous || NOT_COMPARED.contains(&kind.name) {
                 continue;
             }
+
             self.cluster.servers.now = chats[0].servers.now;
             let room = self.dice.pick(&self.model.rooms)?.1.0;
             let user = self.dice.pick(&self.model.users)?.1.0;
@@ -270,6 +284,7 @@ impl Explorer {
             let holder = Some(holder.clone());
             let scope = kind.scope;
             let need = kind.need;
+
             let intent = Intent::default();
             let mut draw = Draw {
                 explorer: &mut self,
@@ -287,6 +302,7 @@ impl Explorer {
             };
             let Some((frame, _)) = (kind.draw)(&mut draw) else { continue };
             name = kind.name;
+
             // A hidden message uses up random bytes. They are unpredictable, so later ones reveal nothing.
             for chat in &mut chats {
                 chat.reset_salts(server);

@@ -348,6 +348,7 @@ impl<'a> Knowledge<'a> {
     pub(super) fn inactivity(self, account: AccountId) -> Option<Inactivity> {
         let is_owner = self.is_owner(account);
         let soon_ms = self.cluster.now_ms() + 60_000;
+
         // Sessions end within a second.
         let has_ended = (FULL_MEMBER + 1..self.cluster.now_ms() - 2000)
             .contains(&self.value(Subject::External(account)));
@@ -355,6 +356,7 @@ impl<'a> Knowledge<'a> {
             && self.holds(Subject::Password(account))
             && !self.holds(Subject::Factor(account))
             && !self.was_ever_set(Subject::Linked(account));
+
         if self.state().is_account_deleted(account) {
             Some(Inactivity::Deleted)
         } else if !is_owner && (self.value(Subject::SuspendedUntil(account)) > soon_ms || has_ended)

@@ -119,6 +119,7 @@ impl Explorer {
         session.into_iter().for_each(|old| self.cluster.disconnect(old));
         let session = self.cluster.connect(server);
         self.model.credentials[index].1.session = Some(session);
+
         if holder.kind == Kind::Visitor || self.dice.one_in(3) {
             let profile = Profile::default();
             let device = "irc".into();
@@ -126,12 +127,14 @@ impl Explorer {
         } else if self.dice.one_in(8) {
             self.cluster.send(session, Request::Unattended(Plain { request: RequestId(0) }));
         }
+
         if token.is_empty()
             && let Some((_, link)) = self.dice.pick(&self.model.links)
         {
             let presented = UseInvitation { secret: link.secret.clone() };
             self.cluster.send(session, feature_request(RequestId(0), Mid::new(0), &presented));
         }
+
         let since = Hlc::at_ms(self.cluster.now_ms());
         let rooms = self.cluster.state(server).rooms();
         let rooms = rooms.map(|(_, name)| Opened { room: name.to_owned(), since }).collect();
@@ -146,6 +149,7 @@ impl Explorer {
         });
         let credential = &mut self.model.credentials[index].1;
         credential.has_failed = welcome.is_none();
+
         let Some(welcome) = welcome else {
             self.cluster.disconnect(session);
             let account = holder.account;
@@ -156,10 +160,12 @@ impl Explorer {
             });
             return None;
         };
+
         credential.holder.account = welcome.account;
         if self.model.users.iter().all(|(_, user)| user.0 != welcome.account) {
             self.model.users.push((self.dice.number(), (welcome.account, welcome.nick.clone())));
         }
+
         self.store_tokens();
         if self.dice.one_in(3) {
             self.ask(session, &FollowAccount {});
@@ -188,6 +194,7 @@ impl Explorer {
         if self.dice.one_in(6) {
             return self.model.credentials.len().checked_sub(1);
         }
+
         let known = Knowledge { model: &self.model, cluster: &self.cluster, server };
         let has_role = |account| match need {
             Need::Nothing | Need::Internal => known.is_inside(room, account),
@@ -200,6 +207,7 @@ impl Explorer {
             Need::App => AccountId::is_app(account),
             Need::Impossible => false,
         };
+
         let takes_anyone = self.dice.one_in(5);
         let takes_failed = self.dice.one_in(8);
         let takes_limited = self.dice.flip();
@@ -312,6 +320,7 @@ impl Explorer {
                 Outcome { server, actor, holder, room, user, start, wrote, reply: &reply };
             self.record_facts(&outcome, &intent, login);
             self.judge_success(&expected, start, wrote, reused.is_some());
+
             if let Some(by) = &outcome.holder {
                 self.check_queue(server, by, &reply);
                 intent
@@ -340,6 +349,7 @@ impl Explorer {
         if !outcome.wrote {
             return;
         }
+
         intent.facts.iter().for_each(|(subject, value)| self.model.record(*subject, *value, event));
         for LoggedIn { account, .. } in outcome.reply.updates() {
             // Linking an account that is linked already is only a login.
@@ -348,12 +358,14 @@ impl Explorer {
             for (subject, value) in intent.login_facts.iter().filter(|_| is_confirmed) {
                 self.model.record(subject(account), *value, event);
             }
+
             let earlier =
                 intent.provider_user.and_then(|it| self.model.provider_users.insert(it, account));
             if let Some(earlier) = earlier.filter(|it| *it != account) {
                 self.model.record(Subject::Replaced(earlier), 1, event);
             }
         }
+
         let (Some(index), Some(number)) = (outcome.actor, intent.password) else { return };
         let Credential { holder, token, .. } = self.credential(index);
         let account = holder.account;
@@ -435,6 +447,7 @@ impl Explorer {
                 Place::Room(message.room)
             };
             self.model.canaries.insert(canary, Canary::Scheduled(message, place));
+
             self.model.scheduled.push((
                 id,
                 Plan {
@@ -481,6 +494,7 @@ impl Explorer {
             if self.model.apps.iter().all(|(_, it)| it.0 != app) {
                 self.model.apps.push((id, (app, by.account)));
             }
+
             let holder = Holder {
                 account: app,
                 kind,
@@ -504,20 +518,24 @@ impl Explorer {
             let token = created.secret.reveal().into();
             logins.push((Kind::ApiToken(created.info.id), LoggedIn { account, token }));
         }
+
         for AppPassword { password, .. } in reply.updates() {
             let login = Login { name: name.clone(), password, device: "irc".into() };
             let reply = self.ask_anonymously(server, &login);
             logins.extend(reply.updates().map(|login| (Kind::AppPassword, login)));
         }
+
         if let Some(fingerprint) = intent.certificate {
             let login = self.cluster.replica(server).certificate_login(&name, fingerprint);
             logins.extend(login.map(|login| (Kind::Certificate, login)));
         }
+
         if let Some(approval) = intent.approval {
             let reply = self.ask_anonymously(server, &approval);
             logins.extend(reply.updates().map(|login| (Kind::Login, login)));
             self.findings.succeeded.extend(reply.is_ok().then_some("AwaitApproval"));
         }
+
         for (kind, LoggedIn { account, token }) in logins {
             // An approved device stays when the one that approved it is revoked.
             let sources = by.devices.iter().copied().filter(|_| kind != Kind::Login);

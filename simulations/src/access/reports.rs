@@ -87,6 +87,7 @@ impl Draw<'_> {
                     .as_ref()
                     .is_some_and(|by| self.knowledge().may_receive(by, about, recipients))
         };
+
         let spared =
             open.into_iter().filter(|(_, about, recipients)| !may_close(*about, *recipients));
         let own = self.knowledge().reports_by(self.me);
@@ -139,6 +140,7 @@ impl Explorer {
             !has_reader
                 && !reply.updates::<ReportReturned>().any(|returned| returned.message == message)
         };
+
         if known.reports_by(reporter.account).into_iter().any(is_lost) {
             self.report(Rule::State, "nobody has an open report");
         }

@@ -855,6 +855,7 @@ impl Draw<'_> {
         let factor = self.knowledge().value(Subject::Factor(self.user));
         let mut codes = FactorSetup::new(seed_bytes(factor)).recovery_codes();
         codes.push("000000".into());
+
         let code = Secret::new(self.among(&codes));
         let change = match self.explorer.dice.below(6) {
             0..=2 => {
@@ -889,6 +890,7 @@ impl Draw<'_> {
             self.sets(Subject::Blocks(me, self.user), to == Switch::On);
             return ChangeSetting { what: Setting::Ignored(self.user), to };
         }
+
         let mut canaries = self.explorer.model.canaries.iter();
         let own = canaries.find(|(_, it)| matches!(it, Canary::Word(by) if *by == me));
         let word = match own.map(|(number, _)| *number) {
@@ -931,6 +933,7 @@ impl Draw<'_> {
             self.is_audited();
             return Some(RevokeInvitations::All);
         }
+
         let (id, link) = self.link()?;
         self.need = match link.grant.room {
             _ if link.grant.by.account == self.me => Need::Nothing,

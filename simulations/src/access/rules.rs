@@ -79,6 +79,7 @@ impl Snapshot {
                 unseen.extend((0..SERVERS).map(|server| (server, *room, *new)));
             }
         }
+
         unseen.retain(|(server, room, account)| {
             self.members.get(&(*server, *room)).is_none_or(|all| !all.contains(account))
         });
@@ -103,6 +104,7 @@ impl Knowledge<'_> {
         let account = holder.account;
         let is_full = holder.kind.is_full();
         let is_owner = is_full && self.is_owner(account);
+
         let has_room_role = self.has_room_role(room, account, Rank::Op);
         match need {
             Need::Nothing => true,
@@ -133,6 +135,7 @@ impl Knowledge<'_> {
             !room.is_conversation()
                 && matches!(register, Some(Register::Room { founder, .. }) if *founder == account)
         };
+
         let own_files = disk.files.iter().filter(|(message, _)| message.account == account);
         let stranded_files = own_files.clone().filter(|(message, _)| {
             !self.state().is_member(message.room, account)
@@ -151,9 +154,11 @@ impl Knowledge<'_> {
         if self.holds(Subject::WebhookRevoked(id)) {
             return Some((Rule::Credentials, "a revoked webhook posts".into()));
         }
+
         let has_lost_identity = is_by_identity
             && self.is_private(room)
             && self.state().membership(room, creator).is_none();
+
         let what = match self.inactivity(creator) {
             // A webhook outlives its creator.
             Some(Inactivity::Deleted) => return None,
@@ -194,6 +199,7 @@ impl Knowledge<'_> {
             Some(room) => self.moderates(room, account),
             None => self.can_invite(account),
         };
+
         // A group at the provider only pauses what its former members have granted.
         let may_be_paused = self.was_ever_set(Subject::Linked(account));
         self.cluster.knows(self.server, grant.event)
@@ -220,6 +226,7 @@ impl Draw<'_> {
             && self.holder.as_ref().is_some_and(|it| it.kind != Kind::Visitor);
         let kept_room =
             Some(self.room).filter(|it| is_probed && self.explorer.can_manage(session, *it));
+
         let known = self.knowledge();
         let mut objections = Vec::new();
         let mut change_objections = Vec::new();
@@ -239,6 +246,7 @@ impl Draw<'_> {
             if !is_in_scope || !known.has_role(holder, self.need, self.room) {
                 objections.push((Rule::Scope, format!("{name} succeeded with {kind}")));
             }
+
             let is_in_room = !matches!(self.need, Need::Administrator | Need::Owner);
             let is_unrestricted = known.is_owner(self.me)
                 || (is_in_room && known.has_room_role(self.room, self.me, Rank::Op));
@@ -246,21 +254,25 @@ impl Draw<'_> {
                 let users = known.model.users.iter().map(|(_, user)| user.0);
                 protected.extend(users.filter(|it| *it != self.me && known.has_chat_role(*it)));
             }
+
             if self.intent.acts_on.is_some_and(|target| protected.contains(&target)) {
                 let what = format!("an administrator used {name} on the owner or an administrator");
                 change_objections.push((Rule::Authority, what));
             }
             change_objections.extend(self.grant_objection(name));
         }
+
         change_objections.extend(self.intent.objection.clone());
         let mut webhooks = known.model.webhooks.iter();
         let webhook = webhooks.find(|(id, _)| Some(*id) == self.intent.webhook);
         objections.extend(webhook.and_then(|(id, it)| known.webhook_objection(*id, it)));
+
         let default = if matches!(self.need, Need::Nothing | Need::Internal | Need::App) {
             Entries::AtMostOne
         } else {
             Entries::One
         };
+
         Expectation {
             name,
             session,
@@ -383,6 +395,7 @@ impl Explorer {
                 && reply.is_refused_with("the file is")
                 && own_file_bytes + FILE_BYTES <= ACCOUNT_FILE_BYTES_MAX
         };
+
         if is_too_early {
             self.report(Rule::Limits, "a limit counts what no longer exists");
         }
@@ -418,6 +431,7 @@ impl Explorer {
             let inactive = subscribers.filter(|account| known.inactivity(*account).is_some());
             snapshot.inactive.extend(inactive.map(|account| (server, account)));
         }
+
         if !self.cluster.is_converged() {
             snapshot.unseen_members = snapshot.unseen_members_since(&self.before);
         }
@@ -439,6 +453,7 @@ impl Explorer {
         let after = self.snapshot();
         let mut found = Vec::new();
         let mut bytes = Vec::new();
+
         let is_leaked = |server, account, canary: usize| {
             let place = match self.model.canaries.get(&canary) {
                 Some(Canary::Message(message)) => message.place,
@@ -456,11 +471,13 @@ impl Explorer {
             };
             [&self.before, &after].iter().all(|it| it.excludes(server, account, place))
         };
+
         for delivered in &self.cluster.servers.delivered {
             // `check_queue` judges these.
             if matches!(&*delivered.item, Item::Fact(update) if update.number == Reports::NUMBER) {
                 continue;
             }
+
             bytes.clear();
             delivered.item.encode_body(&mut bytes);
             for canary in canaries_in(&bytes) {
@@ -474,44 +491,52 @@ impl Explorer {
                             .iter()
                             .all(|state| state.unattended.contains(&(delivered.server, app)))
                 };
+
                 if readers.clone().any(|(_, reader)| is_unattended(reader.holder.account)) {
                     found.push((
                         Rule::Inactive,
                         "an app reads, although the person behind it can't".into(),
                     ));
                 }
+
                 if readers.any(|(_, it)| is_leaked(delivered.server, it.holder.account, canary)) {
                     found.push((Rule::Privacy, "an outsider received a private text".into()));
                 }
             }
         }
+
         for (server, push) in &self.cluster.pushes {
             let subscriber = self.model.subscriptions.get(&push.subscription.endpoint);
             let Some(account) = subscriber.map(|holder| holder.account) else { continue };
             if canaries_in(push.text.as_bytes()).any(|it| is_leaked(*server, account, it)) {
                 found.push((Rule::Privacy, "an outsider was pushed a private text".into()));
             }
+
             if self.before.inactive.contains(&(*server, account))
                 && let Some(state) = self.knowledge(*server).inactivity(account)
             {
                 found.push((Rule::Inactive, format!("a push was sent in the state {state:?}")));
             }
         }
+
         for (server, email) in &self.cluster.emails {
             let EmailContent::Missed { messages, .. } = &email.content else { continue };
             let Some(account) = self.model.addresses.get(&email.to).map(|it| it.by.account) else {
                 continue;
             };
+
             let text: String = messages.iter().filter_map(|it| it.text.as_deref()).collect();
             if canaries_in(text.as_bytes()).any(|it| is_leaked(*server, account, it)) {
                 found.push((Rule::Privacy, "an outsider was emailed a private text".into()));
             }
+
             if self.before.inactive.contains(&(*server, account))
                 && let Some(state) = self.knowledge(*server).inactivity(account)
             {
                 found.push((Rule::Inactive, format!("an email was sent in the state {state:?}")));
             }
         }
+
         self.cluster.servers.delivered.clear();
         self.cluster.pushes.clear();
         self.collect_email_links();
@@ -550,6 +575,7 @@ impl Explorer {
                         )
                         .is_ok()
                 };
+
                 if !(is_direct || known.is_inside(room, account)) || !can(Permission::Watch) {
                     found.push((Rule::Privacy, "an outsider is in a call".into()));
                 } else if media.is_heard && !can(Permission::Say) {
@@ -569,6 +595,7 @@ impl Explorer {
             let known = self.knowledge(server);
             let is_outside = known.state().name(message.room).is_some()
                 && !known.is_inside(message.room, by.account);
+
             // Setting a first password doesn't end a guest's scheduled messages, even those of an approved device.
             let is_guests_device =
                 by.kind == Kind::Login && by.password == 0 && !by.account.is_of_provider();
@@ -602,6 +629,7 @@ impl Explorer {
                 found.extend(known.objection(&credential.holder, "a session is open with"));
             }
         }
+
         let server = self.dice.below(SERVERS);
         let now = self.cluster.servers.now;
         let known = self.knowledge(server);
@@ -615,6 +643,7 @@ impl Explorer {
                 }
             }
         }
+
         for (id, link) in &self.model.links {
             if matches!(replica.preview_link(now, &link.secret), LinkPreview::Valid { .. }) {
                 // Setting a first password doesn't end a guest's invitations.
@@ -630,6 +659,7 @@ impl Explorer {
                 }
             }
         }
+
         for (room, _) in known.state().rooms().filter(|(room, _)| room.is_conversation()) {
             let is_gone = |it: &AccountId| known.state().is_account_deleted(*it);
             let users = self.model.users.iter().map(|(_, user)| user.0);
@@ -643,6 +673,7 @@ impl Explorer {
                 found.push((Rule::Privacy, "a group conversation's members have changed".into()));
             }
         }
+
         self.report_all(found);
         self.check_state(server);
         if self.cluster.is_converged() {
@@ -676,6 +707,7 @@ impl Explorer {
             && !known.is_inside(room, user)
             && rooms.founder(room) != Some(user)
             && rooms.features(stored::MASKS, room).next().is_none();
+
         let name = rooms.name(room).filter(|_| grant.has_ended && is_only_way)?.to_owned();
         let mut credentials = self.model.credentials.iter();
         let index = credentials.position(|(_, it)| it.holder.account == user && !it.has_failed)?;

@@ -65,6 +65,7 @@ impl Explorer {
         if promised.is_empty() {
             return;
         }
+
         let reply = self.ask(session, &ListPlans::default());
         let mut listed = reply.updates::<Plans>().flat_map(|plans| plans.scheduled);
         if listed.any(|plan| {
@@ -87,6 +88,7 @@ impl Explorer {
                 sessions.insert(account, session);
             }
         }
+
         let room = RoomId::conversation(&sessions.keys().copied().collect());
         let open =
             OpenGroupConversation::new(sessions.keys().copied().map(UserRef::Account).collect());
@@ -98,6 +100,7 @@ impl Explorer {
         self.cluster.exchange(last, request, &Nick { request, nick: "renamed".into() }.into());
         self.cluster.advance(Duration::from_secs(3));
         self.ask(last, &open);
+
         let name = self.cluster.state(last.server).name(room)?.to_owned();
         self.cluster.partition(None);
         self.cluster.advance(Duration::from_secs(3));

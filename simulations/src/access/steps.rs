@@ -156,6 +156,7 @@ pub(super) static ACTIONS: LazyLock<Vec<Action>> = LazyLock::new(|| {
         Action::other("operator's reset link", 4, Explorer::make_reset_link),
         Action::other("token of 0.3.0", 4, Explorer::reseal_token),
     ];
+
     let numbered = chatty_protocol::with_requests!(numbered);
     let legacy = chatty_protocol::with_legacy_requests!(legacy);
     others.into_iter().chain(numbered).chain(legacy).collect()
@@ -172,6 +173,7 @@ pub(super) fn story(seed: u64) -> Vec<Step> {
             weighted.extend((0..action.weight).map(|_| index));
         }
     }
+
     let step = |_| {
         let action = weighted[rng.below(weighted.len() as u64) as usize];
         Step { action, seed: rng.bits() }
@@ -246,6 +248,7 @@ impl Explorer {
         let confirmed_by_ms = self.cluster.now_ms();
         self.cluster.advance(SIGN_ON_LASTS);
         self.cluster.advance(Duration::from_secs(1));
+
         let known = self.knowledge(server);
         let before = self.cluster.position(server);
         let is_due = |account: &AccountId| {
@@ -255,6 +258,7 @@ impl Explorer {
         };
         let due: Vec<_> = self.model.users.iter().map(|(_, user)| user.0).filter(is_due).collect();
         self.cluster.operate(server, |replica, now| replica.provider_checked(now, true));
+
         let event = self.cluster.position(server);
         for account in due.into_iter().filter(|_| event != before) {
             self.model.record(Subject::Lapse(account), confirmed_by_ms, event);
@@ -275,10 +279,12 @@ impl Explorer {
         {
             return false;
         }
+
         let signed_on_ms = known.value(Subject::SignedOnAt(account));
         let identity = ProviderIdentity::new(ISSUER, name);
         let start = self.cluster.position(server);
         self.cluster.operate(server, |replica, now| replica.provider_denied(now, &identity));
+
         let known = self.knowledge(server);
         let has_ended = self.cluster.position(server) != start
             && !known.is_owner(account)
@@ -288,6 +294,7 @@ impl Explorer {
         {
             self.report(super::Rule::Audit, "the provider's refusal left no audit entry");
         }
+
         let event = self.cluster.position(server);
         self.model.record(Subject::Lapse(account), signed_on_ms, event);
         self.model.record(Subject::Refused(account), 1, event);
@@ -326,6 +333,7 @@ impl Explorer {
         else {
             return false;
         };
+
         credential.token = token.seal(&config.token_key);
         let kind = credential.holder.kind;
         let session = credential.session.take();

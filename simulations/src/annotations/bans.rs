@@ -50,6 +50,7 @@ impl World {
         else {
             return BTreeSet::new();
         };
+
         let is_removed = |account: &AccountId| {
             let membership = replica.replicated_state().membership(room, *account);
             matches!(membership, Some((_, Membership::Kicked { .. })))

@@ -20,6 +20,7 @@ impl World {
         if !self.ledger.is_annotated() {
             return None;
         }
+
         let is_connected = |session: &SessionId| {
             self.connections.get(&session.0).is_some_and(|it| {
                 it.up_at_server && it.up_at_client && self.servers[it.server].run == it.run
@@ -28,6 +29,7 @@ impl World {
         if self.ledger.pending.keys().any(|(session, _)| is_connected(session)) {
             return Some("an annotation is not answered".into());
         }
+
         let model = self.model();
         let differs = self.originals().find_map(|server| {
             let disk = &server.disk;
@@ -50,6 +52,7 @@ impl World {
             let within = within.clone();
             (Query::Page { room, before: Key::MAX, limit, within }, model.timeline(room))
         });
+
         let replies = model.live.iter().filter_map(|(of, (_, state))| Some((of, state.reply?)));
         let roots: BTreeSet<Identity> = replies.map(|(of, it)| it.root.in_room(of.room)).collect();
         let threads = roots.into_iter().map(|root| {
@@ -57,10 +60,12 @@ impl World {
             let query = Query::Select { room: root.room, selection, within: within.clone() };
             (query, model.thread(root))
         });
+
         pages.chain(threads).find_map(|(query, expected)| {
             let Rows::Page(messages, _) = disk.read(&query) else {
                 return Some("has no page".into());
             };
+
             let messages = messages
                 .iter()
                 .filter(|message| self.ledger.actions.contains_key(&message.event.mid));
@@ -80,6 +85,7 @@ impl World {
                 let Some(message) = action.intent.target().or(entry.event.identity()) else {
                     continue;
                 };
+
                 let is_deleted =
                     model.is_deleted(&message) || model.erased.contains(&entry.event.actor);
                 let is_tombstone = matches!(action.intent, Intent::Delete(_));

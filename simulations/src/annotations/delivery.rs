@@ -46,6 +46,7 @@ impl World {
                 action.into_iter().for_each(|action| action.is_acknowledged = true);
             }
         }
+
         let is_judged = self.ledger.is_annotated() && !self.was_copied();
         let recipients = sessions.iter().filter(|_| is_judged);
         let recipients = recipients.filter_map(|session| self.account_of(*session)).collect();
@@ -75,6 +76,7 @@ impl World {
         if typing.room != RoomId::public(PRIVATE_ROOM) || self.may_have_lost_events() {
             return Ok(());
         }
+
         for session in sessions {
             let Some(recipient) = self.account_of(*session) else { continue };
             let ledger = &mut self.ledger;
@@ -105,6 +107,7 @@ impl Delivery<'_> {
         if !self.world.ledger.is_annotated() {
             return Ok(());
         }
+
         for conversation in ConversationsUpdate::read(payload).unwrap_or_default().conversations {
             let Some(preview) = conversation.newest else { continue };
             let events = self.world.ledger.actions.values().flat_map(|action| &action.events);
@@ -146,6 +149,7 @@ impl Delivery<'_> {
         if self.is_deleted(message) {
             return Err(format!("a message after applying its deletion: {}", message.mid));
         }
+
         // A server writes the edits of a webhook's alerts.
         if let Some(edit) = annotations.edit.as_ref().filter(|_| !message.account.is_webhook()) {
             let is_it = |action: &&Action| match &action.intent {
@@ -158,6 +162,7 @@ impl Delivery<'_> {
                 ));
             }
         }
+
         for reaction in &annotations.reactions {
             for (user, _) in &reaction.users {
                 let adds = |action: &&Action| match &action.intent {

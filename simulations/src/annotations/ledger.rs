@@ -133,6 +133,7 @@ impl Ledger {
                 events.push(entry.clone());
             }
         };
+
         let new = || Deletion { since: now, events: Vec::new() };
         for entry in &batch.entries {
             let event = &entry.event;
@@ -141,11 +142,13 @@ impl Ledger {
                 add(&mut self.erasures.entry(account).or_insert_with(new).events, entry);
                 self.is_annotated = true;
             }
+
             // A request may write other events under the same ID, such as a room's creation.
             let is_stored = event.identity().is_some() || event.annotation().is_some();
             let Some(action) = self.actions.get_mut(&event.mid).filter(|_| is_stored) else {
                 continue;
             };
+
             add(&mut action.events, entry);
             if let Intent::Delete(message) = action.intent {
                 add(&mut self.tombstones.entry(message).or_insert_with(new).events, entry);
@@ -167,6 +170,7 @@ fn intent_of(request: &Request) -> Option<(RequestId, Mid, Intent)> {
         Request::Feature(feature) => feature,
         _ => return None,
     };
+
     let reply = |send: SendReply| Intent::Send { text: send.text, reply: Some(send.reply) };
     let file = |send: SendFile| Intent::Send { text: send.text, reply: send.reply };
     let any = |send: SendMessage| Intent::Send { text: send.text, reply: send.reply };

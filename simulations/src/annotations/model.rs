@@ -142,10 +142,12 @@ impl World {
                 continue;
             };
             let root = reply.map(|reply| reply.root.in_room(message.room));
+
             // Clients are not told of expiry, so they also keep counting an expired reply.
             if self.is_uncertain(&action.events) || self.is_expired(message.room, message.mid) {
                 model.uncertain.extend([message].into_iter().chain(root));
             }
+
             if let Some(entry) = self.survivor(&action.events)
                 && !model.is_deleted(&message)
                 && !self.servers[0].disk.has_expired(&message)
@@ -172,11 +174,13 @@ impl World {
                 let root = self.root_of(&message);
                 model.uncertain.extend([message].into_iter().chain(root));
             }
+
             let (Some(entry), Some((_, state))) =
                 (self.survivor(&action.events), model.live.get_mut(&message))
             else {
                 continue;
             };
+
             match &action.intent {
                 Intent::Edit(edit) => (state.text, state.edit) = (edit.text.clone(), Some(*mid)),
                 Intent::React(react) if !model.erased.contains(&entry.event.actor) => {
@@ -187,6 +191,7 @@ impl World {
                 Intent::Send { .. } | Intent::React(_) | Intent::Delete(_) => {}
             }
         }
+
         for (message, emoji, account) in reactions {
             model.live.entry(message).and_modify(|(_, state)| state.set_reaction(emoji, account));
         }

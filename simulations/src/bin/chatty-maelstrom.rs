@@ -70,6 +70,7 @@ fn read_lines(to: &SyncSender<InputLine>) {
                 Err(_) => InputLine::Unusable("a line that is no UTF-8"),
             },
         };
+
         if to.send(came).is_err() {
             return;
         }
@@ -87,6 +88,7 @@ fn serve(options: Options, lines: &Receiver<InputLine>) -> std::io::Result<()> {
             .elapsed()
             .map_or(0, |since| u64::try_from(since.as_millis()).unwrap_or(u64::MAX)),
     };
+
     let mut node = Node::new(options, u64::from(std::process::id()));
     let mut out = std::io::stdout().lock();
     loop {
@@ -99,6 +101,7 @@ fn serve(options: Options, lines: &Receiver<InputLine>) -> std::io::Result<()> {
             Err(RecvTimeoutError::Timeout) => None,
             Err(RecvTimeoutError::Disconnected) => return Ok(()),
         };
+
         let now = clock();
         let ready = std::iter::from_fn(|| lines.try_recv().ok()).take(LINES_MAX);
         for came in first.into_iter().chain(ready) {
@@ -107,6 +110,7 @@ fn serve(options: Options, lines: &Receiver<InputLine>) -> std::io::Result<()> {
                 InputLine::Unusable(what) => eprintln!("ignored {what}"),
             }
         }
+
         node.flush(now);
         while let Some(output) = node.poll() {
             match output {

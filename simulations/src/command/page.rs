@@ -32,11 +32,13 @@ impl Command {
                 }
             },
         };
+
         let (page, failure) = render_report(&title, &mut world);
         if let Err(error) = write(&self.out, &page) {
             eprintln!("{error}");
             return ExitCode::from(2);
         }
+
         match failure {
             Some(failure) => println!("{title} fails {}", describe_failure(&failure)),
             None => println!("{title} keeps all rules"),

@@ -51,10 +51,12 @@ impl Command {
         if self.narrate {
             world.narrate();
         }
+
         let result = crate::run_world(&mut world);
         if self.history {
             print!("{}", world.history());
         }
+
         match (result, written.fails) {
             (Ok(_), None) => Ok(format!("keeps all rules ({})", written.reason)),
             (Ok(_), Some(kind)) => Err(format!("keeps all rules, and was to fail: {kind}")),

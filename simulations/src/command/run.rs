@@ -108,6 +108,7 @@ impl Command {
         let began = Instant::now();
         let cores = std::thread::available_parallelism().map_or(1, usize::from) as u64;
         let threads = self.threads.map_or(cores, NonZeroU64::get);
+
         let (send, results) = std::sync::mpsc::channel();
         let mut total = Total::default();
         std::thread::scope(|scope| {
@@ -130,6 +131,7 @@ impl Command {
                     }
                 });
             }
+
             drop(send);
             let bar = std::io::stderr().is_terminal();
             for (seed, result) in results {
@@ -139,12 +141,14 @@ impl Command {
                     let _ = std::io::stderr().flush();
                 }
             }
+
             if bar {
                 eprint!("\r\x1b[K");
             }
         });
         total.settled_ms.sort_unstable();
         total.failed.sort_unstable();
+
         let seconds = began.elapsed().as_secs_f64();
         self.write_failed(&total);
         self.summary(&total, seconds)
@@ -169,6 +173,7 @@ impl Command {
         let Err(first) = crate::run_world(&mut world) else {
             return Err("it does not fail".into());
         };
+
         // Start from the faults that actually happened, which involve no randomness. If those fail
         // differently, start from the generated schedule.
         let lived = shrink(&world.realized_schedule(), self.shrink)
@@ -185,6 +190,7 @@ impl Command {
         let file = self.out.join(format!("seed-{seed}.toml"));
         let page = self.out.join(format!("seed-{seed}.html"));
         write(&file, &written.write())?;
+
         let title = format!("Seed {seed}, made short");
         write(&page, &render_report(&title, &mut World::of(&written.schedule)).0)?;
         Ok(format!(
@@ -208,6 +214,7 @@ impl Command {
         let counts: BTreeMap<Fault, u64> =
             Fault::ALL.iter().map(|f| (*f, total.faults.get(f).copied().unwrap_or(0))).collect();
         println!("{} kinds of fault: {}", counts.len(), list(&counts));
+
         let [happened, idle, missed] =
             [&total.faults, &total.idle, &total.missed].map(|counts| counts.values().sum::<u64>());
         println!(
@@ -217,10 +224,12 @@ impl Command {
             listed(&total.idle),
             listed(&total.missed)
         );
+
         let quantile = |q: usize| {
             let at = (total.settled_ms.len().saturating_sub(1)) * q / 100;
             total.settled_ms.get(at).copied().unwrap_or(0)
         };
+
         println!(
             "{} messages, {} operations of clients checked, {} events simulated ({:.0} a second), \
              {:.0} seeds a minute; healed worlds agreed after {} ms (median), {} ms (most)",
@@ -232,6 +241,7 @@ impl Command {
             quantile(50),
             quantile(100)
         );
+
         let judged: Vec<String> =
             total.judged.iter().map(|(rule, count)| format!("{rule} {count}")).collect();
         println!("cases in which a rule had something to judge: {}", judged.join(", "));
@@ -241,12 +251,14 @@ impl Command {
             .map(|(scenario, count)| format!("{} {count}", scenario.name()))
             .collect();
         println!("scenes played to their end: {}", played.join(", "));
+
         let written = total.annotations.iter().map(|(kind, count)| format!("{count} {kind}"));
         let written = written.collect::<Vec<_>>().join(", ");
         let compared = total.compared;
         println!("{written}; {compared} messages on screens compared with the model");
         let files = total.files.iter().map(|(what, count)| format!("{count} {what}"));
         println!("files: {}", files.collect::<Vec<_>>().join(", "));
+
         let failed = total.failed.len() as u64;
         println!("{} seeds passed, {failed} failed", total.seeds - failed);
         let rare = counts.iter().filter(|(fault, count)| **count < self.required_count(**fault));
@@ -254,6 +266,7 @@ impl Command {
         if !rare.is_empty() {
             println!("too rare (under {}): {}", self.each_fault, rare.join(", "));
         }
+
         let idle = total.unexercised_rules();
         if !idle.is_empty() && total.seeds >= FULL_COVERAGE_SEEDS {
             println!("rules that had nothing to judge: {}", idle.join(", "));
@@ -282,6 +295,7 @@ impl Total {
                 self.messages += report.messages;
                 self.operations += report.operations;
                 self.settled_ms.push(report.settled.as_millis());
+
                 for (all, counts) in [
                     (&mut self.faults, report.faults),
                     (&mut self.idle, report.ineffective),
@@ -291,9 +305,11 @@ impl Total {
                         *all.entry(fault).or_insert(0) += count;
                     }
                 }
+
                 for (rule, count) in report.exercised {
                     *self.judged.entry(rule).or_insert(0) += count;
                 }
+
                 self.compared += report.compared;
                 for (kind, count) in report.annotations {
                     *self.annotations.entry(kind).or_insert(0) += count;
@@ -309,6 +325,7 @@ impl Total {
                 if bar {
                     eprint!("\r\x1b[K");
                 }
+
                 eprintln!(
                     "seed {seed} FAILED {}\n  repeat it: cargo run --release -p \
                      chatty-simulations -- run --seeds 1 --first {seed}\n  {}",

@@ -66,6 +66,7 @@ impl Disk {
         if all.is_empty() {
             return false;
         }
+
         for _ in 0..1 + rng.below(FLIPS_MAX) {
             self.rot.0.insert(all[rng.below(all.len() as u64) as usize]);
         }

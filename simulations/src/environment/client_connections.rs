@@ -57,20 +57,24 @@ impl World {
         if self.is_current_edition() && !self.users[user].dials.contains(&conn) {
             return; // given up
         }
+
         let index = server;
         let server = self.responder_at(user, server);
         if self.users[user].is_cut() {
             self.record_client_cut_effect(user);
             return self.dial_again(user, conn, index, sent); // nothing answers
         }
+
         if self.users[user].only_server.is_some_and(|only| only != server) {
             return self.later(0, Action::Disconnected { user, conn });
         }
+
         let target = &self.servers[server];
         if target.is_paused(self.time) {
             self.record_effect(Fault::Pause, FaultSite::Server(server));
             return self.dial_again(user, conn, index, sent);
         }
+
         if !target.is_alive() {
             if self.randomness.of(RandomStream::Client(user)).one_in(2) {
                 let delay = self.client_delay(user);
@@ -78,12 +82,14 @@ impl World {
             }
             return self.dial_again(user, conn, index, sent);
         }
+
         self.users[user].dials.remove(&conn);
         if target.expired.is_some() {
             self.record_certificate_effect(server);
             let delay = 2 * self.client_delay(user);
             return self.later(delay, Action::Disconnected { user, conn });
         }
+
         let run = target.run;
         let id = self.next_id();
         let connection = ClientConnection {
@@ -98,6 +104,7 @@ impl World {
             held_items: VecDeque::new(),
             held_requests: VecDeque::new(),
         };
+
         self.connections.insert(id, connection);
         self.send_input(server, Input::SessionUp(SessionId(id)));
         self.connected(user, Conn(conn));
@@ -146,6 +153,7 @@ impl World {
             let user = connection.user;
             return self.record_client_cut_effect(user);
         }
+
         let user = connection.user;
         let server = connection.server;
         self.trace_request(user, server, sent, &request);
@@ -174,6 +182,7 @@ impl World {
         let delay = self.client_delay(user);
         let time = self.time;
         let Some(connection) = self.connections.get_mut(&id) else { return };
+
         let reader = &mut self.users[user];
         if connection.up_at_client
             && matches!(**item, Item::Sent(_))
@@ -185,6 +194,7 @@ impl World {
             self.record_injected(injection);
             return;
         }
+
         let takes = if reader.slow.1 > time { reader.slow.0 } else { 0 };
         connection.last_item = connection.last_item.max(time + Duration::from_micros(delay));
         connection.last_item = connection.last_item + Duration::from_micros(takes);

@@ -152,6 +152,7 @@ impl Disk {
         for entries in self.logs.values() {
             created.commit(&Batch { entries: entries.clone(), ..Batch::default() });
         }
+
         // A direct conversation stays known after all its messages are erased.
         let registers = |disk: &Self| {
             let mut registers = disk.registers.clone();
@@ -159,12 +160,14 @@ impl Disk {
             registers
         };
         assert_eq!(registers(self), registers(&created), "registers are what the logs say");
+
         // Expired messages and those of erased accounts are removed gradually.
         let is_retained = |identity: &Identity| {
             let erasure =
                 RegisterKey::Feature(ERASED_ACCOUNT, RoomId::cluster(), identity.account.bits());
             !self.has_expired(identity) && !self.registers.contains_key(&erasure)
         };
+
         // A change stays in the index after it is gone from the logs, and so does a message that
         // only an erased reply or annotation referred to.
         let keys = |disk: &Self| {
@@ -173,6 +176,7 @@ impl Disk {
             keys
         };
         assert_eq!(keys(self), keys(&created), "every message in the logs is in the index");
+
         let messages = |disk: &Self| -> Vec<(RoomId, Key)> {
             let all = disk.rooms().flat_map(|room| disk.timeline(room));
             let is_retained =
@@ -180,6 +184,7 @@ impl Disk {
             is_retained.map(|entry| (entry.event.room, entry.event.key(entry.log.origin))).collect()
         };
         assert_eq!(messages(self), messages(&created), "every line of a timeline is in its place");
+
         let rooms: Vec<RoomId> = self.rooms().collect();
         let within = Arc::default();
         for room in &rooms {

@@ -114,11 +114,13 @@ impl World {
             }
             lost = micros > 0;
         }
+
         if way.slow.1 > now {
             let longer = u64::from(way.slow.0) * 2000;
             micros += longer + rng.below(longer);
             slow = true;
         }
+
         if way.narrow.1 > now {
             // From 200 bytes per millisecond down to two.
             let rate = 202 - 2 * u64::from(way.narrow.0.min(100));
@@ -128,10 +130,12 @@ impl World {
             micros += u64::try_from(way.busy_until.since(now).as_micros()).unwrap_or(u64::MAX);
             narrow = true;
         }
+
         let is_queued = way.queue.1 > now;
         if is_queued {
             micros += u64::from(way.queue.0) * 50_000;
         }
+
         let faults = [
             (is_queued, Fault::Queue),
             (lost, Fault::Loss),
@@ -176,6 +180,7 @@ impl World {
                     && can(self, b)
                     && !self.is_blocked(a, b)
                     && !self.is_blocked(b, a);
+
                 let linked = self.links.values().any(|link| {
                     link.ends == [a, b]
                         && link.runs == [self.servers[a].run, self.servers[b].run]
@@ -184,6 +189,7 @@ impl World {
                 if self.servers[a].index == self.servers[b].index {
                     continue; // a disk and its copy do not link
                 }
+
                 let fit = self.certificates_fit(a, b);
                 if !linked && can(self, a) && can(self, b) {
                     self.record_cut_effect(a, b);
@@ -193,6 +199,7 @@ impl World {
                         self.record_certificate_effect(b);
                     }
                 }
+
                 if reachable
                     && !linked
                     && fit
@@ -237,6 +244,7 @@ impl World {
             }
             return replaced;
         }
+
         let answers = self.servers[other].is_alive()
             && !self.servers[other].is_paused(self.time)
             && !self.is_blocked(at, other)
@@ -271,6 +279,7 @@ impl World {
             }
             self.links.remove(&id);
         }
+
         let id = self.next_id();
         let runs = [self.servers[a].run, self.servers[b].run];
         let hellos = [a, b].map(|n| self.hello(n));
@@ -286,6 +295,7 @@ impl World {
                 hellos,
             },
         );
+
         for (from, to) in [(b, a), (a, b)] {
             let delay = self.delay(from, to);
             self.later(delay, Action::LinkUp { link: id, to });
@@ -302,6 +312,7 @@ impl World {
         if !alive {
             return;
         }
+
         let hello = link.hellos[1 - side].clone();
         if let Some(hello) = &hello {
             if self.servers[to].is_paused(self.time) {
@@ -311,6 +322,7 @@ impl World {
                 return self.hang_up(id, to);
             }
         }
+
         let rival = self.rival(to, other, id);
         if let Some((rival, _)) = rival.filter(|(_, rival)| self.is_one_run(*rival, other)) {
             self.replace_link(rival, to);
@@ -319,6 +331,7 @@ impl World {
             // refused.
             return self.hang_up(id, to);
         }
+
         let Some(link) = self.links.get_mut(&id) else { return };
         link.up[side] = true;
         link.was_up[side] = true;
@@ -328,6 +341,7 @@ impl World {
             replica
                 .set_peer_settings(peer.slot.clone(), Settings { retention, admits_guests: None });
         }
+
         self.send_input(to, Input::LinkUp(LinkId(id), peer));
         if !self.blocked.contains_key(&(other, to)) {
             self.release_frames(id, to);
@@ -341,6 +355,7 @@ impl World {
         if !link.up[side] || link.runs[side] != self.servers[to].run {
             return;
         }
+
         if matches!(input, Input::LinkDown(_)) {
             link.up[side] = false;
         }
@@ -376,6 +391,7 @@ impl World {
             self.delay(from, from);
             return;
         };
+
         let side = Self::side(link, from);
         let to = link.ends[1 - side];
         let up = link.up[side];
@@ -383,6 +399,7 @@ impl World {
         if !up {
             return;
         }
+
         let delay = delay + self.extra_delay(from, to, cost);
         let Some(link) = self.links.get_mut(&id) else { return };
         let nth = Class::ALL.iter().position(|c| *c == class).unwrap_or(0);
@@ -405,6 +422,7 @@ impl World {
             self.stalls.frames.push(Action::Frame { link: id, to, class, payload, cost, sent });
             return Ok(());
         }
+
         let Some(link) = self.links.get_mut(&id) else { return Ok(()) };
         let side = Self::side(link, to);
         let from = link.ends[1 - side];
@@ -415,6 +433,7 @@ impl World {
             self.record_cut_effect(from, to);
             return Ok(());
         }
+
         self.trace_payload(from, to, sent, &payload);
         match payload {
             Payload::Frame(frame) => {
@@ -458,6 +477,7 @@ impl World {
             self.blocked.remove(&(from, to));
             self.record_partition();
         }
+
         let ids: Vec<u64> = self.links.keys().copied().collect();
         for id in ids {
             let Some(link) = self.links.get_mut(&id) else { continue };

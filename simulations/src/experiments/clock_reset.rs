@@ -115,6 +115,7 @@ pub fn isolated_server_jumps_ahead(seed: u64) -> Result<(), Failure> {
     if send(&mut world, 0)? != before || state != Some(ServerState::Fenced) {
         return Err(world.failure("an isolated server accepts writes after a jump".into()));
     }
+
     world.servers[0].drift_ms = 0;
     (1..SERVERS).for_each(|server| world.later(0, Action::Start { server }));
     all_ready(&mut world)?;
@@ -162,6 +163,7 @@ fn all_ready(world: &mut World) -> Result<(), Failure> {
             server.replica.as_ref().is_some_and(|replica| replica.state() == ServerState::Ready)
         })
     };
+
     // Servers that fence each other do so once they have compared their clocks.
     world.run_to(world.time + Duration::from_secs(5))?;
     if is_ready(world) {

@@ -87,6 +87,7 @@ pub fn messages_after_damage_are_recovered(seed: u64) -> Result<(), Failure> {
     let Some(alone) = world.users[p].client().server().cloned() else {
         return Err(world.failure("a user has no server".into()));
     };
+
     let alone = world.servers.iter().position(|server| server.server_name == alone).unwrap_or(0);
     world.expect(|world| world.differences().is_none(), "the servers do not agree")?;
     let before = messages(&world.servers[alone].disk).len();
@@ -97,6 +98,7 @@ pub fn messages_after_damage_are_recovered(seed: u64) -> Result<(), Failure> {
         let here = move |world: &World| messages(&world.servers[alone].disk).len() == before + nth;
         world.expect(here, "a line does not get to the disk of the server that took it")?;
     }
+
     // Otherwise the client would resend them itself.
     world.kill_client(p, CrashLoss::All);
     world.kill(alone);
@@ -106,6 +108,7 @@ pub fn messages_after_damage_are_recovered(seed: u64) -> Result<(), Failure> {
     world.restart_severed(alone);
     let is_healthy = move |world: &World| world.servers[alone].disk.health() == DiskHealth::Sound;
     world.expect(is_healthy, "the damaged disk does not get what the others have")?;
+
     let salvaged = world.servers[alone].salvaged(behind);
     world.send_input(alone, salvaged);
     let wanted: Vec<Mid> = sent.into_iter().map(|(mid, _)| mid).collect();
@@ -153,6 +156,7 @@ impl World {
                 self.notify_link(id, end, Input::LinkDown(LinkId(id)));
             }
         }
+
         for other in (0..self.servers.len()).filter(|other| *other != alone) {
             self.block(alone, other, None);
             self.block(other, alone, None);

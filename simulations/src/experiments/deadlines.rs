@@ -40,6 +40,7 @@ pub fn longest_waits(seed: u64, outage: Outage) -> Result<Vec<Duration>, Failure
         world.send_messages(100, Duration::from_secs(1))?;
         world.send_messages(20, away * 2)?;
     }
+
     world.settle()?;
     let mut waits: Vec<_> = stats(world.history()).stalls.values().map(|it| it.answer).collect();
     waits.sort();

@@ -39,11 +39,13 @@ pub fn cost(servers: usize, feeds: Feeds, seed: u64) -> Result<Cost, Failure> {
     let start = world.totals();
     world.send_messages(2 * servers, Duration::from_secs(2))?;
     let first = world.totals();
+
     // There is at most one prune per second for each log and link.
     world.send_messages(20 * servers, Duration::from_secs(30))?;
     let warm = world.totals();
     let sent = 10 * servers;
     world.send_messages(sent, Duration::from_secs(10))?;
+
     let end = world.totals();
     let per =
         |from: BroadcastStats,

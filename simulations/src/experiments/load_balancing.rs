@@ -85,6 +85,7 @@ pub fn rolling_restart(
     for n in 0..SERVERS {
         world.restart_gracefully(n)?;
     }
+
     let restarted = world.time;
     let left = world.distribution(Time::default());
     world.send_messages(clients * 20, calm)?;
@@ -126,6 +127,7 @@ pub fn repeated_crashes(
         world.later(2_000_000, Action::Start { server: n });
         world.send_messages(clients, every.saturating_sub(Duration::from_secs(1)))?;
     }
+
     let going = world.distribution(began);
     world.send_messages(clients * 10, calm)?;
     let last = world.time;
@@ -156,6 +158,7 @@ impl World {
         if !self.run_until(limit, drained)? {
             return Err(self.failure(format!("s{} is not drained", n + 1)));
         }
+
         self.kill(n);
         self.later(500_000, Action::Start { server: n });
         let all_ready = |world: &Self| {
@@ -186,6 +189,7 @@ impl World {
             outage: Duration::ZERO,
             stay: Duration::MAX,
         };
+
         for user in &self.users {
             let arrivals = &user.connection_history.arrivals;
             for two in arrivals.windows(2) {

@@ -98,6 +98,7 @@ pub fn run(flood: Flood, seed: u64) -> Result<OverloadStats, Failure> {
     };
     let mut world = World::with(swarm, rng);
     world.wait_for_clients()?;
+
     let slow = world.randomness.of(RandomStream::Injection).below(3) as usize;
     let lagging = world.randomness.of(RandomStream::Injection).below(6) as usize;
     match flood {
@@ -106,6 +107,7 @@ pub fn run(flood: Flood, seed: u64) -> Result<OverloadStats, Failure> {
         Flood::SlowClient => world.cut_client(lagging, None),
         Flood::SlowPeer => (0..3).filter(|n| *n != slow).for_each(|n| world.block(n, slow, None)),
     }
+
     let speakers: Vec<usize> = match flood {
         Flood::Client => vec![lagging],
         Flood::SlowClient => (0..6).filter(|user| *user != lagging).collect(),
@@ -115,6 +117,7 @@ pub fn run(flood: Flood, seed: u64) -> Result<OverloadStats, Failure> {
         let user = speakers[nth % speakers.len()];
         world.later(nth as u64 * 3000, Action::Send { user });
     }
+
     let end = world.time + STALL;
     world.run_to(end)?;
     let over = match flood {

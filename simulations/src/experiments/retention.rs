@@ -24,6 +24,7 @@ pub fn limit_applies_once_all_servers_have_it(seed: u64) -> Result<(), Failure> 
     world.wait_for_clients()?;
     world.send_messages(MESSAGES, Duration::from_secs(1))?;
     world.run_to(world.time + PHASE)?;
+
     let room = RoomId::public(&room_name(0));
     let held = |world: &World| world.originals().map(|it| it.disk.timeline(room).len()).min();
     let before = held(&world);
@@ -37,6 +38,7 @@ pub fn limit_applies_once_all_servers_have_it(seed: u64) -> Result<(), Failure> 
         world.later(0, Action::Start { server });
         world.run_to(world.time + PHASE)?;
     }
+
     if held(&world) == before {
         return Err(world.failure("nothing expires although all servers agree".into()));
     }

@@ -25,6 +25,7 @@ pub fn the_only_holder_dies(seed: u64) -> Result<u64, Failure> {
     world.block(2, 1, None);
     world.send_messages(12, Duration::from_secs(2))?;
     world.later(0, Action::Start { server: 0 });
+
     let heard = |world: &World| {
         let replica = world.servers[0].replica.as_ref();
         replica.map_or(0, |replica| match replica.broadcast().links_announced() {
@@ -38,6 +39,7 @@ pub fn the_only_holder_dies(seed: u64) -> Result<u64, Failure> {
             _ => Err(world.failure("the starting server heard of nothing to fetch".into())),
         };
     }
+
     let alone = heard(&world);
     world.kill(1);
     let ready = |world: &World| {

@@ -100,12 +100,14 @@ impl std::fmt::Display for Swarm {
             self.injections,
             faults.join(", ")
         )?;
+
         if let Some(founding) = self.founding {
             write!(f, ", {founding:?}")?;
         }
         if !self.retention.is_for_ever() {
             write!(f, ", {:?}", self.retention)?;
         }
+
         let mut drawn = self.limits.clone();
         let mut usual = Limits::default();
         for (name, of) in RANDOM_LIMITS {
@@ -156,6 +158,7 @@ impl Swarm {
                 faults.push((fault, 1 + rng.below(100) as u8));
             }
         }
+
         Self {
             servers: if rng.one_in(6) { 5 } else { 3 },
             founding: None,
@@ -189,6 +192,7 @@ impl Swarm {
                 faults.push((fault, 100));
             }
         }
+
         Self {
             servers: if rng.one_in(6) { 5 } else { 3 },
             founding: None,
@@ -241,10 +245,12 @@ fn aggregate_limits(mut limits: Limits, mut rng: Rng) -> Limits {
     if rng.one_in(4) {
         limits.requests_bytes = rng.below(3000) as usize;
     }
+
     if rng.one_in(4) {
         // A page of history must fit.
         limits.answers_bytes = 80_000 + rng.below(80_000) as usize;
     }
+
     if rng.one_in(4) {
         limits.lines_bytes = 5000 + rng.below(20_000) as usize;
     }
@@ -271,10 +277,12 @@ fn limits(rng: &mut Rng) -> Limits {
     if rng.one_in(2) {
         limits.tail_events = 1 + rng.below(20) as usize;
     }
+
     if rng.one_in(2) {
         limits.buffer_events = 1 + rng.below(10) as usize;
         limits.buffer_bytes = 2000;
     }
+
     if rng.one_in(3) {
         limits.live_queue_bytes = 1000 + rng.below(3000) as usize;
     }

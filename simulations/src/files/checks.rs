@@ -30,6 +30,7 @@ impl World {
         for message in &new {
             self.files.all.entry(*message).and_modify(|file| _ = file.replicated_in.insert(era));
         }
+
         let voters = self.history.voters.len();
         let have_voters_changed =
             std::mem::replace(&mut self.files.checked_voters, voters) != voters;
@@ -51,6 +52,7 @@ impl World {
     fn check_copies(&self, message: &Identity, file: &SimFile, era: EraKey) -> Result<(), String> {
         let voters =
             self.voters_of(era).cloned().unwrap_or_else(|| (0..self.swarm.servers).collect());
+
         // A copy's disk is lost when the copy is stopped.
         let counts = |(n, server): &(usize, &Server)| {
             (voters.contains(n) || *n != server.index) && server.disk.has_whole(message)
@@ -61,6 +63,7 @@ impl World {
         if holders.len() * 2 > voters.len() {
             return Ok(());
         }
+
         Err(format!(
             "a file was called replicated and is on too few disks: of the voters {voters:?}, only \
              {holders:?} have or lost that of message {}",
@@ -88,6 +91,7 @@ impl World {
         if is_replicated && self.may_be_removed(message) {
             return Ok(());
         }
+
         let name = &self.servers[n].server_name;
         let mid = message.mid;
         Err(format!("{name} deleted a file too early: the deletion of {mid} is on {disks} disks"))
@@ -103,6 +107,7 @@ impl World {
                 FileLookup::Unknown => continue,
             };
             live += usize::from(is_live);
+
             let exists = self.originals().any(|server| server.disk.has_whole(message));
             let problem = |server: &Server| {
                 let is_replicated =
@@ -117,12 +122,14 @@ impl World {
                     (exists != is_replicated()).then_some("has the wrong state for")
                 }
             };
+
             if let Some((name, what)) =
                 self.originals().find_map(|it| Some((&it.server_name, problem(it)?)))
             {
                 return Some(format!("{name} {what} a file: that of message {}", message.mid));
             }
         }
+
         let counted = |server: &Server| Some(server.replica.as_ref()?.files().totals().files);
         let server = self.originals().find(|server| counted(server) != Some(live))?;
         Some(format!(

@@ -58,9 +58,11 @@ impl World {
         if self.files.all.is_empty() {
             return Ok(());
         }
+
         for message in self.files.all.keys().copied().collect::<Vec<_>>() {
             self.continue_upload(message);
         }
+
         for n in 0..self.servers.len() {
             if self.is_running(n) && !self.files.held_back.contains(&n) {
                 self.fetch_files(n);
@@ -112,6 +114,7 @@ impl World {
             Ok(()) if plan == UploadPlan::Abandon => (true, false),
             Ok(()) => (self.file_state(n, &message) == Some(FileState::Replicated), true),
         };
+
         self.files.all.entry(message).and_modify(|file| {
             file.plan = (!has_stopped).then_some(plan);
             file.server = stays.then_some(n);
@@ -171,6 +174,7 @@ impl World {
         let server = &mut self.servers[n];
         let Some(replica) = &mut server.replica else { return Ok(()) };
         server.orphaned_files.extend(replica.take_removed_files());
+
         let mut deleted = Vec::new();
         server.orphaned_files.retain(|message| match server.disk.look_up(message) {
             FileLookup::Live(..) => false,
@@ -181,6 +185,7 @@ impl World {
             }
             FileLookup::Deleted(_) | FileLookup::Unknown => true,
         });
+
         for (message, event) in deleted {
             self.files.deleted += 1;
             self.check_file_deletion(n, &message, event)?;
@@ -208,6 +213,7 @@ impl World {
                 .entry(message)
                 .and_modify(|file| _ = file.damaged_on.insert(server.index));
         }
+
         if let Some(replica) = &mut server.replica {
             replica.set_file_whole(&message, false);
             self.tick_soon(n);

@@ -145,6 +145,7 @@ impl History {
                 if let Some(before) = before {
                     write!(f, ", before {before}")?;
                 }
+
                 let ends =
                     |message: Option<&SeenMessage>| message.map_or_else(String::new, description);
                 let first = ends(messages.first());

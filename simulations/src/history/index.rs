@@ -126,6 +126,7 @@ impl<'a> HistoryIndex<'a> {
             accounts: BTreeMap::new(),
             attached: BTreeMap::new(),
         };
+
         for (index, Op { at, what }) in history.ops.iter().enumerate() {
             match what {
                 OpKind::Client(session, did) => {
@@ -150,6 +151,7 @@ impl<'a> HistoryIndex<'a> {
                 OpKind::Down(_) | OpKind::Up(_) | OpKind::RoomState(..) => {}
             }
         }
+
         for (room, timelines) in &history_index.finals {
             for (server, messages) in timelines {
                 for message in *messages {
@@ -162,6 +164,7 @@ impl<'a> HistoryIndex<'a> {
                 }
             }
         }
+
         for (identity, deleted) in &history.deleted {
             history_index.positions.extend(deleted.was.map(|message| (*identity, message)));
         }

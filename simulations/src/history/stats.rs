@@ -99,6 +99,7 @@ pub fn stats(history: &History) -> HistoryStats {
     let end = history.ops.last().map(|op| op.at).unwrap_or_default();
     let mut answered = Vec::new();
     let mut replicated = Vec::new();
+
     // When each message was sent and first acknowledged.
     let mut message = BTreeMap::new();
     for ((session, _), sent) in &index.sent {
@@ -107,6 +108,7 @@ pub fn stats(history: &History) -> HistoryStats {
         if first.is_some() || sent.fate == SendOutcome::Unknown {
             stall.answer = stall.answer.max(first.unwrap_or(end).since(sent.at));
         }
+
         answered.extend(first.map(|at| at.since(sent.at)));
         let Some(best) = HistoryIndex::best(sent) else {
             match sent.fate {
@@ -115,6 +117,7 @@ pub fn stats(history: &History) -> HistoryStats {
             }
             continue;
         };
+
         let is_lost = !index.absent(&best.identity).is_empty();
         stats.repaired += usize::from(!is_lost && index.lost_event(sent).is_some());
         match best.level {
@@ -130,6 +133,7 @@ pub fn stats(history: &History) -> HistoryStats {
         }
         message.insert(best.identity, (sent.at, first.unwrap_or(best.at)));
     }
+
     let mut visible = Vec::new();
     let mut last_seen: BTreeMap<_, Time> = BTreeMap::new();
     for observation in
@@ -142,6 +146,7 @@ pub fn stats(history: &History) -> HistoryStats {
         }
         last_seen.insert(identity, observation.at);
     }
+
     let stale = message.iter().filter_map(|(identity, (_, first))| {
         last_seen.get(identity).map(|last| last.since(*first))
     });
@@ -168,6 +173,7 @@ fn silences(history: &History, index: &HistoryIndex<'_>) -> BTreeMap<Session, Du
         let span = spans.entry(sent.room).or_insert((sent.at, sent.at));
         *span = (span.0.min(sent.at), span.1.max(sent.at));
     }
+
     let mut open: BTreeMap<Session, BTreeSet<RoomId>> = BTreeMap::new();
     let mut received: BTreeMap<Session, Vec<Time>> = BTreeMap::new();
     for op in &history.ops {
@@ -182,6 +188,7 @@ fn silences(history: &History, index: &HistoryIndex<'_>) -> BTreeMap<Session, Du
             _ => {}
         }
     }
+
     let mut silences = BTreeMap::new();
     for (session, rooms) in open {
         let spoken = rooms.iter().filter_map(|room| spans.get(room));

@@ -26,6 +26,7 @@ impl World {
         if !self.servers[n].is_alive() || self.servers[n].expired.is_some() {
             return false;
         }
+
         let expires_ms = self.now_of(n).wall_ms - 1;
         self.servers[n].expired = Some(Expired { expires_ms, injection: nth });
         self.servers[n].outside_from = None;
@@ -81,6 +82,7 @@ impl World {
             server.outside_from = None;
             return Ok(());
         };
+
         let next = replica.broadcast().next_seq();
         if *server.outside_from.get_or_insert(next) != next {
             return Err(format!(

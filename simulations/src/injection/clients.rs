@@ -37,6 +37,7 @@ impl World {
         if !self.users[p].is_running() {
             return false;
         }
+
         let connections: Vec<u64> = self
             .connections
             .iter()
@@ -46,6 +47,7 @@ impl World {
         for connection in connections {
             self.client_hung_up(connection);
         }
+
         self.kill_client(p, loss);
         self.later(long, Action::FaultStep(FaultStep::RestartClient(p)));
         true

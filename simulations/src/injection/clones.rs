@@ -88,6 +88,7 @@ impl World {
         let common = twin.replica.as_ref().map_or(0, |r| r.broadcast().next_seq() - 1);
         self.servers.push(twin);
         self.repeat_for(n, clone);
+
         let links = self.links.iter().filter(|(_, link)| {
             let side = link.ends.iter().position(|end| *end == n);
             side.is_some_and(|side| link.up[side] && link.runs[side] == run)
@@ -100,6 +101,7 @@ impl World {
         let connections: Vec<Input> =
             connections.map(|(id, _)| Input::SessionDown(SessionId(*id))).collect();
         links.into_iter().chain(connections).for_each(|input| self.send_input(clone, input));
+
         self.forks.push(Fork {
             log,
             original: n,
@@ -113,9 +115,11 @@ impl World {
             wiped: None,
             judged: None,
         });
+
         self.require_catch_up(&[n]);
         self.trace_server(clone, "is cloned, with its memory");
         self.record_partition();
+
         if injection.strength > 50 {
             for other in (0..self.swarm.servers).filter(|other| *other != n) {
                 let deaf_to = match self.randomness.of(RandomStream::Injection).below(3) {
@@ -225,11 +229,13 @@ impl World {
             if ended.is_some() && judged.is_none() && self.is_known_to_peers(original) {
                 self.forks[nth].judged = Some(self.time);
             }
+
             let fork = &self.forks[nth];
             let waits = self.time.since(fork.done) < OPERATOR_INTERVAL;
             if fork.ended.is_none() || !fork.reported || waits || self.is_repaired(fork) {
                 continue;
             }
+
             let log = fork.log;
             let held = self.differs(fork);
             let lacks = |run: ForkSide| held.iter().position(|of| !of.contains(&run));
@@ -238,6 +244,7 @@ impl World {
                 (Some(n), Some(_)) => Some(n),
                 _ => None,
             };
+
             let refuses = |server: &Server| {
                 let replica = server.replica.as_ref();
                 replica.is_some_and(|replica| replica.broadcast().is_forked(log))
@@ -276,6 +283,7 @@ impl World {
                 },
                 _ => continue,
             };
+
             for event in events.into_iter().filter(|event| event.seq > fork.common) {
                 let created = fork.made.entry((run, event.seq)).or_insert_with(|| event.clone());
                 if created.chain(0) != event.chain(0) {
@@ -304,6 +312,7 @@ impl World {
         let Some(fork) = self.forks.iter_mut().find(named) else {
             return Err(format!("{} was never cloned: {what}", self.servers[n].server_name));
         };
+
         fork.reported = true;
         let nth = fork.injection;
         self.record_effect_of(Some(nth));
@@ -318,6 +327,7 @@ impl World {
         let Some(replica) = server.replica.as_ref().filter(|r| r.broadcast().is_forked(own)) else {
             return Ok(());
         };
+
         let next = replica.broadcast().next_seq();
         let server_name = &server.server_name;
         if *server.forked_from.get_or_insert(next) != next {

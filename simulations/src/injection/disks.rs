@@ -70,6 +70,7 @@ impl World {
         if !self.may_lose_a_disk() {
             return false;
         }
+
         let backup = self.draw_backup();
         self.replace_disk(n, long);
         if self.may_lose_another(other) {
@@ -148,11 +149,13 @@ impl World {
             }
             return;
         }
+
         self.kill(n);
         self.require_catch_up(&[n]);
         if !self.may_restore_roster(n, &snapshot) {
             snapshot.roster.clone_from(&self.servers[n].disk.roster);
         }
+
         let older = snapshot.events() < self.servers[n].disk.events();
         self.servers[n].roll_back(snapshot);
         self.record_disk_lost(n);
@@ -160,6 +163,7 @@ impl World {
         if older {
             self.record_effect_of(Some(nth));
         }
+
         let rng = self.randomness.of(RandomStream::Injection);
         let down = rng.below(2_000_000);
         let until_noticed = down + 1_000_000 + rng.below(4_000_000);
@@ -182,6 +186,7 @@ impl World {
         if !self.may_lose_a_disk() {
             return false;
         }
+
         self.kill(n);
         self.require_catch_up(&[n]);
         let before = self.servers[n].disk.events();
@@ -190,6 +195,7 @@ impl World {
         if self.servers[n].disk.events() < before {
             self.record_effect_of(Some(nth));
         }
+
         let down = self.randomness.of(RandomStream::Injection).below(1_000_000);
         self.later(down, Action::Start { server: n });
         true

@@ -116,6 +116,7 @@ impl World {
         } else {
             InjectionOutcome::Ineffective
         });
+
         let sites: Vec<FaultSite> = match (fault, servers) {
             (Fault::Loss | Fault::SlowLink | Fault::NarrowLink | Fault::Queue, &[a, b]) => {
                 vec![FaultSite::Route(a, b), FaultSite::Route(b, a)]

@@ -54,6 +54,7 @@ impl World {
                 && roster.member(server.id).is_some_and(|member| member.stage == Stage::Full)
                 && !self.operator.running().any(|command| is_named(&command.change))
         };
+
         let has = |faults: &[Fault]| self.swarm.faults.iter().any(|(it, _)| faults.contains(it));
         let needed = if has(&[Fault::Clock]) {
             3
@@ -62,6 +63,7 @@ impl World {
         } else {
             1
         };
+
         let starts = self.is_responsive(at)
             && knows.is_some_and(|roster| roster.member(disk).is_some())
             && self.insiders().filter(stays).count() >= needed
@@ -78,6 +80,7 @@ impl World {
         if self.servers[n].disk.roster.is_none() || !self.crash(n, injection.micros() / 8) {
             return false;
         }
+
         self.servers[n].port += 1;
         let change = RosterChange::SetAddress(self.servers[n].id, self.servers[n].addr());
         self.command(if self.servers[at].is_outside() { n } else { at }, change, None);

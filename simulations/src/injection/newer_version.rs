@@ -77,6 +77,7 @@ impl World {
         if !self.is_responsive(n) || self.servers[n].newer.is_some() {
             return false;
         }
+
         let is_permanent = injection.strength > PERMANENT_STRENGTH;
         let until =
             if is_permanent { Time::from_micros(u64::MAX) } else { self.time + injection.duration };
@@ -107,6 +108,7 @@ impl World {
         if !self.faults_active {
             return Ok(());
         }
+
         let rng = &mut newer.rng;
         let again = 10_000 + rng.below(200_000);
         let room = match rng.below(4) {
@@ -121,15 +123,18 @@ impl World {
         let kind = 1000 + rng.below(60_000) as u16;
         let body = bytes(rng, 200);
         self.later(again, Action::FaultStep(FaultStep::WriteUnknown(n, nth)));
+
         let log = Log::of(self.servers[n].origin);
         let Some(replica) = self.servers[n].replica.as_mut().filter(|_| well) else {
             return Ok(());
         };
+
         replica.handle_timeout(now); // it checks its clock before writing
         if replica.state() != ServerState::Ready || replica.broadcast().is_full() {
             self.tick_soon(n);
             return Ok(());
         }
+
         let about = (room, actor, mid);
         let key = replica.append_kind(now, Hlc::default(), about, (kind, body.clone()))?;
         self.tick_soon(n);
@@ -151,6 +156,7 @@ impl World {
         if !newer.rng.one_in(FRAMES_ONE_IN) {
             return;
         }
+
         let least = Frame::KINDS.iter().map(|(kind, _)| kind + 1).max().unwrap_or(0);
         let kind = least + newer.rng.below(256 - u64::from(least)) as u8;
         let body = bytes(&mut newer.rng, 60);
@@ -179,6 +185,7 @@ impl World {
         if self.unknown.written.is_empty() {
             return Ok(());
         }
+
         let index = self.servers[n].index;
         let own = Log::of(self.servers[n].origin);
         for entry in &batch.entries {
@@ -195,6 +202,7 @@ impl World {
                     "{server_name} holds {id:?} of an unknown kind as something else"
                 ));
             }
+
             written.on.insert(index);
             let nth = written.injection;
             if log != own {
@@ -210,6 +218,7 @@ impl World {
         if self.unknown.written.is_empty() {
             return Ok(());
         }
+
         let shown = |event: &Event| {
             let known = event.kind == Change::KIND || is_known(event.kind, Body::KINDS);
             let server_name = &self.servers[n].server_name;

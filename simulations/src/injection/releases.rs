@@ -33,12 +33,14 @@ impl World {
         {
             return false;
         }
+
         let interval = TURN_MICROS.max(injection.micros() / (2 * all as u64));
         let order = (0..all).map(|nth| (injection.server + nth) % all);
         let back = order.clone().map(|n| (n, OLDER));
         for (nth, (n, minor)) in back.chain(order.map(|n| (n, SERVER_MINOR))).enumerate() {
             self.later(nth as u64 * interval, Action::FaultStep(FaultStep::Install(n, minor)));
         }
+
         let begin = injection.seed % (2 * all as u64 * interval);
         self.later(begin, Action::FaultStep(FaultStep::Change(injection.seed)));
         true
@@ -57,6 +59,7 @@ impl World {
         if !self.faults_active {
             return;
         }
+
         let mut rng = Rng::new(seed);
         let n = rng.below(self.swarm.servers as u64) as usize;
         let (feature, merge) = if rng.one_in(2) { (1, Merge::Last) } else { (2, Merge::First) };
@@ -64,6 +67,7 @@ impl World {
         let value = vec![rng.below(256) as u8];
         let change = Change { nick: "a feature".into(), feature, about, merge, value };
         self.later(20_000 + rng.below(200_000), Action::FaultStep(FaultStep::Change(rng.bits())));
+
         let now = self.now_of(n);
         let well = self.is_responsive(n) && self.servers[n].minor >= CHANGES_FROM;
         let Some(replica) = self.servers[n].replica.as_mut().filter(|_| well) else { return };

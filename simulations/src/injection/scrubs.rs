@@ -42,6 +42,7 @@ impl World {
         {
             return false;
         }
+
         self.servers[n].rot_cause = Some(nth);
         self.scrubs.begun = true;
         self.trace_server(n, "has bits that flipped");
@@ -60,6 +61,7 @@ impl World {
         if !self.servers[n].is_alive() || self.scrubs.pending.values().any(is_it) {
             return;
         }
+
         let session = self.next_id();
         let rot = self.servers[n].disk.rot.clone();
         self.scrubs.pending.insert(session, PendingScrub { server: n, run, rot });
@@ -103,6 +105,7 @@ impl World {
                     }
                     _ => {}
                 }
+
                 self.scrubs.done += 1;
                 self.scrubs.pending.remove(&session);
                 self.send_input(n, Input::SessionDown(SessionId(session)));
@@ -125,6 +128,7 @@ impl World {
         if server.disk.rot.is_none() {
             return Err(format!("a sound disk is called damaged: {reason}"));
         }
+
         if !std::mem::replace(&mut server.damaged, true) {
             let run = server.run;
             let cause = server.rot_cause;

@@ -41,11 +41,13 @@ impl World {
         if !self.faults_active {
             return;
         }
+
         let same = self.servers[n].run == run && self.servers[n].is_alive();
         if !same || !self.servers[n].tear_write(self.randomness.of(RandomStream::Disk(n))) {
             self.servers[n].torn_write = Some(nth); // another fault was faster; the next write
             return;
         }
+
         self.kill(n);
         self.record_injected(nth);
         let long = self.injections[nth].injection.micros();
@@ -103,6 +105,7 @@ impl World {
         {
             return false;
         }
+
         self.clock_off_until = Some(self.time + injection.duration);
         let off = i64::try_from(self.randomness.of(RandomStream::Injection).below(20_000_000))
             .unwrap_or(0);
@@ -118,6 +121,7 @@ impl World {
         if !self.is_current_edition() || self.servers[n].skew_ms == 0 {
             return;
         }
+
         let reaches = |other: &usize| {
             *other != n
                 && self.is_responsive(*other)
@@ -136,6 +140,7 @@ impl World {
         if self.servers[n].skew_ms != 0 {
             return false;
         }
+
         let most = i64::from(injection.strength) * 9;
         let rng = self.randomness.of(RandomStream::Injection);
         self.servers[n].skew_ms = if rng.one_in(2) { most } else { -most };
@@ -149,6 +154,7 @@ impl World {
         if !self.is_responsive(n) {
             return false;
         }
+
         let links: Vec<u64> = self
             .links
             .iter()
@@ -163,6 +169,7 @@ impl World {
             })
             .map(|connection| (connection.user, connection.conn.0))
             .collect();
+
         for link in &links {
             self.notify_link(*link, n, Input::Hint(LinkId(*link)));
         }
@@ -179,12 +186,14 @@ impl World {
         if !self.may_copy() || self.servers.len() + 1 >= PARTICIPANTS_MAX {
             return false;
         }
+
         let copy = Server::copy_of(&self.servers[n]);
         self.servers.push(copy);
         let ghost = self.servers.len() - 1;
         self.require_catch_up(&[n]);
         self.record_partition();
         self.later(0, Action::Start { server: ghost });
+
         if injection.strength > 50 {
             for other in (0..self.swarm.servers).filter(|other| *other != n) {
                 if self.randomness.of(RandomStream::Injection).one_in(2) {
@@ -202,6 +211,7 @@ impl World {
         if self.servers[ghost].is_retired() {
             return;
         }
+
         self.kill(ghost);
         let disk = self.servers[ghost].retire();
         let index = self.servers[ghost].index;
@@ -217,16 +227,19 @@ impl World {
         self.repair_forks();
         self.verify_healed();
         use chatty_core::io::DiskHealth;
+
         for n in 0..self.servers.len() {
             let accused = self.servers[n].disk.health() == DiskHealth::RolledBack;
             if !accused || self.servers[n].is_retired() {
                 self.servers[n].accused_at = None;
                 continue;
             }
+
             let since = *self.servers[n].accused_at.get_or_insert(self.time);
             if self.time.since(since) < Duration::from_secs(1) {
                 continue;
             }
+
             if n >= self.swarm.servers {
                 self.end_copy(n);
             } else if self.servers[n].is_alive() && self.others_are_healthy(n) {

@@ -37,6 +37,7 @@ impl World {
         if self.site() != Some(n) {
             return false;
         }
+
         self.isolate(nth, n, injection.micros() + 2_000_000);
         self.reset(|ends| ends.contains(&n));
         self.crash(n, 0);

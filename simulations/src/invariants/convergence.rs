@@ -16,6 +16,7 @@ impl World {
         if let Some(server) = self.originals().find(|server| !server.is_alive()) {
             return Some(format!("{} is down", server.server_name));
         }
+
         let behind = || self.is_behind().then(|| "a client has not heard all".to_string());
         let differs = self.disks_differ().or_else(|| self.users_pending()).or_else(behind);
         let differs = differs.or_else(|| self.files_differ());
@@ -34,6 +35,7 @@ impl World {
         if let Some(n) = self.unverified() {
             return Some(format!("the disk of {} is not verified", self.servers[n].server_name));
         }
+
         let first = self.servers[0].replica.as_ref()?;
         for server in self.originals() {
             let Some(replica) = &server.replica else { continue };
@@ -46,6 +48,7 @@ impl World {
                     replica.durable()
                 ));
             }
+
             match replica.broadcast().disk_health() {
                 DiskHealth::Sound => {}
                 DiskHealth::Lossy => {
@@ -57,6 +60,7 @@ impl World {
                     return Some(format!("{} has to be wiped", server.server_name));
                 }
             }
+
             if server.disk.has_expired_messages()
                 || server.disk.sums() != self.servers[0].disk.sums()
             {
@@ -77,6 +81,7 @@ impl World {
             .iter()
             .any(|h| [Fault::RollBack, Fault::Copy, Fault::Clone].contains(&h.injection.fault));
         self.check_unknown()?;
+
         for server in self.originals() {
             if server.disk.health() == DiskHealth::RolledBack && !put_back {
                 return Err(format!(
@@ -84,18 +89,21 @@ impl World {
                     server.server_name
                 ));
             }
+
             if server.disk.chains() != first.disk.chains() {
                 return Err(format!(
                     "{} and {} hold different logs",
                     first.server_name, server.server_name
                 ));
             }
+
             if server.disk.sums() != first.disk.sums() {
                 return Err(format!(
                     "{} and {} have different sums",
                     first.server_name, server.server_name
                 ));
             }
+
             for room in first.disk.rooms() {
                 if server.disk.timeline(room) != first.disk.timeline(room) {
                     return Err(format!(
@@ -104,6 +112,7 @@ impl World {
                     ));
                 }
             }
+
             let rooms = |server: &Server| {
                 server
                     .replica

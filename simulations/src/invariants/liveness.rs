@@ -60,14 +60,17 @@ impl World {
         if !self.is_watched() {
             return Ok(());
         }
+
         if self.is_current_edition() {
             self.check_reachability()?;
             self.check_failover()?;
         }
+
         if self.is_degraded() {
             (self.liveness.starved, self.liveness.must_spread) = Default::default();
             return Ok(());
         }
+
         self.check_fed()?;
         self.check_spread()
     }
@@ -209,6 +212,7 @@ impl World {
             self.liveness.must_spread = None;
             return Ok(());
         }
+
         let Some((since, owed)) = self.liveness.must_spread.take() else {
             let mut owed = Vector::new();
             for replica in self.servers.iter().filter_map(|server| server.replica.as_ref()) {
@@ -222,6 +226,7 @@ impl World {
             self.liveness.must_spread = Some((since, owed));
             return Ok(());
         }
+
         for server in self.originals() {
             let Some(replica) = &server.replica else { continue };
             if let Some((log, upto)) =

@@ -40,6 +40,7 @@ impl World {
         let takes: Vec<bool> = (0..self.swarm.servers).map(|n| self.accepts_clients(n)).collect();
         let nothing = ClientReachability { served: now, free: vec![now; takes.len()], attaches: 0 };
         self.liveness.reach.resize(self.users.len(), nothing.clone());
+
         for (p, user) in self.users.iter().enumerate() {
             let reach = &mut self.liveness.reach[p];
             if !user.is_running() || user.is_cut() || user.slow.1 > now {

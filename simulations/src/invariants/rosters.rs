@@ -80,6 +80,7 @@ impl World {
         if self.swarm.founding.is_none() {
             return Ok(());
         }
+
         let era = era_of(&self.servers[n]);
         let mut has_changed = false;
         if let Some(roster) = roster_of(&self.servers[n]).cloned() {
@@ -95,10 +96,12 @@ impl World {
                 }
             }
         }
+
         let server = &self.servers[n];
         let Some(broadcast) = server.replica.as_ref().map(|it| it.broadcast()) else {
             return Ok(());
         };
+
         let was_copied =
             self.servers[self.swarm.servers..].iter().any(|it| it.index == server.index);
         if broadcast.disk_health() == DiskHealth::RolledBack
@@ -110,6 +113,7 @@ impl World {
                 server.server_name
             ));
         }
+
         let replicated = &mut self.rosters.eras.entry(era).or_default().replicated;
         for (log, upto) in broadcast.durable().iter() {
             if upto > replicated.upto(log) {
@@ -123,6 +127,7 @@ impl World {
         let (Some(voters), Some(state)) = (self.voters_of(era), self.rosters.eras.get(&era)) else {
             return Ok(());
         };
+
         let holders = |log: Log, upto: u64| -> BTreeSet<usize> {
             // A copy's disk is lost when the copy is stopped.
             let counts = |(n, server): &(usize, &Server)| {
@@ -131,6 +136,7 @@ impl World {
             };
             self.servers.iter().enumerate().filter(counts).map(|(_, it)| it.index).collect()
         };
+
         // The guarantee doesn't cover what a machine accepted while it was cloned.
         for (log, upto) in state.replicated.iter().filter(|(log, _)| !self.is_forked(*log)) {
             let holders = holders(log, upto);
@@ -163,6 +169,7 @@ impl World {
                 (Some(view) != first).then_some("has another roster than the first server")
             }
         };
+
         let found =
             self.originals().find_map(|it| Some(format!("{} {}", it.server_name, problem(it)?)));
         let running = || Some(format!("{:?} does not end", self.operator.running().next()?.change));

@@ -26,10 +26,12 @@ impl World {
             if !current || !far.is_alive() || !link.up[side] {
                 continue;
             }
+
             self.check_held(n, replica.broadcast().held_by(LinkId(*id)), far)?;
             if !replica.broadcast().has_announced(LinkId(*id)) {
                 continue;
             }
+
             for (log, _) in replica.durable().iter() {
                 let counted = replica.broadcast().on_disk_of(&far.server_name, log);
                 let held = far.disk.upto(log);
@@ -55,6 +57,7 @@ impl World {
         let Some(other) = far.replica.as_ref().filter(|_| self.forks.is_empty()) else {
             return Ok(());
         };
+
         for (log, upto) in believed {
             let held = other.broadcast().held_of(log);
             if upto > held {
@@ -116,6 +119,7 @@ impl World {
                     let server_names: BTreeSet<usize> =
                         self.servers.iter().filter(had).map(|server| server.index).collect();
                     let disks = server_names.len();
+
                     // This guarantee doesn't cover messages that a machine accepted while it was
                     // cloned.
                     let twins = || self.forked_messages().contains_key(&(sent.room, sent.mid));

@@ -89,6 +89,7 @@ impl Clients {
             RequestKind::Read | RequestKind::FinalRead => json!({"type": "read"}),
         };
         body["msg_id"] = self.last_id.into();
+
         let body = body.as_object().cloned().unwrap_or_default();
         let src = format!("c{to}");
         let dest = self.nodes[to].clone();
@@ -117,6 +118,7 @@ impl Clients {
         let Some(to) = free.get(self.rng.below(free.len() as u64) as usize).copied() else {
             return (None, pause);
         };
+
         let kind = if self.rng.one_in(2) {
             self.reads += 1;
             RequestKind::Read
@@ -143,6 +145,7 @@ impl Clients {
             self.errors.push(format!("an answer to nothing: {}", message.line()));
             return;
         };
+
         let expected = match kind {
             RequestKind::Init => "init_ok",
             RequestKind::Topology => "topology_ok",
@@ -153,6 +156,7 @@ impl Clients {
             self.errors.push(format!("no answer to {kind:?}: {}", message.line()));
             return;
         }
+
         match kind {
             RequestKind::Init | RequestKind::Topology => {}
             RequestKind::Broadcast(value) => {

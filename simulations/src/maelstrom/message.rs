@@ -71,6 +71,7 @@ impl Message {
         let Value::Object(mut object) = value else {
             return Err(Malformed::Json("it is something else".into()));
         };
+
         let mut text = |name| match object.remove(name) {
             Some(Value::String(text)) => Ok(text),
             _ => Err(Malformed::Field(name)),
@@ -133,6 +134,7 @@ pub fn decode_frames(body: &Map<String, Value>) -> Result<Vec<Frame>, Malformed>
     let Some(Value::Array(frames)) = body.get("frames") else {
         return Err(Malformed::Field("frames"));
     };
+
     let read = |frame: &Value| {
         let text = frame.as_str().ok_or_else(|| Malformed::Frame("it is no text".into()))?;
         let bytes =

@@ -68,6 +68,7 @@ impl PartitionKind {
         for at in (1..nodes).rev() {
             order.swap(at, rng.below(at as u64 + 1) as usize);
         }
+
         let split = match self {
             Self::One => 1,
             Self::MinorityThird => nodes.saturating_sub(1) / 3,
@@ -144,10 +145,12 @@ impl Network {
         } else {
             self.traffic.clients += 1;
         }
+
         if between_nodes && self.rng.below(1_000_000) < self.loss_ppm {
             self.traffic.lost += 1;
             return;
         }
+
         let delay = if between_nodes { self.latency.draw(&mut self.rng) } else { Duration::ZERO };
         self.sent += 1;
         self.in_flight.insert((now + delay, self.sent), packet);

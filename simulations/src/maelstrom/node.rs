@@ -111,6 +111,7 @@ impl Node {
             }
             return;
         }
+
         let done = match message.kind() {
             "init" => self.init(now, message).map(|()| Some(body("init_ok"))),
             "topology" => self.topology(message).map(|()| Some(body("topology_ok"))),
@@ -127,6 +128,7 @@ impl Node {
                 Err((Code::NotSupported, format!("{other:?} is not among {known}")))
             }
         };
+
         match done {
             Ok(Some(answer)) => self.answer(message, answer),
             Ok(None) => {} // answered when the disk has it
@@ -140,6 +142,7 @@ impl Node {
         let Some(Value::Array(ids)) = message.body.get("node_ids") else {
             return Err(wrong("\"node_ids\" is no list"));
         };
+
         let names: Option<Vec<String>> =
             ids.iter().map(|id| id.as_str().map(ToString::to_string)).collect();
         let names = names.ok_or_else(|| wrong("\"node_ids\" has something that is no text"))?;
@@ -152,6 +155,7 @@ impl Node {
         if !names.iter().any(|other| other == name) {
             return Err(wrong("\"node_id\" is not among \"node_ids\""));
         }
+
         match &self.member {
             Some(member) if member.name == name && member.names == names => Ok(()),
             Some(member) => {
@@ -181,6 +185,7 @@ impl Node {
         let Some(value) = message.body.get("message") else {
             return Err((Code::Malformed, "\"message\" is missing".into()));
         };
+
         let text = value.to_string();
         if text.len() > TEXT_BYTES_MAX {
             let text = format!("\"message\" has {} bytes, over {TEXT_BYTES_MAX}", text.len());
@@ -189,6 +194,7 @@ impl Node {
         if member.broadcast.is_full() || member.broadcast.next_seq() > VALUES_MAX {
             return Err((Code::Unavailable, "the disk takes no more".into()));
         }
+
         let seq = member.append(now, &message.src, text);
         if let Some(id) = message.id() {
             member.waiting.insert(seq, (message.src.clone(), id));
@@ -225,6 +231,7 @@ impl Node {
         if member.broadcast.next_deadline().is_some_and(|at| at <= now.time) {
             member.broadcast.handle_timeout(now);
         }
+
         let mut frames: BTreeMap<LinkId, Vec<Arc<Frame>>> = BTreeMap::new();
         let mut answers = Vec::new();
         loop {
@@ -262,15 +269,18 @@ impl Node {
                     | Output::DropSession(_) => {}
                 }
             }
+
             if done {
                 break;
             }
         }
+
         for (link, frames) in frames {
             let Some(dest) = member.name_of(link) else { continue };
             let message = Message { src: member.name.clone(), dest, body: encode_frames(&frames) };
             self.out.push_back(NodeOutput::Line(message.line()));
         }
+
         let src = member.name.clone();
         for (client, id) in answers {
             self.reply(&src, &client, id, body("broadcast_ok"));

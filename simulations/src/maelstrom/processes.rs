@@ -35,6 +35,7 @@ impl Processes {
                 .stdout(Stdio::piped())
                 .stderr(Stdio::piped())
                 .spawn()?;
+
             let missing = || std::io::Error::other("a pipe that was asked for is missing");
             let stdin = child.stdin.take().ok_or_else(missing)?;
             let stdout = child.stdout.take().ok_or_else(missing)?;
@@ -87,6 +88,7 @@ pub fn run(scenario: &Scenario, program: &Path) -> std::io::Result<Report> {
     let began = Instant::now();
     let clock =
         || Time::from_micros(u64::try_from(began.elapsed().as_micros()).unwrap_or(u64::MAX));
+
     let mut processes = Processes::start(scenario, program)?;
     let mut script = Script::new(scenario, clock());
     loop {
@@ -98,6 +100,7 @@ pub fn run(scenario: &Scenario, program: &Path) -> std::io::Result<Report> {
         if script.is_over(now) {
             return Ok(script.report());
         }
+
         let wait = script.next().since(clock()).min(Duration::from_millis(100));
         match processes.output.recv_timeout(wait) {
             Ok((node, output)) => {

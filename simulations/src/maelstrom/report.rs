@@ -66,6 +66,7 @@ impl Report {
         let lost = lost.map(|(value, _)| *value).collect();
         let mut by_reads: Vec<Duration> = outcomes.values().filter_map(stable_after).collect();
         by_reads.sort_unstable();
+
         Self {
             nodes,
             broadcasts,
@@ -116,6 +117,7 @@ impl fmt::Display for Report {
             self.reads,
             self.timed_out
         )?;
+
         writeln!(
             f,
             "{} messages between nodes ({} lost on the way), {:.2} an operation, {:.0} bytes each",
@@ -124,6 +126,7 @@ impl fmt::Display for Report {
             self.messages_per_op(),
             self.traffic.bytes as f64 / self.traffic.servers.max(1) as f64
         )?;
+
         for (what, durations) in
             [("on every node", &self.everywhere), ("stable by the reads", &self.by_reads)]
         {
@@ -137,6 +140,7 @@ impl fmt::Display for Report {
                 )?;
             }
         }
+
         for cut in &self.cuts {
             writeln!(
                 f,
@@ -147,6 +151,7 @@ impl fmt::Display for Report {
                 ms(cut.stable)
             )?;
         }
+
         for wrong in &self.errors {
             writeln!(f, "WRONG: {wrong}")?;
         }

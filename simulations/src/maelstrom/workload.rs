@@ -108,6 +108,7 @@ impl Script {
             cuts: Vec::new(),
             complaints: Vec::new(),
         };
+
         let questions = script.clients.begin(now);
         script.send_request(now, questions);
         script
@@ -169,9 +170,11 @@ impl Script {
             self.send_request(now, question);
             self.next_operation = self.next_operation + pause.max(Duration::from_micros(1));
         }
+
         if self.scenario.cuts.is_empty() || self.next_cut > now {
             return;
         }
+
         if self.cut.is_some() {
             self.heal(now);
         } else {
@@ -221,6 +224,7 @@ impl Script {
                 return;
             }
         };
+
         if message.dest.starts_with('c') {
             self.network.answered();
             self.clients.answer(now, &message);
@@ -241,6 +245,7 @@ impl Script {
             });
             cut.stable = late.max().unwrap_or_default();
         }
+
         let mut report =
             Report::new(self.scenario.nodes, &self.clients, self.network.traffic(), cuts);
         report.errors.extend(self.complaints.iter().cloned());
@@ -257,6 +262,7 @@ pub fn run(scenario: &Scenario) -> Report {
         .map(|n| Node::new(scenario.options, scenario.seed.wrapping_add(n as u64)))
         .collect();
     let mut shown = vec![0; nodes.len()];
+
     let mut on: BTreeMap<u64, (usize, Time)> = BTreeMap::new();
     while !script.is_over(now) {
         let timer = nodes.iter().filter_map(Node::next_deadline).min();
@@ -269,11 +275,13 @@ pub fn run(scenario: &Scenario) -> Report {
             nodes[packet.to].handle_line(at(now), &packet.text);
             woken.insert(packet.to);
         }
+
         for n in woken {
             nodes[n].flush(at(now));
             while let Some(output) = nodes[n].poll() {
                 script.on_output(now, n, output);
             }
+
             nodes[n].assert_invariants();
             for value in nodes[n].values()[shown[n]..].iter().filter_map(|value| value.as_u64()) {
                 let (nodes, last) = on.entry(value).or_insert((0, now));
@@ -283,6 +291,7 @@ pub fn run(scenario: &Scenario) -> Report {
             shown[n] = nodes[n].values().len();
         }
     }
+
     let mut report = script.report();
     let everywhere = |value: &u64| {
         on.get(value).filter(|(nodes, _)| *nodes == scenario.nodes).map(|(_, last)| *last)

@@ -10,6 +10,7 @@ impl Cluster {
         if self.violation.is_some() {
             return;
         }
+
         self.progress(into);
         let idle = self.is_idle();
         for (n, server) in self.servers.iter().enumerate() {
@@ -17,12 +18,14 @@ impl Cluster {
             if self.budget.sends[n] > 0 {
                 into.push(Action::Send(n));
             }
+
             if self.may_crash(n) {
                 into.push(Action::Crash(n));
                 if broadcast.saving().is_some() {
                     into.push(Action::CrashAfterWrite(n));
                 }
             }
+
             for timer in broadcast.timers() {
                 let hasty =
                     matches!(timer, Timer::Repair(_)) && !idle && self.budget.early_timers > 0;
@@ -32,6 +35,7 @@ impl Cluster {
                 }
             }
         }
+
         if self.budget.cuts > 0 {
             let whole = self.links.iter().filter(|(_, link)| link.intact);
             into.extend(whole.map(|(pair, _)| Action::Cut(*pair)));
@@ -45,25 +49,30 @@ impl Cluster {
                 if !link.up[side] {
                     continue;
                 }
+
                 for (class, queue) in CLASSES.iter().zip(&link.to[side]) {
                     if !queue.is_empty() {
                         into.push(Action::Deliver(*pair, side, *class));
                     }
                 }
+
                 if !link.intact {
                     into.push(Action::Notice(*pair, side));
                 }
             }
         }
+
         let idle = self.is_idle();
         for (n, server) in self.servers.iter().enumerate() {
             let Some(broadcast) = server.broadcast() else {
                 into.push(Action::Start(n));
                 continue;
             };
+
             if broadcast.saving().is_some() {
                 into.push(Action::Synced(n));
             }
+
             for timer in broadcast.timers() {
                 let free = match timer {
                     Timer::Repair(_) => idle,
@@ -74,6 +83,7 @@ impl Cluster {
                     into.push(Action::Fire(n, timer));
                 }
             }
+
             for m in n + 1..self.servers.len() {
                 if self.servers[m].run.is_some() && !self.links.contains_key(&(n, m)) {
                     into.push(Action::Connect((n, m)));

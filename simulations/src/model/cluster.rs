@@ -237,12 +237,14 @@ impl std::fmt::Debug for Cluster {
                 server.disk.logs().iter().map(|(log, entries)| (*log, entries.len())).collect();
             writeln!(f, "on disk {disk:?}")?;
         }
+
         for ((a, b), link) in &self.links {
             writeln!(f, "s{}-s{}: up {:?}, whole {}", a + 1, b + 1, link.up, link.intact)?;
             for letter in link.to.iter().flatten().flatten() {
                 writeln!(f, "  {:?}", letter.frame)?;
             }
         }
+
         match &self.violation {
             Some(broken) => writeln!(f, "BROKEN: {broken}"),
             None => Ok(()),

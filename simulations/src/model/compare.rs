@@ -38,6 +38,7 @@ pub fn explore_all(scope: &Scope) -> Exploration {
     let mut known = Fingerprints::default();
     let mut pending = Cluster::initial_states(scope);
     known.extend(pending.iter().map(Cluster::fingerprint));
+
     let mut actions = Vec::new();
     while let Some(state) = pending.pop() {
         reached.states += 1;
@@ -45,10 +46,12 @@ pub fn explore_all(scope: &Scope) -> Exploration {
             reached.broken = Some(broken);
             return reached;
         }
+
         reached.disks.extend(state.disks());
         if state.is_quiescent() {
             reached.final_states.insert(state.final_fingerprint());
         }
+
         state.choices(scope, &mut actions);
         for action in actions.drain(..) {
             let mut next = state.clone();
@@ -81,6 +84,7 @@ impl Cluster {
                 });
                 (pair, each.collect::<Vec<_>>(), broadcast.has_announced(link))
             });
+
             let server_names = self.servers.iter().map(|server| &server.server_name);
             let counted = server_names
                 .flat_map(|server_name| logs.iter().map(move |log| (server_name, *log)));
@@ -89,6 +93,7 @@ impl Cluster {
             let lasting = (broadcast.held(), broadcast.durable().clone(), run.clock.last());
             Some((lasting, counted.collect::<Vec<_>>(), ends.collect::<Vec<_>>()))
         };
+
         let servers = self.servers.iter().enumerate().map(|(n, server)| {
             (one(n, server), server.disk.logs(), server.disk.sums(), server.starts, &server.sent)
         });

@@ -77,6 +77,7 @@ impl Cluster {
                 entries.iter().zip(others).all(|(a, b)| a == b)
             })
         };
+
         let announced = |log: Log, seq: u64| {
             self.servers.iter().any(|server| server.sent.contains(&(log, seq)))
         };
@@ -156,6 +157,7 @@ impl Cluster {
             Frame::Digest(_) => self.servers[n].disk.upto(log),
             _ => 0,
         };
+
         let covered = |(m, log, upto): &(usize, Log, u64)| {
             let known = before.iter().find(|known| (known.0, known.1) == (*m, *log));
             let known = known.map_or(0, |known| known.2);
@@ -199,6 +201,7 @@ impl Cluster {
         if !self.fingerprint().is_multiple_of(QUIESCE_ONE_IN) {
             return None;
         }
+
         let mut rested = self.clone();
         rested.quiesce(scope);
         rested
@@ -224,6 +227,7 @@ impl Cluster {
             if server.disk.logs() != first.disk.logs() {
                 return Some("two disks hold different logs");
             }
+
             let room = RoomId::new(1);
             if server.disk.timeline(room) != first.disk.timeline(room)
                 || server.disk.sums() != first.disk.sums()
@@ -236,6 +240,7 @@ impl Cluster {
             if broadcast.held() != **broadcast.durable() || broadcast.lag() > 0 {
                 return Some("a server waits for something that nobody brings");
             }
+
             for (log, upto) in broadcast.durable().iter() {
                 let known = self.servers.iter();
                 let known = known.map(|other| broadcast.on_disk_of(&other.server_name, log));
@@ -244,6 +249,7 @@ impl Cluster {
                     return Some("a server does not know what the others hold");
                 }
             }
+
             if broadcast.timers().iter().any(|timer| matches!(timer, Timer::Repair(_))) {
                 return Some("a timer is left");
             }
@@ -289,6 +295,7 @@ impl Cluster {
         {
             return true;
         }
+
         let runs: Vec<(usize, &Broadcast, Log)> = self
             .servers
             .iter()
@@ -301,6 +308,7 @@ impl Cluster {
                 Some((server_link.ids[usize::from(*other > n)], *broadcast))
             })
         };
+
         runs.iter().all(|(n, broadcast, own)| {
             let mut logs = runs.iter().map(|(.., log)| *log);
             logs.all(|log| {

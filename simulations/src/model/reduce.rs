@@ -122,6 +122,7 @@ impl Cluster {
             self.step(scope, action);
             emit(self, action);
         }
+
         if scope.reduced {
             self.forget_compared();
         }
@@ -132,6 +133,7 @@ impl Cluster {
         if let Some(n) = self.servers.iter().position(|server| server.run.is_none()) {
             return Some(Action::Start(n));
         }
+
         let outlook = self.outlook();
         let ripe = &outlook.completion;
         let quiet = outlook.quiet;
@@ -156,10 +158,12 @@ impl Cluster {
                         }
                         (None, _) => false,
                     };
+
                     if eager {
                         return Some(Action::Deliver(*pair, side, *class));
                     }
                 }
+
                 // The other end takes it immediately, or after the frames ahead of it.
                 let only_counts = safe && self.budget.digests == 0 && !server_link.is_comparing();
                 let there = self.servers[end(*pair, 1 - side)].broadcast();
@@ -172,6 +176,7 @@ impl Cluster {
                 }
             }
         }
+
         let done = |n: usize| ripe[n] == Completion::Done;
         let all = 0..self.servers.len();
         let mut pairs = all.clone().flat_map(|n| all.clone().skip(n + 1).map(move |m| (n, m)));
@@ -187,6 +192,7 @@ impl Cluster {
         if self.violation.is_some() {
             return None;
         }
+
         let outlook = self.outlook();
         let ripe = &outlook.completion;
         let quiet = outlook.quiet;
@@ -218,6 +224,7 @@ impl Cluster {
         if *asks || !self.links.values().all(|link| link.intact && link.up == [true, true]) {
             return None;
         }
+
         let all_full = completion.iter().all(|completion| *completion >= Completion::Full);
         let own = |n: usize| {
             let broadcast = self.servers[n].broadcast()?;
@@ -230,14 +237,17 @@ impl Cluster {
                 if sent.any(|sent| matches!(&*sent.frame, Frame::Digest(_) | Frame::Range(_))) {
                     return None;
                 }
+
                 let queues = CLASSES.iter().zip(&link.to[side]);
                 let heads = queues.filter(|(_, queue)| !queue.is_empty());
                 coming.extend(heads.map(|(class, _)| Action::Deliver(*pair, side, *class)));
             }
+
             coming.extend(broadcast.saving().map(|_| Action::Synced(n)));
             if links + 1 < self.servers.len() || (coming.is_empty() && !all_full) {
                 return None;
             }
+
             let announces = |timer: &Timer| matches!(timer, Timer::Announce(_));
             let timers = broadcast.timers().into_iter().filter(announces);
             coming.extend(timers.map(|timer| Action::Fire(n, timer)));
@@ -255,6 +265,7 @@ impl Cluster {
             let completion = vec![Completion::Incomplete; self.servers.len()];
             return Outlook { completion, quiet: false, asks: true };
         }
+
         let mut there: BTreeMap<Log, u64> = BTreeMap::new();
         let mut raise = |log: Log, upto: u64| {
             let most = there.entry(log).or_insert(0);
@@ -268,6 +279,7 @@ impl Cluster {
             let buffered = server.broadcast().into_iter().flat_map(Broadcast::buffered);
             buffered.for_each(|(log, upto)| raise(log, upto));
         }
+
         let mut sent = false;
         let mut asks = false;
         for (pair, link) in &self.links {
@@ -289,6 +301,7 @@ impl Cluster {
                 }
             }
         }
+
         let whole = |n: usize| there.iter().all(|(log, upto)| held[n].upto(*log) >= *upto);
         let all = self.servers.len();
         let mut pairs = (0..all).flat_map(|n| (n + 1..all).map(move |m| (n, m)));
@@ -296,15 +309,18 @@ impl Cluster {
             let compare = self.links.get(&(n, m)).is_none_or(|link| link.is_comparing());
             compare && !(whole(n) && whole(m))
         });
+
         let fed = |server: &Server| server.broadcast().is_some_and(Broadcast::has_feeds_for_all);
         let quiet = !sent
             && !asks
             && self.links.values().all(|link| link.intact && link.up == [true, true])
             && self.servers.iter().all(fed);
+
         let completion = |n: usize| {
             let Some(broadcast) = self.servers[n].broadcast() else {
                 return Completion::Incomplete;
             };
+
             let mut own = self.links.iter().filter(|((a, b), _)| *a == n || *b == n);
             let full = broadcast.has_feeds_for_all()
                 && own.all(|(_, link)| link.intact && link.up == [true, true])
@@ -348,6 +364,7 @@ impl Cluster {
                 self.alter(n, |broadcast| broadcast.forget_pending_digest(link));
             }
         }
+
         let all = 0..self.servers.len();
         for (n, m) in all.clone().flat_map(|n| all.clone().map(move |m| (n, m))) {
             let server_link = self.links.get(&(n.min(m), n.max(m)));
@@ -376,6 +393,7 @@ impl Cluster {
         if self.servers.len() > 3 || self.budget.crashes > 0 || !broadcast.has_feeds_for_all() {
             return true;
         }
+
         let over = |log: Log| self.servers.iter().all(|s| s.origin().map(Log::of) != Some(log));
         let lacks = |log: Log, upto: u64| upto > 0 && over(log) && !broadcast.holds(log, upto);
         let letters = self.links.values().flat_map(|link| link.to.iter().flatten().flatten());

@@ -42,12 +42,14 @@ impl Cluster {
             early_timers: 0,
             digests: 0,
         };
+
         let mut cluster = Self {
             servers: (0..all).map(Server::new).collect(),
             links: Default::default(),
             budget: left,
             violation: None,
         };
+
         // The budget isn't set yet, so the reductions can't know what will matter.
         let plain = Scope { reduced: false, ..scope.clone() };
         cluster.quiesce(&plain);
@@ -56,6 +58,7 @@ impl Cluster {
             cluster.send_message(&plain, 0);
             cluster.quiesce(&plain);
         }
+
         cluster.budget = Budget {
             sends: scope.sends.to_vec(),
             crashes: scope.crashes,
@@ -76,6 +79,7 @@ impl Cluster {
             1 if scope.reduced => (0..cluster.servers.len()).map(Some).collect(),
             _ => vec![None],
         };
+
         let begin = |victim| {
             let mut begun = cluster.clone();
             begun.budget.victim = victim;
@@ -157,6 +161,7 @@ impl Cluster {
             Mids::Same => (0, "again".into()),
         };
         let body = Body::Msg(Msg { nick: "n".into(), text });
+
         let mut seq = 0;
         let mut stamp = Hlc::default();
         self.tick(scope, n, |run, now| {
@@ -174,6 +179,7 @@ impl Cluster {
             seq = event.seq;
             run.broadcast.append(event);
         });
+
         let server = &mut self.servers[n];
         Arc::make_mut(&mut server.sent).push((Log::of(origin), seq));
         server.mark_changed();
@@ -191,6 +197,7 @@ impl Cluster {
         if sender_up && scope.has_tiny_queues() {
             self.tick(scope, from, |run, _| run.broadcast.wrote(sent_on, class, cost));
         }
+
         let n = end(pair, side);
         let counted = self.counted(n);
         let mut breach = None;
@@ -219,6 +226,7 @@ impl Cluster {
         self.budget.victim = None;
         self.servers[n].run = None;
         self.servers[n].mark_changed();
+
         for (pair, link) in &mut self.links {
             for side in 0..2 {
                 if end(*pair, side) == n {
@@ -229,6 +237,7 @@ impl Cluster {
                 }
             }
         }
+
         self.links.retain(|_, link| link.up != [false, false]);
         if scope.reduced {
             self.forget();
@@ -287,6 +296,7 @@ impl Cluster {
         if !scope.reduced {
             return LinkId(run.links);
         }
+
         let gone = run.links - up.len() as u64;
         let mut name = LinkId(64 * gone + to as u64);
         while ranks && up.iter().any(|other| *other >= name) {
@@ -315,10 +325,12 @@ impl Cluster {
         if run.broadcast.next_deadline().is_some_and(|at| at <= now.time) {
             run.broadcast.handle_timeout(now);
         }
+
         run.broadcast.flush(now);
         while let Some(output) = run.broadcast.poll_output() {
             self.perform(scope, n, run, output);
         }
+
         run.broadcast.assert_invariants();
         run.broadcast.assert_repair_pending();
         run.broadcast.forget_time();

@@ -104,6 +104,7 @@ impl Cluster {
         {
             cluster.apply(memo, Action::Take(step));
         }
+
         cluster.stalled.clone_from(&scope.stalled);
         cluster.stalled.sort_unstable();
         cluster.budget = Budget {
@@ -143,6 +144,7 @@ impl Cluster {
         let (Some(of_a), Some(of_b)) = (&self.known(a).hello, &self.known(b).hello) else {
             return false;
         };
+
         let hellos = [(a, Input::Hello(of_b.clone())), (b, Input::Hello(of_a.clone()))];
         hellos.iter().any(|(n, hello)| self.has_effect(memo, *n, hello.clone()))
             || hellos.into_iter().all(|(n, it)| !memo.outcome(self.known(n), it).effects.is_refusal)
@@ -159,11 +161,13 @@ impl Cluster {
                 );
                 continue;
             };
+
             steps.extend(run.broadcast.saving().map(|_| Step::Sync(n)));
             steps.extend(self.has_effect(memo, n, Input::Check(0)).then_some(Step::Check(n)));
             steps.extend(facts.must_hand_over.then_some(Step::HandOver(n)));
             steps
                 .extend((facts.awaits_repair && self.frames.is_empty()).then_some(Step::Repair(n)));
+
             for peer in memo.scope.servers() {
                 if self.linked.has(n, peer) && !self.intact.has(n, peer) {
                     steps.push(Step::Notice(n, peer));
@@ -172,6 +176,7 @@ impl Cluster {
                 }
             }
         }
+
         steps.sort_unstable();
         steps.dedup();
         steps
@@ -187,6 +192,7 @@ impl Cluster {
             into.extend(next.filter(|_| budget.delays > 0).map(Action::Stall));
             steps.retain(|step| Some(*step) == next || self.stalled.contains(step));
         }
+
         into.extend(steps.into_iter().map(Action::Take));
         for n in scope.servers() {
             let Known { server, facts, .. } = &**self.known(n);
@@ -197,10 +203,12 @@ impl Cluster {
             if budget.messages > 0 && facts.accepts_writes && scope.writers.contains(&n) {
                 into.push(Action::Write(n));
             }
+
             if budget.timeouts > 0 {
                 let expires = |seconds: &u8| self.has_effect(memo, n, Input::Check(*seconds));
                 into.extend(TIMEOUTS.into_iter().filter(expires).map(|it| Action::Timeout(n, it)));
             }
+
             if budget.faults > 0 {
                 let writing = run.broadcast.saving().map(|(_, batch)| batch);
                 let faults = [Fault::Crash, Fault::Kill, Fault::Damage, Fault::RollBack]
@@ -278,6 +286,7 @@ impl Cluster {
         else {
             return;
         };
+
         let ends = [(a, of_b), (b, of_a)];
         let greet = |(n, hello)| {
             let outcome = self.input(memo, n, Input::Hello(hello));
@@ -304,6 +313,7 @@ impl Cluster {
             let last = self.frames.partition_point(|(other, _)| *other <= step);
             self.frames.insert(last, (step, frame.clone()));
         }
+
         effects.closed.iter().for_each(|peer| self.unlink(n, *peer));
         if next.server.run().is_none() {
             memo.scope.servers().for_each(|peer| self.unlink(n, peer));

@@ -37,6 +37,7 @@ impl Command {
         let mut code = ExitCode::SUCCESS;
         println!("| scope | states | server states | longest path | seconds | |");
         println!("|---|---|---|---|---|---|");
+
         for scope in scopes {
             let (report, server_states) = check(&scope, Duration::from_secs(self.seconds));
             let verdict = match (&report.broken, report.is_exhaustive) {
@@ -44,6 +45,7 @@ impl Command {
                 (None, true) => "all states",
                 (None, false) => "out of time or memory",
             };
+
             let name = &scope.name;
             let seconds = report.took.as_secs_f64();
             let states = report.states;
@@ -73,6 +75,7 @@ impl Command {
             Some(name) => scope.name == *name,
             None => self.large || !scope.large,
         });
+
         match scopes.is_empty() {
             true => Err(format!("no scope matches; there are: {}", names.join(", "))),
             false => Ok(scopes),

@@ -113,6 +113,7 @@ impl Memo {
         if let Some((_, outcome)) = outcomes.iter().find(|(known, _)| *known == input) {
             return outcome.clone();
         }
+
         let mut server = state.server.clone();
         let handled = catch_unwind(AssertUnwindSafe(|| server.handle(&self.scope, &input)));
         let effects = handled.unwrap_or_else(|panic| Effects {

@@ -96,10 +96,12 @@ impl History {
                 Some(_) => return Err(format!("s{n} has a second roster {}", roster.number)),
             }
         }
+
         let select = |includes: &dyn Fn(&Facts) -> bool| -> Servers {
             let selected = (1..).zip(servers).filter(|(_, known)| includes(&known.facts));
             selected.map(|(n, _): (u8, _)| 1_u8 << n).sum()
         };
+
         // While a change is open, the current voters are the old ones.
         let Some(current) = self.rosters.last() else { return Ok(()) };
         for (n, known) in (1..).zip(servers) {
@@ -107,6 +109,7 @@ impl History {
                 self.destroyed |= known.server.lost;
             }
         }
+
         let mut unchecked = self.replicated & !self.destroyed;
         while unchecked != 0 {
             let bit = unchecked.trailing_zeros() as u8;
@@ -120,6 +123,7 @@ impl History {
                 ));
             }
         }
+
         let exited =
             (1..).zip(servers).filter(|(_, it)| matches!(it.server.process, Process::Exited));
         for n in exited.map(|(n, _): (u8, _)| n) {

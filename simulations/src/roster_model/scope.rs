@@ -87,6 +87,7 @@ impl Scope {
         struct File {
             scope: Vec<Scope>,
         }
+
         let File { scope: scopes } = toml::from_str(text).map_err(|error| error.to_string())?;
         match scopes.iter().find(|scope| !scope.is_valid()) {
             None => Ok(scopes),

@@ -214,13 +214,16 @@ impl Run {
         if self.has_handed_over {
             self.membership.handed_over();
         }
+
         self.broadcast.take_received();
         if self.broadcast.next_deadline().is_some_and(|at| at <= NOW.time) {
             self.broadcast.handle_timeout(NOW);
         }
+
         self.broadcast.check_repaired();
         self.membership.flush(&mut self.broadcast, NOW.time);
         self.broadcast.flush(NOW);
+
         while let Some(output) = self.broadcast.poll_output() {
             match output {
                 Output::Send { links, class, frame, cost } => {

@@ -115,6 +115,7 @@ impl Command {
             };
             println!("{}", report::row(&cost));
         }
+
         for (servers, events) in self.growths() {
             let growth = match saved.growth(servers, events) {
                 Some(growth) => growth.clone(),
@@ -128,6 +129,7 @@ impl Command {
             };
             println!("{}", growth.line());
         }
+
         let Some(folder) = &self.write else { return Ok(()) };
         let page = ScaleReport::new(&saved);
         page.write(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
@@ -143,6 +145,7 @@ impl Command {
         if self.again || !file.exists() {
             return Ok(SavedResults::default().matching(fingerprints));
         }
+
         let saved =
             SavedResults::read(folder).map_err(|error| format!("{}: {error}", file.display()))?;
         let before = (saved.costs().len(), saved.growths().len());
@@ -186,6 +189,7 @@ impl Command {
                 }
             }
         }
+
         let busy = self.servers.iter().filter(|servers| self.busy.contains(servers));
         settings.extend(busy.flat_map(|servers| self.rates(usize::from(*servers))));
         settings
@@ -224,6 +228,7 @@ pub fn gates() -> ExitCode {
     let mut code = ExitCode::SUCCESS;
     println!("| gate | rule | found | |");
     println!("|---|---|---|---|");
+
     for gate in GATES {
         let (found, verdict) = match gate.run(&[gate.few, gate.many].concat()) {
             Ok(found) => (found, "kept"),

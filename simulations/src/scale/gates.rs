@@ -206,6 +206,7 @@ fn no_repair(servers: usize) -> GateResult {
         25 => vec![(feeds(2), InitialPush::Pruned)],
         _ => vec![(feeds(2), InitialPush::Flooded)],
     };
+
     let mut events = 0;
     for (feeds, start) in settings {
         // With few links, a prune may come late. This gate doesn't wait for the last ones.
@@ -230,6 +231,7 @@ fn have_frames(servers: usize) -> GateResult {
     let tick = Timing::default().have_tick;
     let n = servers as u64;
     let ticks = length.div_duration_f64(tick).ceil() as u64 + 1;
+
     // A `Have` is sent alone at the tick, or with other frames in the tick's second half.
     let rounds = n * (n - 1) * ticks * 2;
     let acks = (n - 1) * cost.traffic.said;
@@ -245,6 +247,7 @@ fn bytes(servers: usize) -> GateResult {
     let cost = calm(servers, feeds(2), InitialPush::Flooded)?;
     let Cost { traffic, .. } = &cost;
     let copy = traffic.events.bytes as f64 / traffic.copies as f64;
+
     // Each frame has seven bytes of overhead: length, kind and count.
     let have = (traffic.have.bytes - 7 * traffic.have.frames) as f64 / traffic.haves.max(1) as f64;
     let all = cost.per_event(traffic.all.bytes);

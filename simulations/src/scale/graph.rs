@@ -33,10 +33,12 @@ fn shuffled(servers: usize, rng: &mut Rng) -> Vec<BTreeSet<usize>> {
             edges.push((a, (a + step) % servers));
         }
     }
+
     for &(a, b) in &edges {
         graph[a].insert(b);
         graph[b].insert(a);
     }
+
     let mut draw = |end: usize| rng.below(end as u64) as usize;
     for _ in 0..edges.len() * 10 {
         let one = draw(edges.len());
@@ -47,10 +49,12 @@ fn shuffled(servers: usize, rng: &mut Rng) -> Vec<BTreeSet<usize>> {
         if !distinct || graph[a].contains(&d) || graph[c].contains(&b) {
             continue;
         }
+
         for (x, y) in [(a, b), (c, d)] {
             graph[x].remove(&y);
             graph[y].remove(&x);
         }
+
         for (x, y) in [(a, d), (c, b)] {
             graph[x].insert(y);
             graph[y].insert(x);

@@ -66,6 +66,7 @@ impl FailoverCost {
         let mut cluster = FailoverCluster::new(clients);
         cluster.start()?;
         cluster.kill();
+
         let died = cluster.now();
         let mut came = 0;
         while cluster.now() < died + RECONNECT_PERIOD + AFTER {
@@ -77,6 +78,7 @@ impl FailoverCost {
             came = due;
             cluster.tick();
         }
+
         cluster.check()?;
         let each = |all: usize| all as f64 / clients as f64;
         let items = cluster.items;
@@ -123,6 +125,7 @@ pub fn run() -> ExitCode {
          this computer took, for each |"
     );
     println!("|---|---|---|---|---|---|");
+
     let mut few: Option<FailoverCost> = None;
     for clients in SIZES {
         let began = Instant::now();
@@ -171,6 +174,7 @@ fn populated_disk(clients: usize) -> Disk {
         let name = name(room);
         bodies.push((RoomId::public(&name), founder, RoomCreate { name }.into()));
     }
+
     for client in 0..clients {
         let account = account(client);
         let nick = format!("p{client:05}");
@@ -184,6 +188,7 @@ fn populated_disk(clients: usize) -> Disk {
             }
         }
     }
+
     let began_ms = WALL_MS - 3_600_000;
     let log = Log::of(Origin::at(began_ms, 99));
     let event = |(seq, (room, actor, body)): (u64, (RoomId, AccountId, Body))| {
@@ -194,6 +199,7 @@ fn populated_disk(clients: usize) -> Disk {
         let body = body.encode();
         (log, Event { seq, hlc, wall_ms: ms, room, actor, mid, kind, body })
     };
+
     let events: Vec<(Log, Event)> = (1..).zip(bodies).map(event).collect();
     let mut disk = Disk::default();
     for batch in events.chunks(BATCH) {
@@ -238,6 +244,7 @@ impl FailoverCluster {
             config.timing.settled = Duration::ZERO;
             config
         };
+
         Self {
             clients,
             servers: Servers::new((1..=3).map(config).collect(), &disk),
@@ -264,12 +271,14 @@ impl FailoverCluster {
             }
             self.tick();
         }
+
         for client in 0..self.clients {
             self.attach(0, client);
             if client % BATCH == 0 {
                 self.tick();
             }
         }
+
         // Run until the other servers know all clients.
         (0..100).for_each(|_| self.tick());
         Ok(())
@@ -295,6 +304,7 @@ impl FailoverCluster {
             hlc,
             given: None,
         };
+
         let opened = |room| Opened { room: name(room), since: hlc };
         let attach = Attach {
             minor: CLIENT_MINOR,
@@ -329,6 +339,7 @@ impl FailoverCluster {
         if let Some(wrong) = self.errors.first() {
             return Err(format!("{wrong}, and {} more", self.errors.len() - 1));
         }
+
         let has_all = |progress: &&ClientProgress| {
             progress.answers == ROOMS + 1 && progress.listed >= ROOMS && progress.full >= ROOMS
         };
@@ -354,6 +365,7 @@ impl FailoverCluster {
             }
             self.servers.settle();
         }
+
         for (_, output) in std::mem::take(&mut self.servers.others) {
             match output {
                 Output::Log(Severity::Info | Severity::Warn, _) => {}

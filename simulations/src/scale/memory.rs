@@ -77,6 +77,7 @@ impl MemoryCluster {
         let mut servers = Servers::new((1..=all).map(config).collect(), &Disk::default());
         servers.discards_writes = true;
         servers.link_all();
+
         let nobody = UserSession { session: SessionId(0), token: Vec::new() };
         let users = vec![nobody; all.into()];
         let mut memory = Self { servers, users, sent: 0, delivered: 0, refused: Vec::new() };
@@ -103,9 +104,11 @@ impl MemoryCluster {
         while !self.servers.is_ready(n) {
             self.tick();
         }
+
         let UserSession { session, token } = self.users[n].clone();
         let session = SessionId(session.0 + 1);
         self.users[n].session = session;
+
         let is_new = token.is_empty();
         let opened = Opened { room: ROOM.into(), since: Hlc::default() };
         let attach = Attach {
@@ -118,6 +121,7 @@ impl MemoryCluster {
         };
         let open = Open { request: RequestId(1), room: ROOM.into(), last: 0, mode: Mode::Join };
         self.servers.input(n, Input::SessionUp(session));
+
         for request in [Request::Attach(attach), Request::from(open)] {
             self.servers.input(n, Input::Request(session, request));
             self.tick();
@@ -139,6 +143,7 @@ impl MemoryCluster {
             self.servers.input(n, input);
             self.tick();
         }
+
         (0..self.users.len()).for_each(|n| self.servers.unlink(n));
         self.tick();
         self.servers.link_all();
@@ -197,6 +202,7 @@ impl MemoryCluster {
         if let Some(refused) = self.refused.first() {
             return Err(format!("{refused}, and {} more", self.refused.len() - 1));
         }
+
         let users = self.users.len() as u64;
         if self.delivered != self.sent * users {
             let sent = self.sent;
@@ -219,6 +225,7 @@ impl MemoryCluster {
         for delivery in std::mem::take(&mut self.servers.delivered) {
             self.on_item(&delivery);
         }
+
         for (n, output) in std::mem::take(&mut self.servers.others) {
             match output {
                 Output::Log(Severity::Info, _) => {}

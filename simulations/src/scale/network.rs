@@ -109,6 +109,7 @@ impl Network {
             timer: None,
             origin: Origin::new(0),
         };
+
         let mut network = Self {
             servers: graph.iter().map(|_| server()).collect(),
             graph,
@@ -126,6 +127,7 @@ impl Network {
             spread: Spread::default(),
             steps: 0,
         };
+
         for n in 0..network.servers.len() {
             network.start(n);
         }
@@ -169,6 +171,7 @@ impl Network {
             let last = self.events.logs.get(log)?.get(at)?;
             Some(LoadedLog { log: *log, upto: *upto, chain: last.chain, hlc: last.event.hlc })
         });
+
         let loaded = LoadedState { logs: logs.collect(), ..LoadedState::default() };
         let usual = kit::config(1, 1);
         let config = Config {
@@ -179,6 +182,7 @@ impl Network {
             timing: self.timing.clone(),
             ..usual
         };
+
         let clock =
             Clock::load(loaded.logs.iter().map(|log| log.hlc), config.timing.max_skew_ms, now);
         let server = &mut self.servers[n];
@@ -186,6 +190,7 @@ impl Network {
         server.origin = origin;
         server.run = server.run + 1;
         server.timer = None;
+
         let run = server.run;
         let up: Vec<usize> = self.graph[n].iter().copied().filter(|m| self.is_up(*m)).collect();
         for m in up {
@@ -201,6 +206,7 @@ impl Network {
         server.core = None;
         server.saving = None;
         self.spread.crashed(self.now, n);
+
         let ends: Vec<(LinkId, usize)> = self
             .connections
             .iter()
@@ -209,6 +215,7 @@ impl Network {
                 c.up[side].then_some((*id, side))
             })
             .collect();
+
         for (link, side) in ends {
             let Some(connection) = self.connections.get_mut(&link) else { continue };
             connection.up[side] = false;
@@ -225,6 +232,7 @@ impl Network {
         let up = followed.then(|| (0..self.servers.len()).map(|m| self.is_up(m)).collect());
         let server = &mut self.servers[n];
         let Some((broadcast, clock)) = &mut server.core else { return };
+
         let body = Body::from(Msg { nick: "someone".into(), text: "x".repeat(TEXT_BYTES) });
         let entry = broadcast.append(Event {
             seq: broadcast.next_seq(),
@@ -236,6 +244,7 @@ impl Network {
             kind: body.kind(),
             body: body.encode(),
         });
+
         let event = (entry.log, entry.event.seq);
         self.events.logs.entry(entry.log).or_default().push(entry);
         self.traffic.said += 1;
@@ -305,6 +314,7 @@ impl Network {
         if !current(0) || !current(1) {
             return;
         }
+
         self.queued += 1;
         let link = LinkId(self.queued);
         let connection = Connection {
@@ -314,6 +324,7 @@ impl Network {
             micros: 200 + self.rng.below(800),
         };
         self.connections.insert(link, connection);
+
         for side in 0..2 {
             let other = ends[1 - side];
             let slot = name_of_server(other);
@@ -331,6 +342,7 @@ impl Network {
         if !connection.is_some_and(|c| c.ends.iter().zip(c.up).any(|e| e == (&to, true))) {
             return;
         }
+
         match &**frame {
             Frame::Events(events) => {
                 for seq in (events.base..).take(events.events.len()) {
@@ -344,6 +356,7 @@ impl Network {
             }
             _ => {}
         }
+
         let Some((broadcast, clock)) = &mut self.servers[to].core else { return };
         if let Err(error) = broadcast.frame(now, link, (**frame).clone()) {
             panic!("s{} was sent what no server sends: {error}", to + 1);
@@ -362,6 +375,7 @@ impl Network {
         let (Some((broadcast, _)), Some(batch)) = (&mut server.core, server.saving.take()) else {
             return;
         };
+
         for entry in &batch.entries {
             server.disk.insert(entry.log, entry.event.seq);
             self.spread.stored(self.now, n, (entry.log, entry.event.seq));
@@ -380,6 +394,7 @@ impl Network {
         if broadcast.next_deadline().is_some_and(|at| at <= now.time) {
             broadcast.handle_timeout(now);
         }
+
         broadcast.flush(now);
         while let Some(output) = broadcast.poll_output() {
             match output {
@@ -389,11 +404,13 @@ impl Network {
                 other => outputs.push(other),
             }
         }
+
         let run = server.run;
         let deadline = broadcast.next_deadline();
         for output in outputs {
             self.perform(n, run, output);
         }
+
         let at = deadline.map(|at| at.max(self.now + Duration::from_micros(1)));
         if let Some(at) = at.filter(|at| self.servers[n].timer.is_none_or(|timer| timer > *at)) {
             self.servers[n].timer = Some(at);

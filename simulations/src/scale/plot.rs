@@ -162,6 +162,7 @@ impl Plot {
         for (nth, (light, _)) in COLOURS.iter().enumerate() {
             let _ = writeln!(svg, ".c{nth} {{ stroke: {light}; fill: {light} }}");
         }
+
         svg.push_str(
             "path { fill: none !important; stroke-width: 2 } text { stroke: none !important }\n",
         );
@@ -170,6 +171,7 @@ impl Plot {
         for (nth, (_, dark)) in COLOURS.iter().enumerate() {
             let _ = writeln!(svg, ".c{nth} {{ stroke: {dark}; fill: {dark} }}");
         }
+
         svg.push_str("}\n</style>\n");
         let _ = writeln!(
             svg,
@@ -191,6 +193,7 @@ impl Plot {
                 short(mark)
             );
         }
+
         let marks = if self.x.marks.is_empty() { x.marks() } else { self.x.marks.clone() };
         for mark in marks {
             let at = self.at_x(x, mark);
@@ -203,6 +206,7 @@ impl Plot {
                 short(mark)
             );
         }
+
         let _ = writeln!(
             svg,
             "<path class=\"axis\" d=\"M{LEFT} {TOP}V{bottom}H{right}\" style=\"stroke-width:1\"/>\
@@ -228,6 +232,7 @@ impl Plot {
                 positions.iter().map(|(a, b)| format!("{a:.1} {b:.1}")).collect();
             let dash = if series.dashed { " stroke-dasharray=\"5 4\"" } else { "" };
             let _ = writeln!(svg, "<path class=\"c{class}\" d=\"M{}\"{dash}/>", way.join("L"));
+
             for (a, b) in positions.iter().filter(|_| !series.dashed) {
                 let _ = writeln!(
                     svg,
@@ -235,6 +240,7 @@ impl Plot {
                 );
             }
         }
+
         // Stack the labels of lines that end at the same height.
         names.sort_by(|a, b| a.0.total_cmp(&b.0));
         let mut free = TOP;

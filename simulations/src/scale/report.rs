@@ -134,6 +134,7 @@ impl<'a> ScaleReport<'a> {
             let Setting { servers, feeds, start, .. } = cost.setting;
             (feeds, start) == (Feeds::DEFAULT, real_start(servers, Feeds::DEFAULT))
         };
+
         let row = |cost: &Cost| {
             format!(
                 "| {} | {:.0} | {:.0} | {:.1}, {:.1} ms |",
@@ -168,6 +169,7 @@ impl<'a> ScaleReport<'a> {
             *missing += usize::from(self.saved.cost(&setting).is_none());
             *all += 1;
         }
+
         let runs = runs.into_iter().filter(|(_, (missing, _))| *missing > 0);
         let runs =
             runs.map(|(n, (missing, all))| format!("{missing} of {all} runs of {n} servers"));
@@ -206,6 +208,7 @@ impl<'a> ScaleReport<'a> {
             "| servers | feeds | begin | events | copies | `Have` frames | payload | `Have` | all bytes | hops, mean / most | on all disks after, median / most | at first: copies, prunes in all |\n\
              |---|---|---|---|---|---|---|---|---|---|---|---|\n",
         );
+
         for cost in self.fault_free() {
             let sent = cost.traffic.said;
             let setting = setting(cost);
@@ -213,6 +216,7 @@ impl<'a> ScaleReport<'a> {
             let first = at_first(cost);
             let _ = writeln!(text, "| {setting} | {sent} | {each} ms | {first} |");
         }
+
         let requests: u64 =
             self.fault_free().map(|c| c.before.wants.frames + c.traffic.wants.frames).sum();
         let requests =
@@ -226,6 +230,7 @@ impl<'a> ScaleReport<'a> {
             "| servers | feeds | begin | died | events | copies | prunes | asked for | came of asking | all bytes | hops, mean / most | on all disks after, median / 99 % / most | died with their server |\n\
              |---|---|---|---|---|---|---|---|---|---|---|---|---|\n",
         );
+
         for cost in self.costs.iter().filter(|cost| cost.setting.churn > 0) {
             let traffic = &cost.traffic;
             let _ = writeln!(
@@ -256,6 +261,7 @@ impl<'a> ScaleReport<'a> {
             "| servers | events a second | events | copies | `Have` frames | payload | `Have` | part of `Have` in all bytes |\n\
              |---|---|---|---|---|---|---|---|\n",
         );
+
         let busy = |cost: &&Cost| cost.setting.gap != USUAL_GAP;
         let sizes: BTreeSet<usize> =
             self.costs.iter().filter(busy).map(|cost| cost.setting.servers).collect();
@@ -264,6 +270,7 @@ impl<'a> ScaleReport<'a> {
             let begins = real_start(servers, Feeds::DEFAULT);
             sizes.contains(&servers) && (feeds, start, churn) == (Feeds::DEFAULT, begins, 0)
         };
+
         for cost in self.costs.iter().filter(usual) {
             let traffic = &cost.traffic;
             let _ = writeln!(

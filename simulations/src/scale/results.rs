@@ -91,6 +91,7 @@ impl SavedResults {
             serde_json::to_writer(&mut text, &line)?;
             text.push(b'\n');
         }
+
         let half: PathBuf = folder.join(format!("{FILE}.half"));
         let mut file = fs::File::create(&half)?;
         file.write_all(&text)?;

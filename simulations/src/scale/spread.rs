@@ -139,6 +139,7 @@ impl Spread {
                 over.push(*event);
                 continue;
             }
+
             track.left -= usize::from(std::mem::replace(&mut track.waiting[server], false));
             if track.left == 0 {
                 self.times.push(now.since(track.sent_at));

@@ -81,6 +81,7 @@ impl Traffic {
             | Frame::RolledBack(_)
             | Frame::Forked(_) => None,
         };
+
         for tally in tally.into_iter().chain([&mut self.all]) {
             tally.frames += links;
             tally.bytes += bytes as u64 * links;

@@ -58,6 +58,7 @@ pub(super) fn an_account_is_used_across_a_partition(
             (owner(state) != Some(first_owner.account), "has displaced the owner"),
             (state.founder(room) != Some(heir.account), "has left a room without its heir"),
         ];
+
         if let Some((_, problem)) = problems.into_iter().find(|(is_wrong, _)| *is_wrong) {
             let server = context.server_name(n);
             return Err(context.violation(format!("at {server}, a deleted account {problem}")));
@@ -73,6 +74,7 @@ pub(super) fn a_message_overtakes_a_deletion(context: &mut ScenarioContext<'_>) 
     let (_, name, [owner, guest, writer]) = context.private_room([a, b, c])?;
     context.claim_ownership(&owner)?;
     context.wait_for_sync(&[a, b, c])?;
+
     // Unlike a cut, this also keeps the third server from passing the deletion on.
     context.stall(&[(b, Some(a))]);
     let deletion = context.perform(owner.id, &DeleteAccount::new(guest.account, false))?;

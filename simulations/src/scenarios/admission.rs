@@ -60,6 +60,7 @@ impl ScenarioContext<'_> {
         let device = "phone".into();
         let login = Login { name: name.into(), password, device };
         self.request(who, kit::feature_request(request, mid, &login));
+
         // If the login is refused, no such update arrives, and the scenario is aborted.
         let logged_in = self.wait_for_item(who, |item| match item {
             Item::Fact(update) => LoggedIn::read(update),
@@ -118,6 +119,7 @@ pub(super) fn a_device_is_taken_back(context: &mut ScenarioContext<'_>) -> Scena
     context.expect_token_rejected(b, &ann.token, "a guest's token of before the password")?;
     let (phone, token) = context.log_in(b, &ann.nick)?;
     context.wait_for_sync(&[a, b])?;
+
     let device = context.phone_of(&ann)?;
     context.cut_off(b);
     let revoked = context.perform(ann.id, &RevokeDevice { device })?;
@@ -136,6 +138,7 @@ pub(super) fn a_lost_device_is_named_again(context: &mut ScenarioContext<'_>) ->
     context.perform(ann.id, &register(&ann.nick))?;
     context.wait_for_sync(&[a, b])?;
     context.cut_off(b);
+
     let (_, lost) = context.log_in(a, &ann.nick)?;
     let device = context.phone_of(&ann)?;
     context.perform(ann.id, &RevokeDevice { device })?;
@@ -154,6 +157,7 @@ pub(super) fn somebody_is_suspended(context: &mut ScenarioContext<'_>) -> Scenar
     let guest = context.guest(b)?;
     context.wait_for_sync(&[a, b])?;
     context.claim_ownership(&owner)?;
+
     let account = guest.account;
     let term = Term::ForGood;
     let reason = "spam".into();
@@ -174,10 +178,12 @@ pub(super) fn an_invitation_is_used(context: &mut ScenarioContext<'_>) -> Scenar
     if is_cut {
         context.cut_off(b);
     }
+
     let used = context.perform(first.id, &result)?;
     if !is_cut {
         context.wait_for_events(b, used)?;
     }
+
     let answer = context.request_feature(second.id, &result)?;
     match (is_cut, answer) {
         (false, Item::Refused(_)) => Ok(()),
@@ -205,6 +211,7 @@ pub(super) fn an_invitation_is_used_up(context: &mut ScenarioContext<'_>) -> Sce
     context.heal();
     context.wait_for_sync(&[a, b])?;
     context.expect_members([a, b], room, [&first, &second])?;
+
     match context.request_feature(late.id, &result)? {
         Item::Refused(_) => Ok(()),
         _ => Err(context.violation("an invitation for two admitted three".into())),
@@ -246,6 +253,7 @@ pub(super) fn the_chat_is_closed_while_a_server_is_isolated(
     let closed = context.perform(owner.id, &set("no"))?;
     context.heal();
     context.wait_for_events(b, closed)?;
+
     for _ in 0..2 {
         let guest = context.connect(b);
         context.attach(guest, None, &[]);

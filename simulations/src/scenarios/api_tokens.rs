@@ -46,6 +46,7 @@ pub(super) fn a_token_is_misused(context: &mut ScenarioContext<'_>) -> ScenarioR
     context.attach(bot, None, &token);
     let welcome = context.attach_result(bot)?.map_err(|_| ScenarioStop::Inconclusive)?;
     context.require("an API token yields no session token", welcome.token.is_empty())?;
+
     let request = context.request_id();
     let mid = context.mid();
     context.request(bot, kit::feature_request(request, mid, &register(&ann.nick)));
@@ -63,6 +64,7 @@ pub(super) fn a_token_is_revoked(context: &mut ScenarioContext<'_>) -> ScenarioR
     let [a, b, c] = context.servers()?;
     let ann = context.guest(a)?;
     let (id, token) = create(context, &ann)?;
+
     // The response waits for the other servers, and by then no message could overtake.
     let revoke = |context: &mut ScenarioContext<'_>| {
         let created = last_write(context, a, &ann).ok_or(ScenarioStop::Inconclusive)?;

@@ -43,6 +43,7 @@ fn check(context: &mut ScenarioContext<'_>, p: usize) -> ScenarioResult {
         context.perform(session, &FollowAccount {})?;
         sessions.push(session);
     }
+
     let end = context.world.time + TIMEOUT;
     while let Some(what) = lists_differ(context, &sessions) {
         if context.world.time >= end {
@@ -85,6 +86,7 @@ fn lists_differ(context: &ScenarioContext<'_>, sessions: &[Visitor]) -> Option<S
                 return Some(format!("{server} previews {shown:?} in place of {expected:?}"));
             }
         }
+
         let lasting = list.values().filter(|it| is_lasting(context.world, &model, it));
         let rooms: BTreeSet<RoomId> = lasting.map(|conversation| conversation.room).collect();
         if *first.get_or_insert_with(|| rooms.clone()) != rooms {

@@ -48,6 +48,7 @@ impl Source {
         for user in Self::users() {
             replica.import_user(now, &self.0, &user).map_err(|_| ScenarioStop::Inconclusive)?;
         }
+
         let outcome = replica.import_room(now, &self.0, room);
         let outcome = outcome.map_err(|_| ScenarioStop::Inconclusive)?;
         context.until(|context| context.state(n).is_ok_and(|state| state.name(id).is_some()))?;
@@ -102,6 +103,7 @@ pub(super) fn a_message_overtakes_a_reassignment(
     let [a, b, c] = context.servers()?;
     let [owner, mistaken, writer] = [context.guest(a)?, context.guest(b)?, context.guest(c)?];
     context.claim_ownership(&owner)?;
+
     let source = Source::new(context);
     source.import(context, a, &source.private_room())?;
     context.wait_for_sync(&[a, b, c])?;
@@ -111,6 +113,7 @@ pub(super) fn a_message_overtakes_a_reassignment(
     if !opens(context, &mistaken, &source.0)? {
         return Err(ScenarioStop::Inconclusive);
     }
+
     // Unlike a cut, this also keeps the third server from passing the correction on.
     context.stall(&[(b, Some(a))]);
     let correction = context.perform(owner.id, &source.assignment("bob", &owner))?;

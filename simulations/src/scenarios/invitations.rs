@@ -25,6 +25,7 @@ pub(super) fn an_ended_link_stays_ended(context: &mut ScenarioContext<'_>) -> Sc
     context.wait_for_sync(&[a, b])?;
     context.open_room(moderator.id, &name, Mode::Join)?;
     context.wait_for_sync(&[a, b])?;
+
     let set_role = |context: &mut ScenarioContext<'_>, rank| {
         let mid = context.mid();
         let nick = &moderator.nick;
@@ -36,10 +37,12 @@ pub(super) fn an_ended_link_stays_ended(context: &mut ScenarioContext<'_>) -> Sc
             _ => Err(ScenarioStop::Inconclusive),
         }
     };
+
     set_role(context, Rank::Op)?;
     context.wait_for_sync(&[a, b])?;
     context.cut_off(b);
     set_role(context, Rank::Member)?;
+
     let secret = create(context, &moderator, room)?;
     context.heal();
     context.wait_for_sync(&[a, b])?;
@@ -60,6 +63,7 @@ pub(super) fn revoking_all_covers_unseen_links(
     context.attach(other_device, None, &creator.token);
     context.attach_result(other_device)?.map_err(|_| ScenarioStop::Inconclusive)?;
     context.cut_off(b);
+
     let secret = create(context, &creator, room)?;
     context.advance(std::time::Duration::from_millis(50))?;
     context.perform(other_device, &RevokeInvitations::All)?;
@@ -109,6 +113,7 @@ pub(super) fn a_link_ends_with_its_login(context: &mut ScenarioContext<'_>) -> S
     let secret = create(context, &creator, room)?;
     context.wait_for_sync(&[a, b])?;
     context.cut_off(b);
+
     let changed = context.perform(
         creator.id,
         &ChangePassword { old: registration.password, new: Secret::new("another horse") },

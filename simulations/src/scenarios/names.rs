@@ -94,6 +94,7 @@ pub(super) fn two_ask(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     let b = if context.rng.one_in(4) { a } else { other };
     let [first, second] = [Claimant::at(context, a)?, Claimant::at(context, b)?];
     let name = format!("crown{}", first.request.0);
+
     // Wait until their current names are known everywhere and nothing else is in flight.
     context.wait_for_sync(&[a, b])?;
     let bond = context.link_state(a, b).ok_or(ScenarioStop::Inconclusive)?;
@@ -105,11 +106,13 @@ pub(super) fn two_ask(context: &mut ScenarioContext<'_>) -> ScenarioResult {
             first.is_granted(context, &name)?;
         }
     }
+
     second.request_name(context, &name);
     let has = [first.is_granted(context, &name), second.is_granted(context, &name)];
     if context.link_state(a, b) != Some(bond) {
         return Err(ScenarioStop::Inconclusive);
     }
+
     match has {
         [Ok(true), Ok(true)] => {
             Err(context.violation(format!("two were told that {name} is theirs")))
@@ -145,6 +148,7 @@ pub(super) fn two_ask_where_a_link_is_missing(context: &mut ScenarioContext<'_>)
     context.wait_for_sync(&[a, b])?;
     let name = format!("crown{}", context.request_id().0);
     context.unlink(a, b);
+
     let mut requests = Vec::new();
     for guest in &users {
         let request = context.request_id();
@@ -153,6 +157,7 @@ pub(super) fn two_ask_where_a_link_is_missing(context: &mut ScenarioContext<'_>)
         context.request(guest.id, Nick { request, nick }.with_mid(request, mid));
         requests.push((guest.id, request));
     }
+
     for (who, request) in requests {
         match context.answer(who, request)? {
             Item::Named(_) => {}
@@ -160,6 +165,7 @@ pub(super) fn two_ask_where_a_link_is_missing(context: &mut ScenarioContext<'_>)
             _ => return Err(ScenarioStop::Inconclusive),
         }
     }
+
     context.heal();
     context.wait_for_sync(&[a, b])?;
     let holders = [context.state(a)?.account(&name), context.state(b)?.account(&name)];
@@ -185,6 +191,7 @@ pub(super) fn two_ask_across_a_cut(context: &mut ScenarioContext<'_>) -> Scenari
             return Err(ScenarioStop::Inconclusive);
         };
     }
+
     context.heal();
     context.wait_for_sync(&[a, b])?;
     for n in [a, b] {
@@ -212,6 +219,7 @@ pub(super) fn the_second_registers(context: &mut ScenarioContext<'_>) -> Scenari
     let Item::Named(named) = context.call(guest.id, rename)? else {
         return Err(ScenarioStop::Inconclusive);
     };
+
     context.perform(user.id, &register(&name))?;
     context.heal();
     context.wait_for_sync(&[a, b])?;

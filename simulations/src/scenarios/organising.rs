@@ -23,6 +23,7 @@ pub(super) fn a_ban_meets_an_addition(context: &mut ScenarioContext<'_>) -> Scen
     context.cut_off(b);
     let out = context.perform(host.id, &ban(room, &guest))?;
     context.perform(other_device, &AddMember::new(room, UserRef::Account(guest.account)))?;
+
     let opened = context.open_room(guest.id, &name, Mode::Watch)?;
     context.require("the added user can open the room", matches!(opened, Item::RoomOpened(_)))?;
     context.send_secret(host.id, &name)?;
@@ -48,6 +49,7 @@ pub(super) fn an_added_user_leaves(context: &mut ScenarioContext<'_>) -> Scenari
     context.call(host.id, |request| feature_request(request, mid, &add))?;
     context.wait_for_sync(&[a, b])?;
     context.leave_room(guest.id, &name)?;
+
     let moved = context.reconnect(&host, b)?;
     context.call(moved, |request| feature_request(request, mid, &add))?;
     context.perform(
@@ -69,6 +71,7 @@ pub(super) fn a_room_is_archived_across_a_cut(context: &mut ScenarioContext<'_>)
     context.wait_for_sync(&[a, b])?;
     context.cut_off(b);
     context.perform(host.id, &SetArchived::new(room, true))?;
+
     let mid = context.mid();
     context.send_to_room(guest.id, &name, "in time", mid)?;
     context.heal();

@@ -28,6 +28,7 @@ fn redeem(
         let who = context.connect(n);
         let request = context.request_id();
         context.request(who, kit::feature_request(request, id, &reset));
+
         let answer = context.wait_for_item(who, |item| match item {
             Item::Fact(update) => LoggedIn::read(update).map(|it| Ok(it.token)),
             Item::Refused(refused) => Some(Err(refused.code)),

@@ -102,12 +102,14 @@ pub(super) fn a_name_is_taken_across_a_partition(
     if context.rng.one_in(2) {
         context.perform(ann.id, &RenameRoom { room, name: format!("{name}-new") })?;
     }
+
     if context.rng.one_in(2) {
         context.perform(eve.id, &MakeRoom { name: name.clone() })?;
     } else {
         let users = vec![UserRef::Account(bob.account)];
         context.perform(eve.id, &CreateGroup { name: Some(name.clone()), people: users })?;
     }
+
     context.heal();
     context.wait_for_sync(&[a, b])?;
     if script_sends(context, a, &bob, &name)?.is_some_and(|reached| reached != room) {
@@ -173,16 +175,19 @@ pub(super) fn messages_overtake(
     let Item::RoomOpened(_) = context.open_room(thief, &name, Mode::Watch)? else {
         return Err(ScenarioStop::Inconclusive);
     };
+
     context.cut(a, b);
     let revoked = revoke(context)?;
     context.wait_for_events(c, revoked)?;
     let room = Target::Room(name);
     let mut conversations =
         [(room.clone(), room), (Target::Account(user.account), Target::Account(writer.account))];
+
     // A withheld message also holds back those behind it, so each kind must sometimes be the first.
     if context.rng.one_in(2) {
         conversations.reverse();
     }
+
     for (to, of) in conversations {
         let mid = context.mid();
         let Item::Sent(sent) = context.send_message(writer.id, &to, SECRET, mid)? else {
@@ -193,6 +198,7 @@ pub(super) fn messages_overtake(
         context.request(thief, History { request, of, before: None, limit: 5 }.into());
         context.advance(DELIVERY)?;
     }
+
     context.heal();
     context.wait_for_events(b, revoked)?;
     context.advance(DELIVERY)?;

@@ -61,10 +61,12 @@ fn joins_again(context: &mut ScenarioContext<'_>, before: InitialMembership) -> 
     if before == InitialMembership::Member {
         context.open_room(guest.id, &name, Mode::Join)?;
     }
+
     let joined = context.mid();
     let joins = |request| Open { request, room: name.clone(), last: 0, mode: Mode::Join };
     context.request_change(guest.id, joined, joins)?;
     context.wait_for_sync(&[a, b])?;
+
     // Change IDs carry their time in milliseconds.
     context.advance(Duration::from_millis(2))?;
     let kicked = context.mid();
@@ -78,6 +80,7 @@ fn joins_again(context: &mut ScenarioContext<'_>, before: InitialMembership) -> 
     if context.is_in(b, room, &guest)? {
         return Err(ScenarioStop::Inconclusive);
     }
+
     let again = context.reconnect(&guest, b)?;
     context.request_change(again, joined, joins)?;
     if context.is_in(b, room, &guest)? {
@@ -95,12 +98,14 @@ pub(super) fn a_leave_is_asked_for_again(context: &mut ScenarioContext<'_>) -> S
     let left = context.mid();
     let leaves = |request| Close { request, room: name.clone(), mode: CloseMode::Leave };
     context.request_change(guest.id, left, leaves)?;
+
     let phone = context.reconnect(&guest, a)?;
     context.open_room(phone, &name, Mode::Join)?;
     context.wait_for_sync(&[a, b])?;
     if !context.is_in(b, room, &guest)? {
         return Err(ScenarioStop::Inconclusive);
     }
+
     let again = context.reconnect(&guest, b)?;
     context.request_change(again, left, leaves)?;
     if !context.is_in(b, room, &guest)? {

@@ -39,6 +39,7 @@ pub(super) fn a_stranger_asks(context: &mut ScenarioContext<'_>) -> ScenarioResu
     let stranger = context.guest(b)?;
     let (room, _) = context.create_room(&host)?;
     context.wait_for_sync(&[a, b])?;
+
     let join_policy = Some(Door::Invited);
     let listing = Some(Listing::Hidden);
     let set = SetRoom { room, door: join_policy, listing, writers: Some(Writers::Ops) };
@@ -56,6 +57,7 @@ pub(super) fn somebody_is_quiet(context: &mut ScenarioContext<'_>) -> ScenarioRe
     let (room, name) = context.create_room(&host)?;
     context.wait_for_sync(&[a, b])?;
     context.open_room(guest.id, &name, Mode::Join)?;
+
     let user = UserRef::Account(guest.account);
     let quiet = context.perform(host.id, &SetReadOnly { room, whom: user, to: Switch::On })?;
     context.wait_for_events(b, quiet)?;
@@ -74,6 +76,7 @@ pub(super) fn a_ban_meets_a_join(context: &mut ScenarioContext<'_>) -> ScenarioR
     let (room, name) = context.create_room(&host)?;
     context.wait_for_sync(&[a, b])?;
     context.cut_off(b);
+
     let joins =
         |context: &mut ScenarioContext<'_>| match context.open_room(guest.id, &name, Mode::Join)? {
             Item::RoomOpened(_) => Ok(()),
@@ -83,10 +86,12 @@ pub(super) fn a_ban_meets_a_join(context: &mut ScenarioContext<'_>) -> ScenarioR
     if is_first {
         joins(context)?;
     }
+
     context.perform(host.id, &ban(room, &guest))?;
     if !is_first {
         joins(context)?;
     }
+
     context.heal();
     context.wait_for_sync(&[a, b])?;
     for n in [a, b] {
@@ -114,6 +119,7 @@ impl ScenarioContext<'_> {
                 return Err(ScenarioStop::Inconclusive);
             };
         }
+
         self.wait_for_sync(&servers)?;
         let closed = self.perform(users[0].id, &make_private(room))?;
         self.wait_for_events(b, closed)?;
@@ -185,6 +191,7 @@ pub(super) fn an_onlooker_is_put_out(context: &mut ScenarioContext<'_>) -> Scena
     let Item::RoomOpened(_) = context.open_room(guest.id, &name, Mode::Watch)? else {
         return Err(ScenarioStop::Inconclusive);
     };
+
     let out = if context.rng.one_in(2) {
         context.perform(host.id, &make_private(room))?
     } else {
@@ -218,6 +225,7 @@ pub(super) fn a_page_is_read_before_a_ban(context: &mut ScenarioContext<'_>) -> 
     context.wait_for_events(c, out)?;
     let secret = context.send_secret(writer.id, &name)?;
     context.wait_for_events(b, secret)?;
+
     let page = |request| {
         let of = Target::Room(name.clone());
         Request::from(History { request, of, before: None, limit: 5 })
@@ -237,6 +245,7 @@ pub(super) fn a_server_catches_up_with_a_ban(context: &mut ScenarioContext<'_>) 
     let out = context.perform(host.id, &ban(room, &guest))?;
     context.wait_for_events(c, out)?;
     let secret = context.send_secret(writer.id, &name)?;
+
     // By then both are held by the partition, so they arrive together.
     context.advance(SHOWN_WITHIN)?;
     context.heal();
@@ -260,6 +269,7 @@ pub(super) fn a_line_comes_before_a_suspension(
     let reason = "spam".into();
     let out = context.perform(owner.id, &Suspend { account, term, reason })?;
     context.wait_for_events(c, out)?;
+
     let secret = context.send_secret(writer.id, &name)?;
     context.wait_for_events(b, secret)?;
     context.heal();

@@ -32,6 +32,7 @@ fn a_message_overtakes(
             return Err(ScenarioStop::Inconclusive);
         };
     }
+
     context.wait_for_sync(&[a, b, c])?;
     context.cut(a, b);
     let change = SetRoomMode { room: name.clone(), mode: mode_against(&watcher.nick) };

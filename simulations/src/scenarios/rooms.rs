@@ -64,6 +64,7 @@ impl ScenarioContext<'_> {
         for op in &users[1..] {
             self.open_room(op.id, &name, Mode::Join)?;
         }
+
         self.wait_for_sync(&[a, b])?;
         for op in &users[1..] {
             self.set_role(&users[0], &name, op, Rank::Op)?;
@@ -124,12 +125,14 @@ pub(super) fn nobody_is_left(context: &mut ScenarioContext<'_>) -> ScenarioResul
     context.perform(founder.id, &TransferRoom { room, to: UserRef::Account(next.account) })?;
     context.wait_for_sync(&[a, b])?;
     context.expect_roles([a, b], room, &users, [Rank::Op, Rank::Founder, Rank::Member])?;
+
     let owner = context.guest(a)?;
     context.claim_ownership(&owner)?;
     let appoint = Appoint { room, account: member.account, rank: Rank::Op };
     let Item::Refused(_) = context.request_feature(owner.id, &appoint)? else {
         return Err(context.violation("the owner appointed an op where some are left".into()));
     };
+
     context.leave_room(founder.id, &name)?;
     context.leave_room(next.id, &name)?;
     context.perform(owner.id, &appoint)?;
@@ -150,6 +153,7 @@ pub(super) fn founder_and_heir_leave(context: &mut ScenarioContext<'_>) -> Scena
     context.leave_room(founder.id, &name)?;
     context.heal();
     context.wait_for_sync(&servers)?;
+
     for (user, mode) in
         [founder, heir].into_iter().flat_map(|user| [(user, Mode::Watch), (user, Mode::Join)])
     {
@@ -159,6 +163,7 @@ pub(super) fn founder_and_heir_leave(context: &mut ScenarioContext<'_>) -> Scena
             );
         }
     }
+
     let owner = context.guest(a)?;
     context.claim_ownership(&owner)?;
     context.perform(owner.id, &Appoint { room, account: member.account, rank: Rank::Op })?;
@@ -174,6 +179,7 @@ pub(super) fn much_is_changed_at_once(context: &mut ScenarioContext<'_>) -> Scen
     if context.rng.one_in(2) {
         context.cut_off(b);
     }
+
     for nth in 0..CHANGES {
         let request = context.request_id();
         let who = &users[nth % 3];
@@ -235,6 +241,7 @@ pub(super) fn a_room_is_deleted_while_a_server_is_away(
             .is_some_and(|replica| replica.drain().unreachable.contains(context.server_name(away)))
     };
     context.until(is_away)?;
+
     match context.request_feature(host.id, &DeleteRoom { room })? {
         Item::Refused(_) => Ok(()),
         _ if !is_away(context) => Err(ScenarioStop::Inconclusive),
@@ -258,12 +265,14 @@ pub(super) fn a_room_is_made_again(context: &mut ScenarioContext<'_>) -> Scenari
     let Item::Sent(_) = context.send_to_room(member.id, &name, "hello", mid)? else {
         return Err(ScenarioStop::Inconclusive);
     };
+
     context.wait_for_sync(&[a, b])?;
     context.wait_for_all_links(a)?;
     context.perform(founder.id, &DeleteRoom { room })?;
     context.wait_for_sync(&[a, b])?;
     let again = context.join_when_free(&next, &name)?;
     context.wait_for_sync(&[a, b])?;
+
     let is_repeated =
         matches!(context.send_to_room(member.id, &name, "hello", mid)?, Item::Sent(_));
     if !context.clocks_were_correct() {
@@ -272,6 +281,7 @@ pub(super) fn a_room_is_made_again(context: &mut ScenarioContext<'_>) -> Scenari
     if is_repeated {
         return Err(context.violation("a line for a deleted room stands in the next one".into()));
     }
+
     for n in [a, b] {
         let state = context.state(n)?;
         if state.members(again).ne([next.account]) || state.founder(again) != Some(next.account) {
@@ -294,6 +304,7 @@ pub(super) fn a_name_is_given_on(context: &mut ScenarioContext<'_>) -> ScenarioR
     context.perform(founder.id, &RenameRoom { room, name: format!("{name}-old") })?;
     context.perform(next.id, &MakeRoom { name: name.clone() })?;
     context.wait_for_sync(&[a, b])?;
+
     let Item::Sent(sent) = context.send_to_room(writer.id, &name, "hello", mid)? else {
         return Err(ScenarioStop::Inconclusive);
     };
@@ -322,6 +333,7 @@ impl ScenarioContext<'_> {
                 room,
                 Permission::Join,
             );
+
             if room.is_group() && joins.is_ok() {
                 let what = format!(
                     "by a part of what {} says a private group is open",
@@ -348,6 +360,7 @@ pub(super) fn a_group_is_made_across_a_cut(context: &mut ScenarioContext<'_>) ->
     let Item::RoomOpened(_) = context.open_room(stranger.id, &name, Mode::Join)? else {
         return Err(ScenarioStop::Inconclusive);
     };
+
     context.heal();
     context.wait_for_sync(&[a, b])?;
     for n in [a, b] {
@@ -385,6 +398,7 @@ pub(super) fn backdated_message_is_retained(context: &mut ScenarioContext<'_>) -
     context.advance(LONG_AGO)?;
     let id_ms = context.wall_ms() - context.wall_ms() % Mid::KEYED_PERIOD_MS;
     context.send_to_room(founder.id, &name, "alert", Mid::at(id_ms, 1))?;
+
     let keep = Retention { age_ms: 0, messages: 1 };
     let mid = context.mid();
     context.call(founder.id, |request| {
@@ -394,6 +408,7 @@ pub(super) fn backdated_message_is_retained(context: &mut ScenarioContext<'_>) -
     if context.state(a)?.cutoff_ms(room) >= id_ms {
         return Err(context.violation("a room's newest message has expired".into()));
     }
+
     let newer = context.mid();
     context.send_to_room(founder.id, &name, "newer", newer)?;
     context.advance(LONG_AGO)?;

@@ -102,6 +102,7 @@ impl Script {
             scenarios: Vec::new(),
         });
         world.wait_for_clients()?;
+
         match self.play(ScenarioContext { world: &mut world, rng: Rng::new(seed) }) {
             Ok(()) => Ok(()),
             Err(ScenarioStop::Violation(failure)) => Err(failure),

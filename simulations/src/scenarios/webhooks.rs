@@ -82,6 +82,7 @@ pub(super) fn an_alert_overtakes_a_ban(context: &mut ScenarioContext<'_>) -> Sce
     if refusal_of(post(context, c, &secret, None)?).is_some() {
         return Err(ScenarioStop::Inconclusive);
     }
+
     context.wait_for_events(b, context.log_position(c))?;
     context.heal();
     context.wait_for_events(b, banned)?;

@@ -37,6 +37,7 @@ pub(super) fn add(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
     let before = entries.len();
     swarm.programs = 1 + rng.below(clients - 1) as usize;
     swarm.read_micros = [0, 3000, 30_000][rng.below(3) as usize];
+
     let act = |micros, client, action| Entry {
         at: Duration::from_micros(micros),
         what: Planned::Act(Act { client, action }),
@@ -47,6 +48,7 @@ pub(super) fn add(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
         let at = if rng.one_in(2) { earlier + rng.below(30_000) } else { rng.below(span) };
         entries.push(act(at.min(span), rng.below(clients) as usize, draw(&mut rng)));
     }
+
     // The first user founds the private room.
     entries.push(act(0, 0, UserAction::JoinPrivate));
     entries.extend((1..swarm.clients).map(|client| act(100_000, client, UserAction::JoinPrivate)));
@@ -54,6 +56,7 @@ pub(super) fn add(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
     for _ in 0..rng.below(3) {
         entries.push(act(rng.below(span), 0, UserAction::Ban(1 + rng.below(clients - 1) as usize)));
     }
+
     if rng.one_in(3) {
         let program = rng.below(swarm.programs as u64) as usize;
         entries.push(act(rng.below(span), program, UserAction::DeleteAccount));

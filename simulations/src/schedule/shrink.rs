@@ -61,10 +61,12 @@ impl Shrinker {
         if candidate == self.best.schedule {
             return false;
         }
+
         for more in 0..=EXTRA_SEEDS {
             if self.is_spent() {
                 return false;
             }
+
             let seed = candidate.seed.wrapping_add(more);
             let schedule = Schedule { seed, ..candidate.clone() };
             self.best.runs += 1;
@@ -89,12 +91,14 @@ impl Shrinker {
             candidate.scenarios.remove(nth);
             self.accepts(candidate);
         }
+
         for client in 0..self.best.schedule.swarm.clients {
             let of =
                 |entry: &Entry| matches!(&entry.what, Planned::Act(act) if act.client == client);
             let rest = self.best.schedule.entries.iter().filter(|e| !of(e)).cloned().collect();
             self.try_entries(rest);
         }
+
         let mut size = self.best.schedule.entries.len().div_ceil(2).max(1);
         loop {
             let mut from = 0;
@@ -105,6 +109,7 @@ impl Shrinker {
                     from += size;
                 }
             }
+
             if size == 1 || self.is_spent() {
                 return;
             }
@@ -120,6 +125,7 @@ impl Shrinker {
         let last = candidate.entries.last().map_or(Duration::ZERO, |entry| entry.at);
         candidate.swarm.fault_period = last + Duration::from_millis(100);
         self.accepts(candidate);
+
         for fewer in 1..best(self).swarm.clients {
             let mut candidate = best(self);
             candidate.swarm.clients = fewer;
@@ -127,11 +133,13 @@ impl Shrinker {
                 break;
             }
         }
+
         let mut candidate = best(self);
         candidate.swarm.servers = 3;
         if candidate.is_possible() {
             self.accepts(candidate);
         }
+
         let simpler: [fn(&mut Swarm, &Swarm); 6] = [
             |swarm, plain| swarm.limits = plain.limits.clone(),
             |swarm, plain| swarm.retention = plain.retention,
@@ -140,6 +148,7 @@ impl Shrinker {
             |swarm, _| (swarm.delay_spread, swarm.clocks_ms) = (1, 0),
             |swarm, _| swarm.rooms = 1,
         ];
+
         for simpler in simpler {
             let mut candidate = best(self);
             simpler(&mut candidate.swarm, &plain);
@@ -147,6 +156,7 @@ impl Shrinker {
                 self.accepts(candidate);
             }
         }
+
         for (_, of) in RANDOM_LIMITS {
             let mut candidate = best(self);
             let mut usual = plain.limits.clone();

@@ -32,12 +32,14 @@ pub(super) fn add(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
         }
     };
     swarm.faults.iter_mut().for_each(|(fault, _)| replace(fault));
+
     for entry in entries.iter_mut() {
         if let Planned::Injection(injection) = &mut entry.what {
             replace(&mut injection.fault);
             injection.pick_targets(&mut rng, swarm);
         }
     }
+
     for fault in [Fault::Queue, Fault::Drift, Fault::Absence] {
         swarm.faults.push((fault, 100));
         for _ in 0..1 + rng.below(3) {

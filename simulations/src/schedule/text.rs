@@ -99,6 +99,7 @@ impl ScheduleFile {
     pub fn write(&self) -> String {
         let Schedule { swarm, seed, entries, planted_fault, scenarios, .. } = &self.schedule;
         let mut out = String::new();
+
         // Writing to a string does not fail.
         let _ = self.write_head(&mut out, swarm, *seed, *planted_fault);
         let _ = write_plays(&mut out, scenarios);
@@ -182,6 +183,7 @@ impl ScheduleFile {
         if file.format != FORMAT {
             return Err(format!("format {} is not known here; {FORMAT} is", file.format));
         }
+
         let planted_fault = match file.plant.as_deref() {
             None => None,
             Some("lying-disk") => Some(PlantedFault::LyingDisk),
@@ -194,11 +196,13 @@ impl ScheduleFile {
             };
             *of(&mut swarm.limits) = *bound;
         }
+
         let entries: Vec<Entry> =
             file.happens.iter().map(|line| line.entry(&swarm)).collect::<Result<_, _>>()?;
         let acts = |entry: &&Entry| matches!(entry.what, Planned::Act(_));
         swarm.messages = entries.iter().filter(acts).count();
         swarm.injections = entries.len() - swarm.messages;
+
         for entry in &entries {
             if let Planned::Injection(injection) = &entry.what
                 && !swarm.faults.iter().any(|(fault, _)| *fault == injection.fault)
@@ -206,6 +210,7 @@ impl ScheduleFile {
                 swarm.faults.push((injection.fault, injection.strength));
             }
         }
+
         let scenarios = file.plays.iter().map(|play| read_play(play)).collect::<Result<_, _>>()?;
         let seed = file.luck;
         let redraws = Redraws::Never;
@@ -224,11 +229,13 @@ impl World {
         if !self.founders.map_or(!self.roster, |founders| (1..=servers).contains(&founders)) {
             return Err(format!("a cluster with a roster needs 1 to {servers} founders"));
         }
+
         let start = match self.start.as_str() {
             "flooded" => InitialPush::Flooded,
             "pruned" => InitialPush::Pruned,
             other => return Err(format!("there is no start {other:?}")),
         };
+
         Ok(Swarm {
             founding: self.founders.map(|founders| Founding {
                 founders,
@@ -380,6 +387,7 @@ impl Line {
         if server == other {
             return Err(format!("at {}: a server and itself", self.at));
         }
+
         Ok(Injection {
             fault,
             server,
@@ -403,6 +411,7 @@ impl Line {
             Some("stored") => Level::Stored,
             Some(other) => return Err(format!("at {}: there is no level {other:?}", self.at)),
         };
+
         let action_name = match action_name {
             "says" => UserAction::Send { room: room()?, level, length },
             "tells" => UserAction::SendDirect { client: to()?, level, length },

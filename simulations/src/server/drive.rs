@@ -36,12 +36,14 @@ impl World {
         if self.servers[n].is_alive() || self.servers[n].life != Lifecycle::Restarts {
             return;
         }
+
         self.fix_clock_if_isolated(n);
         let now = self.now_of(n);
         let rng = self.randomness.of(RandomStream::Server(n));
         let seed = rng.bits();
         let origin = Origin::at(now.wall_ms, rng.bits128());
         self.record_up(n);
+
         let server = &mut self.servers[n];
         #[cfg(chatty_bugs)]
         let origin = match server.last_origin {
@@ -49,6 +51,7 @@ impl World {
             _ => origin,
         };
         let prev = server.last_origin.map(|o| (o, server.disk.upto(Log::of(o))));
+
         server.origin = origin;
         server.last_origin = Some(origin);
         server.run += 1;
@@ -58,6 +61,7 @@ impl World {
         server.forked_from = None;
         server.outside_from = None;
         server.damaged = false;
+
         let listed = server.disk.roster.as_ref().map(|stored| stored.view.servers());
         let config = Config {
             me: ServerIdentity {
@@ -81,9 +85,11 @@ impl World {
             retention: server.retention.unwrap_or(self.swarm.retention),
             limits: self.swarm.limits.clone(),
         };
+
         if server.disk.has_features() {
             server.minor = SERVER_MINOR; // an older one does not open it
         }
+
         server.disk.assert_derived();
         let loaded = server.disk.load();
         server.disk_health = loaded.disk_health;
@@ -121,6 +127,7 @@ impl World {
         if until > at {
             self.record_effect(Fault::Pause, FaultSite::Server(n));
         }
+
         let server = &mut self.servers[n];
         let at = at.max(until);
         if server.tick_at.is_none_or(|due| due > at) {
@@ -137,11 +144,13 @@ impl World {
         if server.run != run || server.tick_at != Some(self.time) {
             return Ok(());
         }
+
         server.tick_at = None;
         if let Some(until) = server.paused_until.filter(|until| *until > self.time) {
             self.tick_by(n, until);
             return Ok(());
         }
+
         let Some(mut replica) = server.replica.take() else { return Ok(()) };
         let applied = replica.durable().clone();
         let off_by = server.skewed_by.filter(|_| server.skew_ms != 0);
@@ -151,19 +160,23 @@ impl World {
         if replica.next_deadline().is_some_and(|at| at <= now.time) {
             replica.handle_timeout(now);
         }
+
         replica.flush(now);
         self.record_effect_of(off_by);
         let mut outputs = Vec::new();
         while let Some(output) = replica.poll_output() {
             outputs.push(output);
         }
+
         replica.assert_invariants();
         if self.is_watched() {
             replica.broadcast().assert_repair_pending();
         }
+
         self.overload.full += u64::from(replica.broadcast().is_full());
         self.overload.unsaved = self.overload.unsaved.max(replica.broadcast().unsaved_bytes());
         self.check_peer_state(n, &replica)?;
+
         let deadline = replica.next_deadline();
         self.servers[n].replica = Some(replica);
         self.check_rosters(n)?;
@@ -174,6 +187,7 @@ impl World {
         if self.servers[n].expired.is_some() {
             self.check_expired_writes_nothing(n)?;
         }
+
         for output in outputs {
             self.record_fork_events(n, &output)?;
             if let Output::Deliver { sessions, item, .. } = &output {
@@ -181,6 +195,7 @@ impl World {
             }
             self.perform(n, output)?;
         }
+
         if let Some(at) = deadline {
             self.tick_by(n, at.max(self.time + Duration::from_micros(1)));
         }
@@ -208,10 +223,12 @@ impl World {
                 if slow > 0 {
                     self.record_effect(Fault::SlowDisk, FaultSite::Server(n));
                 }
+
                 if let Some(stall) = self.servers[n].disk_stall(self.time) {
                     slow += stall.delay_micros(self.time);
                     self.record_effect(stall.fault, FaultSite::Server(n));
                 }
+
                 let micros = least + slow + self.randomness.of(RandomStream::Disk(n)).below(jitter);
                 assert!(self.servers[n].saving.is_none(), "one write at a time");
                 if can_tear(&batch)
@@ -268,6 +285,7 @@ impl World {
         if server.run != run || !server.is_alive() {
             return Ok(());
         }
+
         if server.full && server.saving.as_ref().is_some_and(|(saving, _)| *saving == token) {
             self.record_effect(Fault::DiskFull, FaultSite::Server(n));
             self.send_input(n, Input::PersistFailed(token, "no space left".into()));
@@ -277,9 +295,11 @@ impl World {
         let Some((_, batch)) = server.saving.take_if(|(saving, _)| *saving == token) else {
             return Ok(());
         };
+
         if self.planted_fault == Some(PlantedFault::LyingDisk) {
             server.unsynced = Some(Box::new(server.disk.clone()));
         }
+
         let committed = match server.commit(&batch) {
             Ok(committed) => committed,
             Err(error) => return self.on_damage(n, &error),
@@ -300,6 +320,7 @@ impl World {
         if server.run != run || !server.is_alive() {
             return Ok(());
         }
+
         let read = server.disk.try_read(query);
         let found = read.as_ref().err().cloned();
         let rows = read.unwrap_or_else(Rows::Failed);
@@ -319,6 +340,7 @@ impl World {
         if !self.servers[n].is_alive() {
             return;
         }
+
         self.record_down(n);
         let server = &mut self.servers[n];
         if let Some((_, batch)) = server.saving.clone().filter(|(_, batch)| batch.roster.is_some())
@@ -326,6 +348,7 @@ impl World {
         {
             server.save_roster(&batch);
         }
+
         server.replica = None;
         server.paused_until = None;
         if let Some((_, batch)) = server.saving.take()
@@ -338,9 +361,11 @@ impl World {
                 server.disk.lose_index(&batch);
             }
         }
+
         if let Some(before) = server.unsynced.take() {
             server.disk = *before;
         }
+
         let run = server.run;
         let links: Vec<(u64, usize)> = self
             .links
@@ -350,6 +375,7 @@ impl World {
                 (c.runs[side] == run).then_some((*id, c.ends[1 - side]))
             })
             .collect();
+
         for (link, to) in links {
             let rng = self.randomness.of(RandomStream::Server(n));
             if rng.one_in(2) {
@@ -357,6 +383,7 @@ impl World {
                 self.later(delay, Action::LinkHint { link, to });
             }
         }
+
         let connections: Vec<(usize, u64)> = self
             .connections
             .values_mut()
@@ -366,6 +393,7 @@ impl World {
                 (connection.user, connection.conn.0)
             })
             .collect();
+
         for (user, conn) in connections {
             let rng = self.randomness.of(RandomStream::Server(n));
             if !rng.one_in(4) {

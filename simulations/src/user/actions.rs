@@ -28,6 +28,7 @@ impl World {
         if let Some(user_action) = user_action {
             return self.act(p, &user_action);
         }
+
         let rng = &mut user.rng;
         let direct = rng.one_in(8);
         let to = rng.below(if direct { all } else { rooms }) as usize;
@@ -46,6 +47,7 @@ impl World {
         if !self.users[p].running || self.try_ui_action(p, user_action)? {
             return Ok(());
         }
+
         let now = self.time;
         let user = &mut self.users[p];
         let ticket = user.ticket();

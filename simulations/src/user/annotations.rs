@@ -77,6 +77,7 @@ impl World {
         if user.front_end.view().is_some() {
             return self.annotate_on_screen(p, message, action, text);
         }
+
         match action {
             MessageAction::Edit => self.request_feature(p, &EditMessage::new(message, text)),
             MessageAction::Delete | MessageAction::Moderate => {

@@ -31,6 +31,7 @@ impl World {
         if user.crashes != life || !user.running {
             return Ok(());
         }
+
         let stored = user.writing.iter().take_while(|(nth, _)| *nth <= batch).count();
         for (_, notes) in user.writing.drain(..stored) {
             notes.into_iter().for_each(|note| {
@@ -59,10 +60,12 @@ impl World {
         user.recorded_ops.push(ClientOp::Ended);
         user.config.token = user.client().token().to_vec();
         user.config.servers = user.client().servers();
+
         if loss == CrashLoss::All {
             user.config.token = Vec::new();
             user.journal = user.journal.is_some().then(Journal::default);
         }
+
         user.ui_state.on_crash(loss);
         let account = user.account();
         let stored: BTreeMap<String, Ticket> = user
@@ -71,6 +74,7 @@ impl World {
             .flat_map(|journal| journal.messages())
             .map(|(nth, waiting)| (waiting.text.clone(), Ticket::restored(*nth)))
             .collect();
+
         let writes = user.journal.is_some() && loss == CrashLoss::Memory;
         let mut lost = false;
         for (_, mut message) in std::mem::take(&mut user.sent) {
@@ -84,6 +88,7 @@ impl World {
                 user.sent.insert(*ticket, message);
                 continue;
             }
+
             message.after_crash = match (settled, writes) {
                 (true, _) => CrashOutcome::Settled,
                 (false, true) => CrashOutcome::NotJournaled,
@@ -93,6 +98,7 @@ impl World {
             message.account = message.account.or(account);
             user.sent_before_crash.push(message);
         }
+
         if lost {
             self.orphans.extend(account);
         }
@@ -111,6 +117,7 @@ impl World {
         user.received.clear();
         user.config.journal = user.journal.clone();
         user.restart_front_end(seed);
+
         for (ticket, message) in user.sent.iter().filter(|(_, message)| !message.direct) {
             if let Some(waiting) = user.journal.as_ref().and_then(|journal| {
                 journal.messages().values().find(|waiting| waiting.text == message.text)

@@ -25,6 +25,7 @@ impl World {
         if !self.users[p].running {
             return Ok(());
         }
+
         let now = self.time;
         match input {
             Some(input) => self.users[p].front_end.handle(now, input),
@@ -50,6 +51,7 @@ impl World {
                 Output::Dial(conn, addr) => {
                     self.users[p].movements.dials += 1;
                     let conn = self.users[p].world_conn(conn);
+
                     // Clients still reach a server at the address that it has moved from.
                     let host = addr.split(':').next();
                     let server =
@@ -107,6 +109,7 @@ impl World {
                 }
             }
         }
+
         if let Some(at) = self.users[p].front_end.next_deadline() {
             let at = at.max(now + std::time::Duration::from_micros(1));
             if self.users[p].timer_at != Some(at) {
@@ -143,11 +146,13 @@ impl World {
         if self.users[p].timer_at.is_some_and(|at| at != self.time) || !self.users[p].running {
             return Ok(()); // another deadline took its place
         }
+
         if !self.users[p].has_requested_rooms {
             if !self.adopt_account(p) {
                 self.later(SECOND_DEVICE_RETRY_MICROS, Action::Timer { user: p });
                 return Ok(());
             }
+
             self.users[p].has_requested_rooms = true;
             let rooms: Vec<String> = self.users[p].rooms.iter().cloned().collect();
             for room in rooms {
@@ -176,9 +181,11 @@ impl World {
         if token.is_empty() {
             return false; // the first has none yet
         }
+
         let seed = self.randomness.of(RandomStream::Client(p)).bits();
         let user = &mut self.users[p];
         user.device_of = None;
+
         // It keeps the account's existing name.
         user.config.token = token;
         user.config.nick = None;

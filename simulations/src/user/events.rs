@@ -51,6 +51,7 @@ impl SimUser {
                         self.recorded_ops.push(recorder::failed(ticket, &failure));
                     }
                 }
+
                 // During faults, there may be no server for longer than a request's timeout.
                 self.opens.remove(&ticket);
                 self.reads.remove(&ticket);
@@ -94,12 +95,14 @@ impl SimUser {
         let Some(output) = self.sent.get_mut(&state.ticket) else {
             return Err(format!("person{} heard of a message it never said", self.n));
         };
+
         output.mid = Some(state.mid);
         output.room = state.room;
         output.account = account;
         if output.level.is_some_and(|level| level > state.level) {
             return Err(format!("person{}: {:?} became less safe", self.n, output.text));
         }
+
         output.level = Some(state.level);
         if !output.direct {
             self.recorded_ops.push(recorder::answered(state));
@@ -133,6 +136,7 @@ impl SimUser {
                     // The front end made this request.
                     None => self.ui_state.opened(&opened),
                 }
+
                 let room = opened.room.id;
                 let since = opened.room.since;
                 self.recorded_ops.push(ClientOp::Opened { room, since });

@@ -18,6 +18,7 @@ impl World {
         let Some(waiting) = self.users.iter().find(|user| !user.is_settled()) else {
             return self.users.iter().find_map(|user| self.delivery_mismatch(user));
         };
+
         let (unanswered, unsafe_) = waiting.client().outstanding();
         Some(format!(
             "person{} waits: attached to {:?}, {unanswered} unanswered, {unsafe_} not replicated",
@@ -60,6 +61,7 @@ impl World {
         if message.after_crash == CrashOutcome::NotJournaled {
             return Err(format!("{:?} was acknowledged and is not written down", message.text));
         }
+
         if let Some(reason) = &message.refused {
             if message.direct || reason.contains("in time") || reason.contains("older than") {
                 return Ok(()); // no such user, or the outcome is unknown
@@ -72,16 +74,19 @@ impl World {
             }
             return Err(format!("{:?} was refused: {reason}", message.text));
         }
+
         let (Some(mid), Some(room), Some(account)) = (message.mid, message.room, account) else {
             return match message.after_crash {
                 CrashOutcome::Unknown => Ok(()),
                 _ => Err(format!("{:?} was never answered", message.text)),
             };
         };
+
         let identity = Identity { room, account, mid };
         let messages = disk.timeline(room);
         let times = messages.iter().filter(|e| e.event.identity() == Some(identity)).count();
         let due = usize::from(mid.unix_ms() > disk.floor_ms(room));
+
         // A sender doesn't resend a message reported as replicated. A message that was only stored
         // isn't accepted again from a kicked user. The history knows whether that disk was lost.
         let gone = match message.level {
@@ -90,6 +95,7 @@ impl World {
             }
             _ => message.was_kicked,
         };
+
         // The model decides whether a deletion is final.
         let gone = gone || self.ledger.hidden_since(&identity).is_some();
         if times != due && !((message.after_crash == CrashOutcome::Unknown || gone) && times < due)
@@ -117,10 +123,12 @@ impl World {
                 .flat_map(|t| t.keys().copied())
                 .filter(|identity| identity.mid.unix_ms() > cutoff_ms)
                 .collect();
+
             // A restarted client only receives what was sent since. A message that was only stored
             // on a lost disk is gone if its sender is too.
             let twins = self.forked_messages();
             let created = |identity: &Identity| twins.get(&(identity.room, identity.mid)).copied();
+
             // A client that heard one run of a cloned machine believes that it has the other's
             // messages too. And a message that came with opening its room is not delivered again.
             let is_due =

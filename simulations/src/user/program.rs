@@ -91,6 +91,7 @@ impl SimUser {
             ClientEvent::Answered { answer: Answer::Page(page), .. } => (&page.lines, false),
             _ => (&[], false),
         };
+
         for (message, entry) in messages.iter().filter_map(|entry| Some((entry.identity()?, entry)))
         {
             if self.deletions.includes(&message) {
@@ -104,6 +105,7 @@ impl SimUser {
                 program.apply(&message, &entry.event.details().annotations.unwrap_or_default());
             }
         }
+
         let Some(program) = &mut self.program else { return Ok(()) };
         match event {
             ClientEvent::RoomClosed(closed) => {

@@ -65,9 +65,11 @@ impl World {
         let peer = self.peer_in(p, message.room);
         let conversation = peer.map_or(ConversationId::Room(message.room), ConversationId::Person);
         self.ui_input(p, Input::Action(Action::Open(conversation)))?;
+
         let entries = self.screen(p).filter(|it| it.id == conversation).map(|it| it.entries);
         let is_it = |entry: &TimelineEntry| message_of(message.room, entry) == Some(message);
         let Some(entry) = entries.into_iter().flatten().find(is_it) else { return Ok(()) };
+
         let action = match action {
             MessageAction::Edit => Action::Edit(entry.id, text.clone()),
             MessageAction::Delete | MessageAction::Moderate => Action::DeleteMessage(entry.id),
@@ -80,6 +82,7 @@ impl World {
         let now = self.time;
         let user = &mut self.users[p];
         user.front_end.act(now, Input::Action(action));
+
         if let Some(ticket) = user.newest_unrecorded_ticket() {
             let room = peer.is_none().then_some(message.room);
             user.record_sent(ticket, text, room, TextOrigin::Unique);
@@ -129,19 +132,23 @@ impl World {
         if let Some(what) = entries.find_map(|entry| self.entry_differs(p, &model, room, entry)) {
             return Some(what);
         }
+
         let view = self.users[p].front_end.view()?;
         let first = screen.entries.iter().find_map(|entry| view.place(entry.id));
         let mut timeline = model.timeline(room);
         timeline.retain(|(key, ..)| first.is_none_or(|(first, _)| first <= *key));
+
         // The program that shares the client opens the busy room again and again, and the messages
         // in those responses never reach the view. `check_received_are_shown` covers the others.
         timeline.retain(|_| room != RoomId::public(BUSY_ROOM));
+
         let lacks = |shown: &[TimelineEntry], expected: Vec<(Key, Identity, &MessageState)>| {
             let is_shown = |of| shown.iter().any(|entry| message_of(room, entry) == Some(of));
             let mut missing = expected.into_iter().filter(|(_, of, _)| !is_shown(*of));
             let (.., state) = missing.find(|(_, of, _)| model.binds_clients(of))?;
             Some(format!("does not see {:?} in {}", state.text, screen.name))
         };
+
         lacks(&screen.entries, timeline).or_else(|| {
             let replies = &screen.thread.as_ref()?.replies;
             let Some(reply) = replies.iter().find_map(|entry| message_of(room, entry)) else {
@@ -168,6 +175,7 @@ impl World {
         let Some((_, state)) = model.live.get(&message) else {
             return Some(format!("sees a deleted message: {shown:?}"));
         };
+
         let reactions = state.reactions.iter();
         let reactions = reactions.map(|(emoji, by)| (emoji.clone(), by.len(), by.contains(&me)));
         let expected = Appearance {
@@ -179,6 +187,7 @@ impl World {
         if shown != expected {
             return Some(format!("sees {shown:?} in place of {expected:?}"));
         }
+
         let parent = state.reply.map(|reply| reply.parent.in_room(room));
         let is_right = match (&entry.quote, parent) {
             (None, None) => true,

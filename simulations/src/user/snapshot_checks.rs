@@ -103,12 +103,14 @@ impl World {
             if last.replace(key).is_some_and(|last| last >= key) {
                 return wrong(entry, "below a line that comes after it in");
             }
+
             visible.first.get_or_insert(key);
             let (Some(who), Some(mid)) = (&entry.author, mid) else { continue };
             let identity = Identity { room, account: who.account, mid };
             if !visible.messages.insert(identity) {
                 return wrong(entry, "twice in");
             }
+
             let parent = self.reply_of(&identity).map(|reply| reply.parent.in_room(room));
             let is_quoted =
                 entry.quote.as_ref().is_some_and(|it| it.state == MessageStatus::Loaded);
@@ -116,11 +118,13 @@ impl World {
             if shown.any(|message| user.deletions.includes(&message)) {
                 return wrong(entry, "or its quote after its deletion in");
             }
+
             let was_there = self.servers.iter().any(|server| server.ever_had(&identity));
             if !was_there && !self.is_expired(room, mid) {
                 return wrong(entry, "that was never said in");
             }
         }
+
         let typed = user.ui_state.drafts.get(&active.id).map_or("", String::as_str);
         if active.draft != typed && !active.is_draft_pending {
             return Err(format!(
@@ -147,12 +151,14 @@ impl World {
             {
                 return Err(format!("person{p} typed {draft:?} where there is nothing any more"));
             }
+
             for entry in &list {
                 view.handle(self.time, Input::Action(Action::Open(entry.id)));
                 let outputs = std::iter::from_fn(|| view.poll_output());
                 let is_opened_now = outputs.filter(opens_a_room).count() > 0;
                 let Some(active) = view.snapshot(&LAST).active else { continue };
                 let visible = self.check_conversation(p, &view, &active)?;
+
                 // A user who was kicked and has rejoined finds the room in their list. Its messages
                 // load when they open it.
                 if !is_opened_now {
@@ -176,6 +182,7 @@ impl World {
         let ConversationId::Room(room) = active.id else { return Ok(()) };
         let received = self.users[p].ui_state.received.get(&room).into_iter().flatten();
         let is_due = |key: &Key| observation.first.is_none_or(|first| first < *key);
+
         // A message that was accepted twice may since have moved to an earlier key, above the first
         // entry.
         let has_moved_out = |message: &Identity| {
@@ -189,6 +196,7 @@ impl World {
                 && !self.users[p].sees_as_failed(message, active)
                 && self.ledger.hidden_since(message).is_none()
         };
+
         let missing = received.filter(is_missing);
         match missing.count() {
             0 => Ok(()),
@@ -211,6 +219,7 @@ impl World {
         let (ConversationId::Room(room), None) = (active.id, &active.read_only_reason) else {
             return Ok(());
         };
+
         let disk = &self.servers[0].disk;
         let register = disk.registers().get(&RegisterKey::Topic(room));
         let Some(Register::Topic { key: set_at, text }) = register else { return Ok(()) };
@@ -218,6 +227,7 @@ impl World {
         let happened = active.entries.iter().filter(|message| message.kind == EntryKind::Event);
         let happened: BTreeSet<Key> =
             happened.filter_map(|message| Some(view.place(message.id)?.0)).collect();
+
         // A topic that was only on a lost disk is not set on any server.
         let is_there = |key: &Key| {
             let event = key.event();
@@ -258,6 +268,7 @@ impl World {
                 }
                 (_, None) => false,
             };
+
             if !is_right {
                 return Err(format!(
                     "person{p} sees {text:?} in {} as {:?} when all that was said is settled",
@@ -277,6 +288,7 @@ impl World {
         if unsent.is_empty() {
             return Ok(());
         }
+
         let disk = &self.servers[0].disk;
         for entry in disk.rooms().flat_map(|room| disk.timeline(room)) {
             if let Some(text) = text_of(&entry)
@@ -300,6 +312,7 @@ impl World {
             let (Some(here), Some(there)) = (self.unread_counts(p), self.unread_counts(q)) else {
                 continue;
             };
+
             for (conv, (name, new)) in &here {
                 if let Some((_, other)) = there.get(conv).filter(|(_, other)| other != new) {
                     return Some(format!(

@@ -148,6 +148,7 @@ impl World {
             self.send_by_typing(p, conv, length, &mut rng)?;
             return Ok(true);
         }
+
         if rng.one_in(BROWSE_ONE_IN) {
             self.browse(p, &list, &mut rng)?;
         }
@@ -216,10 +217,12 @@ impl World {
         if self.users[p].active_conversation() != Some(conv) {
             return Ok(()); // not in the list of this device
         }
+
         self.ui_input(p, Input::Action(Action::SetDraft(text.to_owned())))?;
         let now = self.time;
         let user = &mut self.users[p];
         user.front_end.act(now, Input::Action(Action::Submit));
+
         match user.newest_unrecorded_ticket() {
             Some(ticket) => {
                 let room = match conv {
@@ -255,9 +258,11 @@ impl World {
             }
             _ => {}
         }
+
         if let Some(conv) = list.get(rng.below(list.len() as u64) as usize) {
             self.ui_input(p, Input::Action(Action::Open(*conv)))?;
         }
+
         self.users[p].ui_state.looks += 1;
         match self.check_glance(p)? {
             Some(last) if rng.one_in(2) => self.ui_input(p, Input::Action(Action::MarkRead(last))),

@@ -26,17 +26,20 @@ impl World {
         } else {
             self.schedule_first_edition()
         }
+
         let end = self.time + self.swarm.fault_period;
         self.run_scenarios()?;
         self.run_to(end.max(self.time))?;
         let settled = self.settle()?;
         self.check_history()?;
+
         let compared = self.check_front_ends()?;
         let mut outcomes = self.injection_outcomes();
         let mut of = |outcome| outcomes.remove(&outcome).unwrap_or_default();
         let faults = of(InjectionOutcome::Effective);
         let ineffective = of(InjectionOutcome::Ineffective);
         let missed = of(InjectionOutcome::Missed);
+
         let front_ends = self.users.iter().map(SimUser::ui_usage);
         let (looks, typed) = front_ends.fold((0, 0), |all, one| (all.0 + one.0, all.1 + one.1));
         Ok(Report {
@@ -66,6 +69,7 @@ impl World {
             let what = self.differences().unwrap_or_default();
             return Err(self.failure(format!("not settled {SETTLE_MAX:?} after the heal: {what}")));
         }
+
         let settled = self.time.since(healed);
         self.final_checks().map_err(|what| self.failure(what))?;
         self.overload.messages = self.users.iter().map(SimUser::sent).sum();
@@ -91,6 +95,7 @@ impl World {
                 && connection.up_at_client
                 && self.servers[connection.server].run == connection.run
         };
+
         let has_line = |user: usize| {
             self.connections
                 .values()
@@ -149,6 +154,7 @@ impl World {
             let at = rng.below(span);
             self.later(at, Action::LateInject(fault));
         }
+
         for _ in 0..self.swarm.messages {
             let rng = self.randomness.of(RandomStream::Injection);
             let user = rng.below(self.users.len() as u64) as usize;

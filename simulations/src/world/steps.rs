@@ -102,6 +102,7 @@ impl World {
                 _ => None,
             }
         };
+
         let waiting = self.queue.iter();
         let waiting: Vec<(Time, Action)> =
             waiting.filter_map(|((at, _), action)| Some((*at, of(action)?))).collect();
@@ -132,6 +133,7 @@ impl World {
             if time > end {
                 break;
             }
+
             let action = entry.remove();
             self.time = time;
             self.steps += 1;
@@ -155,6 +157,7 @@ impl World {
             }
             _ => {}
         }
+
         if self.narrate && !matches!(action, Action::Tick { .. } | Action::Redial) {
             eprintln!("{:>10} {action:?}", self.time.as_micros());
         }

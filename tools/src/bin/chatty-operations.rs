@@ -32,6 +32,7 @@ fn main() -> ExitCode {
         println!("FAILED: {reason}");
         return ExitCode::FAILURE;
     }
+
     let next = AtomicU64::new(first);
     let failed = AtomicU64::new(0);
     std::thread::scope(|scope| {
@@ -44,6 +45,7 @@ fn main() -> ExitCode {
             });
         }
     });
+
     let failed = failed.into_inner();
     println!("{sequences} sequences, {failed} failed");
     if failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
@@ -60,6 +62,7 @@ fn passes(seed: u64) -> bool {
             .arg(&folder)
             .output()
     };
+
     match std::env::current_exe().and_then(|program| run(&program)) {
         Ok(done) => {
             let [steps, errors] =

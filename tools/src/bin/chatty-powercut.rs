@@ -45,6 +45,7 @@ fn main() -> ExitCode {
     let folder = args.dir.unwrap_or_else(|| {
         std::env::temp_dir().join(format!("chatty-powercut-{}", std::process::id()))
     });
+
     let mut states = 0;
     let mut failed = 0;
     for scenario in scenes {
@@ -66,6 +67,7 @@ fn main() -> ExitCode {
                 outcome.failures.iter().take(20).for_each(|reason| println!("  {reason}"));
                 states += outcome.states;
                 failed += outcome.failures.len();
+
                 if outcome.slowest > START_LIMIT {
                     println!("  a start took longer than {START_LIMIT:?}");
                     failed += 1;
@@ -77,6 +79,7 @@ fn main() -> ExitCode {
             }
         }
     }
+
     println!("{states} disks, {failed} failed");
     if failed == 0 {
         let _ = std::fs::remove_dir_all(&folder);

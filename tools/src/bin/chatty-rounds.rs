@@ -183,6 +183,7 @@ fn main() -> ExitCode {
         (Rounds::Partition { .. }, None) => return go_inside(Path::new("yes")),
         _ => run(&arguments),
     };
+
     match verdict {
         Ok(Verdict::Passed) => ExitCode::SUCCESS,
         Ok(Verdict::Inconclusive | Verdict::Failed) => ExitCode::FAILURE,
@@ -273,6 +274,7 @@ fn torture_outside(arguments: &Arguments, torture: &TortureArguments) -> ExitCod
     let base = arguments.folder.clone().unwrap_or_else(|| repository().join("target/torture"));
     let seed = arguments.seed();
     eprintln!("torture, seed {seed}, {} rounds", torture.rounds);
+
     let created = make(&base).and_then(|base| {
         clear_dead_runs(&base)?;
         make(&base.join(format!("{RUN}{}", std::process::id())))
@@ -284,6 +286,7 @@ fn torture_outside(arguments: &Arguments, torture: &TortureArguments) -> ExitCod
             return ExitCode::FAILURE;
         }
     };
+
     // Choose the seed only once.
     let drawn = match arguments.seed {
         Some(_) => Vec::new(),
@@ -293,6 +296,7 @@ fn torture_outside(arguments: &Arguments, torture: &TortureArguments) -> ExitCod
     if let Err(reason) = fs::remove_dir_all(&work) {
         eprintln!("{}: {reason}", work.display());
     }
+
     // A successful run leaves nothing behind. This removes the folder only if it is empty.
     let _ = fs::remove_dir(&base);
     code
@@ -331,6 +335,7 @@ fn torture_inside(
         longest: Duration::from_secs(torture.longest),
         rate: arguments.rate.unwrap_or(100),
     };
+
     let verdict = rounds::torture(&what, work, base)?;
     match verdict {
         Verdict::Passed => println!("PASSED: every guarantee held (seed {seed})"),

@@ -84,6 +84,7 @@ impl World {
                 folder.display(),
                 self.sent
             ))?;
+
             if !is_ship {
                 self.backed_up_addresses = machine
                     .view()
@@ -156,6 +157,7 @@ impl World {
         let copy = dir.with_extension("copy");
         self.machines[n].server("stop")?;
         copy_folder(&dir, &copy)?;
+
         let started = self.machines[n].server("start");
         self.chat();
         let machine = &mut self.machines[n];
@@ -178,6 +180,7 @@ impl World {
         let recover = |from: &Path| {
             machine.operate(&format!("recover --from {}{address}{options}", from.display()))
         };
+
         match recover(if machine.is_ship && !options.contains("--site") {
             &newest
         } else {
@@ -198,10 +201,12 @@ impl World {
         if copies == 1 && self.rng.one_in(2) {
             lost = vec![self.new_machine()?];
         }
+
         // As in containers, none of them can see that another has started.
         for machine in lost.into_iter().take(copies) {
             self.restore(machine, " --no-start")?;
         }
+
         self.machines[first..].iter().try_for_each(|it| it.operate("start").map(drop))?;
         if copies == 1 && self.rng.one_in(2) {
             let new = self.new_machine()?;
@@ -223,6 +228,7 @@ impl World {
         let ashore: Vec<_> =
             (0..self.machines.len()).filter(|n| is_ashore(&self.machines[*n])).collect();
         ashore.iter().try_for_each(|n| self.machines[*n].cut_off(true))?;
+
         for machine in ashore.iter().map(|n| &self.machines[*n]) {
             let voters = machine.view().into_iter().flat_map(|it| it.roster.voters.clone());
             let lost = voters
@@ -230,6 +236,7 @@ impl World {
                 .filter(|it| *it != machine.name())
                 .collect::<Vec<_>>()
                 .join(",");
+
             // The links take a few seconds to end.
             (0..8).find(|_| {
                 lost.is_empty() || machine.operate(&format!("recover --lost {lost}")).is_ok()

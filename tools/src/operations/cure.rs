@@ -36,6 +36,7 @@ impl World {
             if began.elapsed() > CURE_LIMIT {
                 return Err(format!("these problems remain: {problems:#?}"));
             }
+
             if !problems.is_empty() {
                 green_since = None;
                 // A link that is coming back needs no command.
@@ -51,6 +52,7 @@ impl World {
                     );
                     printed = listed;
                 }
+
                 if may_act
                     && !is_harmless
                     && problems.iter().any(|(n, problem)| self.follow(*n, problem).is_some())
@@ -59,12 +61,14 @@ impl World {
                 }
                 continue;
             }
+
             // Only a result that lasts counts, and `health` is asked again before each verdict.
             let green_for = green_since.get_or_insert_with(Instant::now).elapsed();
             if green_for < NOTICE_LIMIT {
                 has_chatted = false;
                 continue;
             }
+
             if !std::mem::replace(&mut has_chatted, true) {
                 expected.extend(self.chat());
                 continue;
@@ -73,6 +77,7 @@ impl World {
                 println!("  {} servers have all {} messages", self.machines.len(), expected.len());
                 return Ok(());
             };
+
             let has_ship = machine.is_ship || fault.contains(&self.ship_host());
             if green_for > NOTICE_LIMIT + if has_ship { RETURN_LIMIT } else { NOTICE_LIMIT } {
                 return Err(format!("health passes, but {} {fault}", machine.host));
@@ -152,6 +157,7 @@ impl World {
         }) {
             return None;
         }
+
         println!("  {}: site_away, once `sites.away_hours` have passed", ship.host);
         self.join(ship, self.best_member(|it| !it.is_ship)?, "")
     }
@@ -200,6 +206,7 @@ impl World {
         let named = |name: &str, is_here: bool| {
             self.machines.iter().find(|it| it.name() == name && it.is_with(here) == is_here)
         };
+
         match code.as_str() {
             "left_out" => {
                 self.join(names("join").map(|()| here)?, self.best_member(|it| !it.is_ship)?, "")
@@ -228,6 +235,7 @@ impl World {
                     .split_once(" and ")?;
                 let [own_machine, other_machine] = [(own, true), (other, false)]
                     .map(|(it, is_here)| named(it.rsplit(' ').next()?, is_here));
+
                 // The server that was met may have been exchanged since.
                 let other_machine = other_machine
                     .or_else(|| self.best_member(|it| !it.is_ship && !it.is_with(here)));
@@ -258,10 +266,12 @@ impl World {
                 if let Some(stopped) = members.find(|it| !it.is_running()) {
                     return names("start").and_then(|()| stopped.operate("start").ok()).map(drop);
                 }
+
                 let reporter = if code == "no_quorum" { about? } else { here };
                 if names("set-address").and_then(|()| self.correct_addresses(reporter)).is_some() {
                     return Some(());
                 }
+
                 let elsewhere = self.best_member(|it| !it.is_ship && !it.is_with(here));
                 match (code.as_str(), elsewhere) {
                     ("no_quorum", Some(member)) => {

@@ -32,6 +32,7 @@ impl Machine {
         let host = format!("m{number}");
         let ip = format!("10.0.0.{number}");
         add_host(&host, &ip)?;
+
         let dir = folder.join(&host);
         let programs = programs.to_owned();
         Ok(Self {
@@ -191,6 +192,7 @@ impl Machine {
             // It may have ended meanwhile.
             let _ = run(&format!("kill -KILL {pid}"));
         }
+
         // The port outlasts the process's entry in the namespace.
         while !output(on(&self.host, "ss").arg("-Hlntu"))?.trim().is_empty() {
             std::thread::sleep(Duration::from_millis(20));

@@ -116,10 +116,12 @@ impl FileState {
         if self.unsynced.is_empty() {
             return content;
         }
+
         // Vary the loss rate from almost nothing to almost everything.
         let lost_of_16 = [0, 1, 4, 8, 15][rng.below(5) as usize];
         let mut stale: BTreeSet<u64> = BTreeSet::new();
         let mut length = content.length;
+
         let mut grows = true;
         for change in &self.unsynced {
             grows &= rng.below(16) >= lost_of_16;
@@ -143,6 +145,7 @@ impl FileState {
                         }
                         from = to;
                     }
+
                     if grows {
                         length = length.max(end);
                     }
@@ -196,6 +199,7 @@ impl Disk {
                         retained.synced.write((nth * PAGE) as u64, page);
                     }
                 }
+
                 retained.synced.length = bytes.len() as u64;
                 retained.length = bytes.len() as u64;
                 self.files.push(retained);

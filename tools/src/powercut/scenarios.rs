@@ -140,6 +140,7 @@ fn send(
         .stderr(Stdio::null())
         .spawn()
         .map_err(failed)?;
+
     let mut input = child.stdin.take().ok_or("no input")?;
     let output = child.stdout.take();
     let all = texts.join("\n") + "\n";
@@ -155,6 +156,7 @@ fn send(
             when.get_or_insert(at);
         }
     }
+
     let _ = writer.join();
     child.wait().map_err(failed)?;
     if sent.values().any(Option::is_none) {
@@ -186,6 +188,7 @@ pub fn record(
         rng: Rng::new(seed),
         fixture,
     };
+
     match scenario {
         Scenario::Talk | Scenario::FirstStart => recorder.talk(),
         Scenario::Tables => recorder.tables(),
@@ -335,10 +338,12 @@ impl Recorder {
         for command in [&["send", "plans", DELETED_TEXT][..], &["delete", "plans"]] {
             succeed(self.fixture.client_command("writer", &self.state).args(command))?;
         }
+
         server.stop()?;
         if Marker::of(DELETED_TEXT).find_in(&self.fixture.server().data().join("db")).is_empty() {
             return Err("the deleted text is gone before the purge".into());
         }
+
         let before = self.begin()?;
         let mut done = None;
         let (steps, sent) = self.serve(Signal::SIGKILL, |this| {
@@ -346,6 +351,7 @@ impl Recorder {
             std::thread::scope(|scope| {
                 let purging = scope.spawn(move || succeed(&mut command).map(|()| now()));
                 let mut sent = BTreeMap::new();
+
                 // The last messages follow the purge.
                 for burst in 0.. {
                     let is_last = purging.is_finished();
@@ -414,6 +420,7 @@ impl Recorder {
             self.fixture.client_command("somebody", &self.state).args(["send", "lobby", "before"]),
         )?;
         server.stop()?;
+
         let before = self.begin()?;
         let mut child = wrap_command(strace(&self.log), &outbox_command(&self.fixture))
             .stdin(Stdio::piped())
@@ -421,6 +428,7 @@ impl Recorder {
             .stderr(Stdio::null())
             .spawn()
             .map_err(failed)?;
+
         let texts: Vec<String> =
             (0..40).map(|nth| format!("kept {nth} {}", "y".repeat(nth * 90))).collect();
         let mut input = child.stdin.take().ok_or("no input")?;
@@ -440,6 +448,7 @@ impl Recorder {
             }
             retained = usize::try_from(upto).unwrap_or(0);
         }
+
         lines.insert("before".into(), Some(0.0));
         kill(pid_of(&child)?, Signal::SIGKILL).map_err(failed)?;
         child.wait().map_err(failed)?;
@@ -504,18 +513,21 @@ pub fn recover(
             }
         }
     }
+
     let begun = std::time::Instant::now();
     let server = fixture.start(None)?;
     let took = begun.elapsed();
     if scenario == Scenario::Outbox {
         succeed(&mut outbox_command(fixture))?;
     }
+
     if scenario == Scenario::Purge {
         if !reported {
             succeed(&mut purge_command(fixture))?;
         }
         check_purged(fixture)?;
     }
+
     let lines = fixture.lobby()?;
     drop(server);
     Ok((lines, took))

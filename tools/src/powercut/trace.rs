@@ -84,6 +84,7 @@ pub fn read(log: &[u8], root: &Path) -> Result<Vec<Step>, String> {
         let line = std::str::from_utf8(line).map_err(|_| "the recording is no text")?;
         steps.extend(reader.line(line).map_err(|reason| explained(&reason, line))?);
     }
+
     let mut cut_off: Vec<(f64, String)> = std::mem::take(&mut reader.begun).into_values().collect();
     cut_off.sort_by(|(one, _), (other, _)| one.total_cmp(other));
     for (begun, call) in cut_off {
@@ -111,10 +112,12 @@ impl Reader<'_> {
             words.and_then(|(thread, rest)| Some((thread, rest.trim_start().split_once(' ')?)));
         let (thread, (time, call)) = words.ok_or("a line of the recording is cut")?;
         let time: f64 = time.parse().map_err(|_| "no time")?;
+
         // Another thread may get the same descriptor before `close` returns.
         if let Some(file) = call.strip_prefix("close(").and_then(|file| number(file).ok()) {
             self.files.remove(&file);
         }
+
         let (time, call) = match (self.begun.remove(thread), call.strip_prefix("<... ")) {
             (None, None) => (time, Cow::Borrowed(call)),
             (Some((time, first)), Some(end)) => {
@@ -137,6 +140,7 @@ impl Reader<'_> {
         if result.starts_with('-') || result.starts_with('?') {
             return Ok(None); // it failed, or is restarted after a signal
         }
+
         let number: u64 = result
             .split(|c: char| !c.is_ascii_digit())
             .next()
@@ -154,6 +158,7 @@ impl Reader<'_> {
         if arguments.iter().any(|argument| argument.starts_with("0x")) {
             return Ok(None);
         }
+
         // For a write this is its byte count. The result of other calls does not matter.
         let whole = arguments.get(2).and_then(|bytes| bytes.parse().ok()).unwrap_or(0);
         let op = self.parse_op(name, &arguments, whole)?.and_then(|op| self.observed(op));
@@ -197,6 +202,7 @@ impl Reader<'_> {
                 let flags = if name == "creat" { "O_CREAT|O_TRUNC" } else { argument(at + 1)? };
                 let file = u32::try_from(result).map_err(|_| "no file")?;
                 self.files.insert(file, (!flags.contains("O_APPEND")).then_some(0));
+
                 let created = flags.contains("O_CREAT");
                 let empty = flags.contains("O_TRUNC");
                 (created || empty)

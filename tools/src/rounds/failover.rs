@@ -47,6 +47,7 @@ impl fmt::Display for Totals {
             "  refused       {:>6}  (the test also posts as users whom it has kicked)",
             self.refused
         )?;
+
         if self.unsure > 0 {
             writeln!(
                 f,
@@ -54,6 +55,7 @@ impl fmt::Display for Totals {
                 self.unsure
             )?;
         }
+
         writeln!(f, "Lost            {:>6}", self.lost)?;
         writeln!(f, "Doubled         {:>6}", self.doubled)?;
         writeln!(f, "Out of order    {:>6}", self.reordered)
@@ -74,6 +76,7 @@ pub fn failover(duration: Duration, options: &Options) -> Result<Verdict, String
         let result = run_round(&mut testbed, Mode::Kill.plan(round, options))?;
         let checked = &result.judged;
         totals.add(checked);
+
         let victim = victim_of(&checked.history).ok_or("no server was killed")?;
         let pause = checked.stalls().values().map(Stall::longest).max().unwrap_or_default();
         println!(
@@ -84,17 +87,20 @@ pub fn failover(duration: Duration, options: &Options) -> Result<Verdict, String
             totals.doubled,
             pause.as_millis()
         );
+
         if !checked.passed() {
             let folder = options.folder.join(format!("round-{round}"));
             save_artifacts(&folder, &result, &testbed.servers)?;
             println!("\n{totals}");
             return Ok(Verdict::Failed);
         }
+
         timelines.extend(result.timelines);
         if began.elapsed() >= duration {
             break;
         }
     }
+
     let changes = reread(&testbed, &timelines)?;
     println!("\n{totals}");
     if !changes.is_empty() {

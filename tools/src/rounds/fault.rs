@@ -142,6 +142,7 @@ impl Fault {
         if self == other {
             return false;
         }
+
         let first = self.min(other);
         let second = self.max(other);
         match (first.impact(), second.impact()) {

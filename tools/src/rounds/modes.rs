@@ -38,6 +38,7 @@ impl Mode {
             Self::All => (vec![one(Fault::KillAll)], 1000, 3000),
             Self::Wipe => ((0..SERVERS).map(|_| one(Fault::Wipe)).collect(), 500, 1000),
         };
+
         RoundPlan {
             rooms: rooms(&format!("round-{round}")),
             activity_room: format!("round-{round}"),
@@ -107,16 +108,19 @@ pub(super) fn run(mode: Mode, rounds: u32, options: &Options) -> Result<Verdict,
         table.add(cells);
         cases.add(&result.judged.judged);
         eprintln!("{}", table.last_row());
+
         if !result.judged.passed() {
             verdict = Verdict::Failed;
             save_artifacts(&folder.join(format!("round-{round}")), &result, &testbed.servers)?;
         }
+
         if !result.judged.errors.is_empty() {
             eprintln!("the servers did not come to rest: no more rounds");
             break;
         }
         earlier.extend(result.timelines);
     }
+
     println!("{table}\n{cases}");
     let lost = reread(&testbed, &earlier)?;
     let messages: usize = earlier.iter().map(|(_, lines)| lines.len()).sum();
@@ -124,6 +128,7 @@ pub(super) fn run(mode: Mode, rounds: u32, options: &Options) -> Result<Verdict,
         "after the last round, the {messages} messages of all rounds are {} on every server",
         if lost.is_empty() { "as they were" } else { "not as they were" }
     );
+
     for lost in lost {
         verdict = Verdict::Failed;
         eprintln!("{lost}");
@@ -137,6 +142,7 @@ pub(super) fn partition(cut: Duration, options: &Options) -> Result<Verdict, Str
         Testbed::build(&options.folder, SERVERS, NetworkMode::VirtualHosts, Membership::Roster)?;
     let isolate = Isolate::of(vec![2], vec![0, 1], cut);
     eprintln!("all talk; {}", isolate.describe());
+
     let plan = RoundPlan {
         rooms: rooms("partition"),
         activity_room: "partition".into(),
@@ -151,6 +157,7 @@ pub(super) fn partition(cut: Duration, options: &Options) -> Result<Verdict, Str
     let result = run_round(&mut testbed, plan)?;
     let RoundResult { judged, convergence_time: rest, .. } = &result;
     println!("{}", partition_table(&judged.history));
+
     let mut cells = vec![("partition", Cell::Text(format!("{} s", cut.as_secs_f64())))];
     cells.extend(judged.cells());
     let in_minority = Cell::Count(judged.broken(&[Rule::MinorityReplicated]));
@@ -158,12 +165,14 @@ pub(super) fn partition(cut: Duration, options: &Options) -> Result<Verdict, Str
     cells.push(("heal to equal digests", Cell::Longest(*rest)));
     let mut table = Table::default();
     table.add(cells);
+
     let mut cases = RuleCoverage::default();
     cases.add(&judged.judged);
     println!("{table}\n{cases}");
     if judged.passed() {
         return Ok(Verdict::Passed);
     }
+
     save_artifacts(&options.folder.join("round-1"), &result, &testbed.servers)?;
     Ok(Verdict::Failed)
 }

@@ -173,6 +173,7 @@ fn restore(machine: &str, rules: &str) -> Result<(), String> {
     if let Some(mut stdin) = child.stdin.take() {
         stdin.write_all(format!("*filter\n{rules}COMMIT\n").as_bytes()).map_err(failed)?;
     }
+
     let done = child.wait_with_output().map_err(failed)?;
     if done.status.success() {
         return Ok(());

@@ -121,6 +121,7 @@ impl Hub {
         if let Some(socket) = sockets.get(&end) {
             return Ok(socket.clone());
         }
+
         let bound = bind_transparent(end).and_then(UdpSocket::from_std);
         let socket = Arc::new(bound.map_err(|error| format!("the relay's socket {end}: {error}"))?);
         sockets.insert(end, socket.clone());
@@ -163,6 +164,7 @@ impl Hub {
                 () = due => {}
                 () = self.news.notified() => {}
             }
+
             while let Some(packet) = self.pop() {
                 if let Err(reason) = self.send(&packet).await {
                     eprintln!("the relay lost a packet: {reason}");

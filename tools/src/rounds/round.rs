@@ -79,6 +79,7 @@ pub fn run_round(testbed: &mut Testbed, mut plan: RoundPlan) -> Result<RoundResu
     let recorder = Arc::new(Recorder::new(testbed.names(), &rooms));
     let clients = connect_clients(testbed, &plan, recorder.clone())?;
     clients.set_phase(Phase::Sending);
+
     let mut context = RoundContext { stage: testbed, recorder: &recorder, notes: Vec::new() };
     let mut proofs = Vec::new();
     let mut spans = Vec::new();
@@ -100,16 +101,19 @@ pub fn run_round(testbed: &mut Testbed, mut plan: RoundPlan) -> Result<RoundResu
             }
         }
     }
+
     std::thread::sleep(plan.afterwards);
     if plan.ends == HealMode::UnderLoad {
         errors.extend(clients.wait_turns().err());
     }
+
     clients.set_phase(Phase::Quiet);
     let quiet = Instant::now();
     let mut same = context.stage.converge();
     let rest = quiet.elapsed();
     errors.extend(recorder.all_ended());
     errors.extend(clients.settle().err());
+
     // Messages that were in flight to an unreachable server have now arrived.
     same = same.and_then(|()| context.stage.converge());
     errors.extend(same.err());
@@ -121,11 +125,13 @@ pub fn run_round(testbed: &mut Testbed, mut plan: RoundPlan) -> Result<RoundResu
     let timelines = read_all(testbed, &all, &recorder, &clients, &mut errors);
     read_states(testbed, &plan.activity_room, &recorder, &mut errors);
     errors.extend(clients.end(testbed.watcher()).err());
+
     let history = recorder.history();
     for (act, (from, until)) in plan.acts.iter().zip(spans) {
         errors.extend(unanswered(act, &history, from, until));
         errors.extend(act.iter().flat_map(|injection| injection.check_history(&history)));
     }
+
     errors.extend(wrong_timestamps(&timelines, began_ms));
     errors.extend(rejected_messages(&history));
     let cells = plan.acts.iter().flatten().flat_map(|injection| injection.cells()).collect();
@@ -151,6 +157,7 @@ fn connect_clients(
         let runtime = testbed.client_runtime(server);
         clients_for(runtime, name, &plan.rooms, says_every, plan.mix, testbed.accounts())
     });
+
     // The activity room's founder connects first.
     let order = (0..names.len()).map(|n| (n + plan.founder) % names.len());
     let actors = order.flat_map(|server| {
@@ -178,12 +185,14 @@ fn inject_faults(
         injection.inject(context)?;
         injection.wait_for_effect(context)?;
     }
+
     let from = context.recorder.now();
     std::thread::sleep(act.iter().map(|injection| injection.duration()).max().unwrap_or_default());
     let until = context.recorder.now();
     if ends == HealMode::Idle {
         clients.set_phase(Phase::Quiet);
     }
+
     let (last, first): (Vec<_>, Vec<_>) =
         act.iter_mut().partition(|injection| injection.ends_last());
     for injection in first.into_iter().chain(last) {
@@ -244,6 +253,7 @@ fn unanswered(
     if span < ANSWERED_FROM || !majority {
         return None;
     }
+
     let mut sent = std::collections::BTreeSet::new();
     for op in history.ops.iter().filter(|op| from < op.at && op.at < until) {
         match &op.what {
@@ -259,6 +269,7 @@ fn unanswered(
             _ => {}
         }
     }
+
     Some(format!(
         "for {} ms nobody was told replicated, and a majority was there",
         span.as_millis()
@@ -292,6 +303,7 @@ fn rejected_messages(history: &History) -> Option<String> {
     let talks = |session: &Session| {
         history.sessions.get(*session).is_some_and(|name| name.starts_with(LONG_LIVED_PREFIXES[0]))
     };
+
     let mut all = history.ops.iter().filter_map(|op| match &op.what {
         OpKind::Client(
             session,

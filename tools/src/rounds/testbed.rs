@@ -71,6 +71,7 @@ impl Testbed {
     ) -> Result<Self, String> {
         let accounts = folder.join("accounts");
         fs::create_dir_all(&accounts).map_err(with_path(&accounts))?;
+
         // Background servers are found by their absolute paths.
         let dir = folder.canonicalize().map_err(with_path(folder))?.join("cluster");
         let reaper = Reaper::of(&dir).map_err(|error| format!("starting bash: {error}"))?;
@@ -81,6 +82,7 @@ impl Testbed {
                 format!("{}:{}", network::server_address(server), network::PORT)
             }
         };
+
         let addresses: Vec<_> = (0..count).map(address).collect();
         let on_machines = network_mode == NetworkMode::VirtualHosts;
         let server = |name: &String| {
@@ -99,6 +101,7 @@ impl Testbed {
                 names.iter().zip(&addresses).map(|(name, at)| format!("--server={name}={at}"));
             succeed(init.arg("init").arg("--dir").arg(&dir).args(list))?;
         }
+
         let cluster = Cluster::load(&dir).map_err(|error| error.to_string())?;
         let runtimes = (0..if on_machines { count } else { 0 })
             .map(|server| NetRuntime::in_namespace(&network::client_host(server)));
@@ -115,6 +118,7 @@ impl Testbed {
             servers,
             _reaper: reaper,
         };
+
         testbed.start_all()?;
         testbed.converge()?;
         Ok(testbed)
@@ -261,6 +265,7 @@ impl Testbed {
             server.stop_background();
             return replaced;
         }
+
         let data = self.server(server)?.data();
         fs::remove_dir_all(&data).map_err(with_path(&data))?;
         let name = self.name(server).to_owned();
@@ -337,6 +342,7 @@ pub fn differences(all: &[Status]) -> Option<String> {
             return Some(format!("{}: {}", status.server, brief(status)));
         }
     }
+
     let digests = |status: &Status| {
         let digest = |room: &chatty_core::session::RoomDigest| {
             (room.room.clone(), room.messages, room.digest)

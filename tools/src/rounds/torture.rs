@@ -89,6 +89,7 @@ impl Torture {
                 cards = self.only.map_or_else(|| Fault::ALL.to_vec(), |only| vec![only]);
                 shuffle(&mut cards, &mut rng);
             }
+
             let mut faults: Vec<_> = cards.pop().into_iter().collect();
             if self.only.is_none() && rng.one_in(TWO_AT_ONCE) {
                 let goes =
@@ -97,6 +98,7 @@ impl Torture {
                 let second = others.get(rng.below(others.len() as u64) as usize);
                 faults.extend(second);
             }
+
             let turn = if ((number - 1) / ROUNDS_PER_CLUSTER).is_multiple_of(2) { 3 } else { 5 };
             scheduled.push(ScheduledRound {
                 number,
@@ -114,6 +116,7 @@ impl Torture {
         let mut strikes: Vec<_> =
             scheduled.faults.iter().map(|fault| (fault.rank(), fault.draw(&mut rng))).collect();
         strikes.sort_by_key(|(rank, _)| *rank);
+
         let number = scheduled.number;
         RoundPlan {
             rooms: (1..=ROOMS).map(|n| format!("round-{number}-{n}")).collect(),
@@ -136,6 +139,7 @@ impl Torture {
         if let Some(only) = self.only {
             let _ = write!(command, " --only {}", only.name());
         }
+
         let _ = write!(command, " --servers {} --round {}", scheduled.servers, scheduled.number);
         let _ = write!(command, " --longest {}", self.longest.as_secs());
         command
@@ -155,6 +159,7 @@ impl Torture {
         for scheduled in &all {
             run.round(scheduled)?;
         }
+
         run.retire_cluster()?;
         let Summary { cases, broken, .. } = &run.summary;
         println!("{}\n{cases}", run.summary.table());
@@ -194,6 +199,7 @@ impl Run<'_> {
         if self.stage.as_ref().is_some_and(over) {
             self.retire_cluster()?;
         }
+
         let stretch = match &mut self.stage {
             Some(stretch) => stretch,
             none => none.insert(self.torture.start_cluster(self.work, scheduled)?),
@@ -201,9 +207,11 @@ impl Run<'_> {
         let plan = self.torture.plan(scheduled);
         let drawn: Vec<_> =
             plan.acts.iter().flatten().map(|injection| injection.describe()).collect();
+
         // Clients that cannot even connect are a finding like any other.
         let result = run_round(&mut stretch.stage, plan).unwrap_or_else(RoundResult::failed);
         let took = began.elapsed();
+
         let RoundResult { judged, evidence: proofs, convergence_time: rest, .. } = &result;
         let verdict = if judged.passed() { "kept" } else { "BROKEN" };
         eprintln!(
@@ -221,6 +229,7 @@ impl Run<'_> {
             took.as_secs_f64(),
         );
         self.summary.add(scheduled, &result, took);
+
         if judged.passed() {
             stretch.earlier.extend(result.timelines);
             return Ok(());
@@ -240,10 +249,12 @@ impl Run<'_> {
         if folder.exists() {
             fs::remove_dir_all(&folder).map_err(with_path(&folder))?;
         }
+
         save_artifacts(&folder, result, &testbed.servers)?;
         let again = folder.join("again.txt");
         fs::write(&again, self.torture.replay_command(scheduled) + "\n")
             .map_err(with_path(&again))?;
+
         let dir = testbed.dir().to_owned();
         drop(testbed);
         fs::rename(&dir, folder.join("cluster")).map_err(with_path(&dir))?;
@@ -265,6 +276,7 @@ impl Run<'_> {
             self.stage = None;
             return Ok(());
         }
+
         self.summary.broken += 1;
         let result = RoundResult::failed(lost.join("\n"));
         let scheduled =
@@ -329,6 +341,7 @@ impl Summary {
         row.push(("longest stall", Cell::Longest(stall)));
         row.push(("to rest", Cell::Longest(result.convergence_time)));
         row.push(("longest round", Cell::Longest(took)));
+
         for (nth, fault) in scheduled.faults.iter().enumerate() {
             // A round's figures count once.
             let row = if nth == 0 { row.clone() } else { Row::new() };
@@ -344,6 +357,7 @@ impl Summary {
             if first == 0 {
                 continue;
             }
+
             let mut row = vec![
                 ("fault", Cell::Text(fault.name().into())),
                 ("rounds", Cell::Count(first)),

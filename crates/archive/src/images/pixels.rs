@@ -69,6 +69,7 @@ impl Pixels {
             PixelFormat::RGB24 => 3,
             PixelFormat::L16 | PixelFormat::CMYK32 => return None,
         };
+
         let pixels_max = match info.coding_process {
             CodingProcess::DctSequential => SEQUENTIAL_PIXELS_MAX,
             CodingProcess::DctProgressive => PROGRESSIVE_PIXELS_MAX,
@@ -79,6 +80,7 @@ impl Pixels {
         if width * height > pixels_max || count_scans(image) > SCANS_MAX {
             return None;
         }
+
         let (width, height) = within((width, height), side);
         let (width, height) = decoder.scale(width as u16, height as u16).ok()?;
         let bytes = decoder.decode().ok()?;
@@ -93,6 +95,7 @@ impl Pixels {
         let mut decoder =
             PngDecoder::new_with_options(ZCursor::new(png.encoder().bytes()), options);
         decoder.decode_headers().ok()?;
+
         let size = decoder.dimensions().filter(|size| size.0 * size.1 <= LOSSLESS_PIXELS_MAX)?;
         let bytes = decoder.decode_raw().ok()?;
         Some(match decoder.colorspace()?.num_components() {
@@ -143,6 +146,7 @@ impl Pixels {
                     }
                 }
             }
+
             bytes.extend(sums.iter().take(channels).map(|sum| (sum / weight.max(1)) as u8));
             if channels == RGBA {
                 bytes.push(weight.checked_div((rows.len() * columns.len()) as u64)? as u8);

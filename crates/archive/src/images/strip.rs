@@ -53,12 +53,14 @@ fn strip_jpeg(image: &[u8], mut exif: Option<Bytes>) -> Option<Vec<u8>> {
     let (start, mut rest) = image.split_at_checked(2)?;
     let mut stripped = Vec::with_capacity(image.len());
     stripped.extend(start);
+
     loop {
         let (&[_, marker], after) = rest[find_marker(rest)?..].split_first_chunk()?;
         if marker == EOI {
             stripped.extend([0xff, EOI]);
             return Some(stripped);
         }
+
         let (segment, after) =
             after.split_at_checked(u16::from_be_bytes(*after.first_chunk()?).into())?;
         let contents = segment.get(2..)?;
@@ -74,11 +76,13 @@ fn strip_jpeg(image: &[u8], mut exif: Option<Bytes>) -> Option<Vec<u8>> {
             APP0..=APP15 | JPG0..=COM => None,
             _ => Some(contents.to_vec()),
         };
+
         if let Some(retained) = retained {
             stripped.extend([0xff, marker]);
             stripped.extend(u16::try_from(retained.len() + 2).ok()?.to_be_bytes());
             stripped.extend(retained);
         }
+
         let (scan, after) = after.split_at(if marker == SOS { find_marker(after)? } else { 0 });
         stripped.extend(scan);
         rest = after;

@@ -148,6 +148,7 @@ impl Directory {
         if full_name.is_empty() {
             first_text(user, &["display_name", "nickname"]).clone_into(&mut full_name);
         }
+
         let photo = user["profile_image"].as_str().filter(|path| !path.is_empty());
         let user = User {
             id: id.clone(),
@@ -178,6 +179,7 @@ impl Directory {
                     members.first_admin.get_or_insert_with(|| id.to_owned());
                 }
             }
+
             if is_regular {
                 self.teams.entry(team_name).or_default().members.insert(id.to_owned());
             }
@@ -194,6 +196,7 @@ impl Directory {
         for Channel { team, room } in &self.channels {
             teams_by_name.entry(room.name.clone()).or_default().insert(team.clone());
         }
+
         for Channel { team, room } in &mut self.channels {
             if teams_by_name.get(&room.name).is_some_and(|teams| teams.len() > 1) {
                 room.name = room_name(&format!("{team}-{}", room.name));
@@ -219,6 +222,7 @@ impl Directory {
             emoji: self.emoji.keys().cloned().collect(),
         };
         self.users.into_values().for_each(|user| catalog.add_user(user));
+
         for Channel { team, room } in self.channels {
             let Members { all, first_admin, favourite_of } =
                 self.members.remove(&room.id).unwrap_or_default();
@@ -231,6 +235,7 @@ impl Directory {
                 ..room
             });
         }
+
         self.conversations.into_values().for_each(|room| catalog.add_room(room));
         catalog.emoji = self.emoji;
         (names, closed)

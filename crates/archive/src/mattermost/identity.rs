@@ -63,6 +63,7 @@ impl Survey {
         if self.posts.len() >= MESSAGES_MAX || self.first_posts.len() > CATALOG_MAX {
             return Err("it has too many posts or channels; export it in parts".into());
         }
+
         let hashes = |post| (hash(&(&thread.room, plain_id(post))), content(thread, post));
         self.posts.extend(thread.posts().map(hashes));
         if let Some(ms) = time(thread.root, "create_at") {
@@ -90,6 +91,7 @@ impl Survey {
             catalog.source = source(name);
             return Ok(());
         }
+
         let posts =
             self.first_posts.values().collect::<BTreeSet<_>>().into_iter().take(SOURCES_MAX);
         let mut sources = posts.map(|post| source(&format!("{:016x}", hash(post))));

@@ -41,6 +41,7 @@ impl Names {
         if !text.contains(marks) {
             return text.to_owned();
         }
+
         let mut code = code_ranges(text).peekable();
         let mut out = String::with_capacity(text.len());
         let mut copied = 0;
@@ -50,6 +51,7 @@ impl Names {
             if at < copied.max(url_end) || code.peek().is_some_and(|range| range.contains(&at)) {
                 continue;
             }
+
             let before = &text[copied..at];
             let rest = &text[at..];
             let replacement = match mark {
@@ -69,6 +71,7 @@ impl Names {
                     Some((format!("#{room}"), 1 + name.len()))
                 }),
             };
+
             if let Some((replacement, length)) = replacement {
                 out.extend([before, &replacement]);
                 copied = at + length;
@@ -100,6 +103,7 @@ impl Names {
         if self.emoji.contains(&name) {
             return Some(format!(":{name}:"));
         }
+
         let (base, tones) =
             split_tone(&name).map_or((name.as_str(), String::new()), |(rest, last)| {
                 let (base, first) = split_tone(rest).unwrap_or((rest, last));

@@ -57,9 +57,11 @@ impl<'a> Thread<'a> {
     pub(super) fn convert(&self, export: &BulkExport, source: &Source, out: &mut Parsed) {
         let root_id = export.ids.of(self, self.root);
         let root = self.message(export, source, self.root, &mut out.notes);
+
         // A reply can be dated before it, and is then imported first.
         let start = root.as_ref().ok().map(|root| (root.author.clone(), root.time));
         out.records.push(root.map(Record::Message));
+
         for post in list(self.root, "replies") {
             let message = self.message(export, source, post, &mut out.notes).map(|reply| Message {
                 reply_to: Some(root_id.clone()),
@@ -84,6 +86,7 @@ impl<'a> Thread<'a> {
         if sent < YEAR_MS {
             notes.push("message dated 1970; create_at must be in milliseconds, not seconds");
         }
+
         let mut mentions = Vec::new();
         let body = export.names.convert(
             &simplify(&body(post, notes)),
@@ -93,12 +96,14 @@ impl<'a> Thread<'a> {
         if !list(post, "flagged_by").is_empty() {
             notes.push("message not added to the saved messages of those who had saved it");
         }
+
         let files =
             list(post, "attachments").iter().map(|file| text(file, "path")).map(|path| File {
                 name: path.rsplit(['/', '\\']).next().unwrap_or_default().to_owned(),
                 path: Some(file_path(source, path)),
                 ..File::default()
             });
+
         let webhook = webhook_name(&post["props"]);
         Ok(Message {
             room: self.room.clone(),
@@ -127,11 +132,13 @@ fn check(post: &Value) -> Result<(), Malformed> {
     if let Some((key, _)) = fields.find(|(key, is_right)| !is_right && !post[key].is_null()) {
         return Err(("malformed", format!("{key} has the wrong type")));
     }
+
     let is_membership = |action: &str| {
         ["join_", "guest_join_", "leave_", "add_", "remove_"]
             .iter()
             .any(|prefix| action.starts_with(prefix))
     };
+
     let kind = text(post, "type");
     let reason = match kind.strip_prefix("system_") {
         None if kind == "burn_on_read" => "meant to be deleted once read",
@@ -167,6 +174,7 @@ fn body(post: &Value, notes: &mut Vec<&'static str>) -> String {
         Some(action) if kind == "me" => format!("/me {action}"),
         _ => message.to_owned(),
     }];
+
     parts.extend(
         list(props, "attachments")
             .iter()
@@ -193,6 +201,7 @@ fn attachment_text(mut attachment: Value, notes: &mut Vec<&'static str>) -> Stri
     if !text(&attachment, "thumb_url").is_empty() {
         notes.push("attachment's thumbnail left out");
     }
+
     mark_as_markdown(&mut attachment, "pretext");
     mark_as_markdown(&mut attachment, "text");
     items(&mut attachment, "fields").for_each(|field| mark_as_markdown(field, "value"));
@@ -215,6 +224,7 @@ fn reactions(post: &Value, names: &Names, notes: &mut Vec<&'static str>) -> Vec<
             notes.push("reaction left out, because it has no user");
             continue;
         }
+
         let code = name(reaction, "emoji_name");
         let emoji = names.emoji(&code).unwrap_or_else(|| {
             notes.push("custom emoji shown by its name, because the export lacks its image");

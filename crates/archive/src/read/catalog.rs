@@ -60,6 +60,7 @@ impl Catalog {
         if self.rooms.contains_key(&id) {
             return self.notes.add("room described twice", || format!("{id:?}"));
         }
+
         normalize::room(&mut room, &mut |note| self.notes.add(note, || format!("room {id:?}")));
         for member in room.members.iter().chain(&room.owner) {
             self.mention_user(member, "", false);

@@ -65,6 +65,7 @@ pub(super) fn locate_images(source: &Source, catalog: &mut Catalog) {
             add_download(downloads, url, &format!("the photo of {}", user.name), None);
         }
     }
+
     emoji.retain(|name, emoji| {
         let Some((path, _)) = find(source, Some(&emoji.path), emoji.url.as_deref()) else {
             notes.add("custom emoji left out, because the export lacks its image", || name.clone());

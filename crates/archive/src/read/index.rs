@@ -79,6 +79,7 @@ impl Index {
         let Some(Message { room, id, time, reply_to, thread, .. }) = parts.first() else {
             return Ok(());
         };
+
         self.replied_to
             .extend(reply_to.iter().chain(thread).map(|id| (fingerprint(room, id), None)));
         let bytes = parts.iter().map(bytes_in_memory).sum();
@@ -101,6 +102,7 @@ impl Index {
         });
         self.entries.sort_unstable();
         self.entries.shrink_to_fit();
+
         for (at, entry) in (0..).zip(&self.entries) {
             if let Some(found) = self.replied_to.get_mut(&entry.fingerprint) {
                 *found = Some(at);

@@ -42,6 +42,7 @@ pub(crate) fn split(
         let length = separator.unwrap_or(buffer.len());
         record.extend(&buffer[..length.min(RECORD_BYTES_MAX + 1 - record.len())]);
         file.consume(length + usize::from(separator.is_some()));
+
         if separator.is_some() || is_end {
             let is_blank = record.trim_ascii().is_empty();
             if !is_blank {
@@ -50,6 +51,7 @@ pub(crate) fn split(
             number += u64::from(!is_blank || layout == Layout::Lines);
             record.clear();
         }
+
         if is_end {
             return Ok(());
         }
@@ -80,6 +82,7 @@ impl Nesting {
             self.is_escaped = !self.is_escaped && byte == b'\\';
             return false;
         }
+
         match byte {
             b'"' => self.is_in_string = true,
             b'[' | b'{' => self.depth += 1,
@@ -121,6 +124,7 @@ impl<R: BufRead> Read for Utf16<R> {
         if self.bytes.fill_buf()?.is_empty() {
             return Ok(0);
         }
+
         let mut next = || -> io::Result<u16> {
             let mut bytes = [0; 2];
             self.bytes.read_exact(&mut bytes).map(|()| (self.unit)(bytes))
@@ -143,6 +147,7 @@ pub(crate) fn parse<T: DeserializeOwned>(record: &[u8]) -> Result<T, Malformed> 
     if parsed_bytes(record) > PARSED_BYTES_MAX {
         return Err(("has too many parts to read", String::new()));
     }
+
     let text = str::from_utf8(record).map_err(|_| ("not UTF-8", String::new()))?;
     serde_json::from_str(text)
         .or_else(|_| {

@@ -57,10 +57,12 @@ pub(super) fn message(mut message: Message, note: &mut dyn FnMut(&'static str)) 
     if !message.name.is_empty() {
         message.name = nick(&message.name);
     }
+
     message.reply_to.take_if(|parent| *parent == message.id);
     message.thread.take_if(|root| *root == message.id);
     keep_first_of_each(&mut message.mentions);
     message.mentions.truncate(MENTIONS_MAX);
+
     let mut emojis = BTreeSet::new();
     message.reactions.retain_mut(|reaction| {
         keep_first_of_each(&mut reaction.users);
@@ -75,6 +77,7 @@ pub(super) fn message(mut message: Message, note: &mut dyn FnMut(&'static str)) 
         note(problem);
         false
     });
+
     let files = split_files(&mut message, note);
     let mut parts = split_long(message, note);
     parts.extend(files);
@@ -92,6 +95,7 @@ fn split_files(message: &mut Message, note: &mut dyn FnMut(&'static str)) -> Vec
     for file in message.file.iter_mut().chain(&mut message.files) {
         file.name = safe_name(&file.name);
     }
+
     let files = std::mem::take(&mut message.files);
     for file in files.iter().filter(|file| file.path.is_none()) {
         note(match file.url {
@@ -104,6 +108,7 @@ fn split_files(message: &mut Message, note: &mut dyn FnMut(&'static str)) -> Vec
             message.text.extend([separator, if file.link.is_empty() { &name } else { &file.link }]);
         }
     }
+
     let mut parts = Vec::new();
     let numbered = (1 + usize::from(message.file.is_some())..).zip(files);
     for (number, file) in numbered.filter(|(_, file)| file.path.is_some()) {
@@ -122,6 +127,7 @@ fn split_long(mut message: Message, note: &mut dyn FnMut(&'static str)) -> Vec<M
     if label + message.text.len() <= TEXT_BYTES_MAX {
         return vec![message];
     }
+
     note("long message split into several");
     let text = std::mem::take(&mut message.text);
     let edited = message.edited;

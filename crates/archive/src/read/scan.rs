@@ -65,6 +65,7 @@ impl<'a> Scan<'a> {
         if catalog.source.is_empty() {
             return Err(NO_HEADER.to_owned());
         }
+
         selection.check(&catalog.rooms)?;
         catalog.rooms.retain(|id, room| {
             let note = if !selection.contains(room) {
@@ -79,6 +80,7 @@ impl<'a> Scan<'a> {
             catalog.notes.add(note, || if room.name.is_empty() { id } else { &room.name }.clone());
             false
         });
+
         index.finish(|position| {
             catalog.skipped.add("repeats an earlier ID", || input.describe(position));
         });
@@ -99,18 +101,21 @@ impl<'a> Scan<'a> {
                     "it has over {CATALOG_MAX} users and rooms; export it in parts"
                 ));
             }
+
             for what in parsed.additions.left_out.iter().take(LOSSES_MAX) {
                 let what: String =
                     what.chars().filter(|c| !c.is_control()).take(DETAIL_CHARS_MAX).collect();
                 if self.losses.len() < LOSSES_MAX {
                     self.losses.insert(what.clone());
                 }
+
                 let what = if self.losses.contains(&what) { &what } else { "other things" };
                 catalog.notes.add(&format!("not in the export: {what}"), || match &record {
                     Ok(Record::Room(room)) => normalize::room_name(&room.name),
                     _ => self.input.describe(position),
                 });
             }
+
             match record {
                 Ok(Record::Export(header)) => {
                     if header.source.starts_with("chatty:") && parsed.additions.left_out.is_empty()
@@ -150,6 +155,7 @@ impl<'a> Scan<'a> {
                 Err(malformed) => self.skip(position, malformed),
             }
         }
+
         for note in parsed.notes.into_iter().filter(|_| has_message) {
             self.catalog.notes.add(note, || self.input.describe(position));
         }
@@ -166,6 +172,7 @@ impl<'a> Scan<'a> {
         if message.text.is_empty() && message.file.is_none() && message.files.is_empty() {
             return Err("empty");
         }
+
         let active = self.active_rooms.entry(room.id.clone());
         let is_selected = *active.or_insert_with(|| self.selection.contains(room));
         is_selected.then_some(()).ok_or("its conversation was not selected")
@@ -181,6 +188,7 @@ impl<'a> Scan<'a> {
             let size = Some(file.size).filter(|size| *size > 0);
             files::add_download(&mut catalog.downloads, file.url.as_deref(), &file.name, size);
         }
+
         let parts = normalize::message(message, &mut |note| notes.push(note));
         for first in parts.iter().take(1) {
             let reactors = first.reactions.iter().flat_map(|reaction| &reaction.users);
@@ -217,6 +225,7 @@ fn check_header(header: record::Header, catalog: &mut Catalog) -> Result<(), Str
     if !catalog.source.is_empty() && catalog.source != header.source {
         return Err("it joins exports from several sources; import them one by one".into());
     }
+
     catalog.source = header.source;
     Ok(())
 }

@@ -57,6 +57,7 @@ impl Source {
             unlisted: Tally::default(),
             has_legacy_names: false,
         };
+
         let metadata = fs::metadata(path).map_err(Error::io(path))?;
         if metadata.is_dir() {
             source.list_folder(path, "", DEPTH_MAX)?;
@@ -65,6 +66,7 @@ impl Source {
         if !metadata.is_file() {
             return Err(source.invalid("an export is read more than once; save it to a file first"));
         }
+
         let mut file = File::open(path).map_err(Error::io(path))?;
         let mut magic = [0; 2];
         if file.read_exact(&mut magic).is_ok() && magic == *b"PK" {
@@ -80,6 +82,7 @@ impl Source {
         if self.zip.is_some() || metadata.is_dir() {
             return Ok(false);
         }
+
         self.add(name, Location::Disk(self.path.clone()), metadata.len())?;
         for folder in folders {
             let path = self.path.with_file_name(folder);
@@ -100,6 +103,7 @@ impl Source {
             let entry = entry.map_err(Error::io(folder))?;
             let name = format!("{prefix}{}", entry.file_name().to_string_lossy());
             self.has_legacy_names |= entry.file_name().to_str().is_none();
+
             let kind = entry.file_type().map_err(Error::io(folder))?;
             if kind.is_file() {
                 let size = entry.metadata().map_err(Error::io(entry.path()))?.len();
@@ -130,9 +134,11 @@ impl Source {
                 self.add(&entry.name().map_err(damaged)?, Location::Zip(index), entry.size())?;
             }
         }
+
         if expanded > limits.expanded_bytes {
             return Err(Error::TooLarge { path, expanded, limit: limits.expanded_bytes });
         }
+
         self.zip = Some(Mutex::new(zip));
         Ok(())
     }
@@ -142,6 +148,7 @@ impl Source {
             return Err(self.invalid(format!("it has over {FILES_MAX} files; export it in parts")));
         }
         let name = normalize(name);
+
         // macOS adds this folder for extended attributes.
         if !name.split('/').any(|part| part == "__MACOSX") {
             let is_used = AtomicBool::new(is_metadata(&name) || name.starts_with(CACHE_PREFIX));
@@ -157,6 +164,7 @@ impl Source {
         let mut folders: Vec<_> =
             folders.map(|folder| (folder.matches('/').count(), folder.to_owned())).collect();
         folders.sort();
+
         let root = match folders.as_slice() {
             [] => return Ok(false),
             [(depth, one), (same, other), ..] if depth == same => {
@@ -165,6 +173,7 @@ impl Source {
             }
             [(_, root), ..] => root,
         };
+
         for (name, entry) in std::mem::take(&mut self.files) {
             if let Some(inside) = name.strip_prefix(root) {
                 self.files.insert(inside.to_owned(), entry);

@@ -83,6 +83,7 @@ pub fn assign_ids(payload: &mut Value) {
             _ => {}
         }
     }
+
     blocks.extend(attachments.into_iter().flat_map(|attachment| items(attachment, "blocks")));
     for block in &mut blocks {
         match text(block, "type") {
@@ -119,9 +120,11 @@ pub fn draw(
         require(ids.len() == list(payload, "blocks").len(), "block_id must be unique", "/blocks")?;
         return Ok(vec![Part { bar: None, blocks }]);
     }
+
     if blocks.is_empty() {
         blocks.extend(paragraph(drawing.converter.main_text(payload)));
     }
+
     let mut parts = vec![Part { bar: None, blocks }];
     let attachments = list(payload, "attachments");
     require(attachments.len() <= ATTACHMENTS_MAX, "too many attachments", "/attachments")?;
@@ -146,6 +149,7 @@ pub fn message_layout(
     if list(payload, "blocks").is_empty() && list(payload, "attachments").is_empty() {
         return Ok(None);
     }
+
     let given = ["text", "mrkdwn", "blocks", "attachments"]
         .into_iter()
         .filter(|key| !payload[*key].is_null());
@@ -247,6 +251,7 @@ impl Drawing<'_> {
             &format!("no more than {FIELDS_MAX} fields allowed"),
             path,
         )?;
+
         let mut body = self.converter.field(block, "text");
         let element = &block["accessory"];
         let mut accessory = None;
@@ -267,6 +272,7 @@ impl Drawing<'_> {
         let Some(mut main) = attachment.as_object().cloned() else {
             return require(false, "must be an object", path).map(|()| Part::default());
         };
+
         let drawn_apart = ["pretext", "color", "fields", "blocks", "actions", "footer", "fallback"];
         main.retain(|key, _| !drawn_apart.contains(&key.as_str()));
         let mut blocks: Vec<_> =
@@ -284,6 +290,7 @@ impl Drawing<'_> {
                 accessory: None,
             });
         }
+
         blocks.extend(self.blocks(attachment, path)?);
         if blocks.is_empty()
             && text(attachment, "pretext").is_empty()
@@ -291,6 +298,7 @@ impl Drawing<'_> {
         {
             blocks.extend(paragraph(self.converter.field(attachment, "fallback")));
         }
+
         let actions = list(attachment, "actions");
         require(actions.len() <= ELEMENTS_MAX, "too many actions", path)?;
         if !actions.is_empty() {
@@ -301,6 +309,7 @@ impl Drawing<'_> {
                 &format!("{path}/actions"),
             )?));
         }
+
         let footer = self.converter.field(attachment, "footer");
         blocks.extend((!footer.is_empty()).then_some(Block::Context(footer)));
         Ok(Part { bar: Some(colour(text(attachment, "color"))), blocks })

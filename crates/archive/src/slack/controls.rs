@@ -135,6 +135,7 @@ impl Drawing<'_> {
                 controls.push(self.control(element, block_id, path)?);
                 continue;
             }
+
             for key in ["positive_button", "negative_button"] {
                 require(
                     element[key].is_object(),
@@ -172,6 +173,7 @@ impl Drawing<'_> {
             "missing required field: text",
             &path,
         )?;
+
         let choices = choices(element);
         let needs_choices = matches!(
             kind,
@@ -183,6 +185,7 @@ impl Drawing<'_> {
             &format!("must have 1 to {OPTIONS_MAX} options"),
             &path,
         )?;
+
         let limit =
             |keys: &[&str]| keys.iter().find_map(|key| scalar(&element[*key])).unwrap_or_default();
         let mut control = Control {
@@ -228,6 +231,7 @@ impl Drawing<'_> {
                 initial.clone_from(id);
                 control.choices.push(Choice { label, value: id.clone(), ..Choice::default() });
             }
+
             control.initial.push(initial);
             if !control.allows(&control.initial) {
                 control.initial.pop();

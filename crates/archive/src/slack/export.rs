@@ -62,11 +62,13 @@ impl Workspace {
             }
             note_ignored_lists(source, folder, catalog)?;
         }
+
         if users.len() == 0 {
             return Err(source.invalid(
                 "its users.json is missing or lists no users; download the export again",
             ));
         }
+
         let days: Vec<_> =
             source.names().filter(|path| is_day(path, &folders)).map(str::to_owned).collect();
         let (channels, rooms) = Channels::load(source, &folders, &days, catalog)?;
@@ -77,6 +79,7 @@ impl Workspace {
         workspace.names.users = users.finish(is_grid, &mut workspace.guests, catalog);
         workspace.add_rooms(rooms, catalog);
         workspace.note_unread_days(source, catalog);
+
         for folder in folders.iter().filter(|folder| !folder.is_empty()) {
             let note = "workspace whose public channels become public to the whole organization";
             catalog.notes.add(note, || folder.escape_debug().to_string());
@@ -172,6 +175,7 @@ fn is_day(path: &str, workspaces: &BTreeSet<&str>) -> bool {
     else {
         return false;
     };
+
     let is_in_channel = workspaces.contains(folder_of(folder));
     if name.parse::<jiff::civil::Date>().is_ok() {
         return is_in_channel || uploads::file_id(path).is_none();

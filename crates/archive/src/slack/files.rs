@@ -47,6 +47,7 @@ pub(super) fn preview(file: &Value) -> String {
     if content.trim().is_empty() || file["mode"] == "email" {
         return String::new();
     }
+
     let has_more = file["preview_is_truncated"] == true || file["lines_more"].as_u64() > Some(0);
     let content =
         format!("{}{}", content.trim_end(), if has_more && whole.is_empty() { "\n…" } else { "" });

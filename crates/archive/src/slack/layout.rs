@@ -76,6 +76,7 @@ impl Converter<'_> {
         if body.trim().is_empty() {
             body = self.field(message, "blocks");
         }
+
         if body.trim().is_empty() {
             body = self.main_text(message);
         } else if self.notes.contains(UNKNOWN_ELEMENT) {
@@ -87,6 +88,7 @@ impl Converter<'_> {
                 body = join([body, fallback], "\n");
             }
         }
+
         // Without a text, a preview is all that the message says.
         let keeps_previews = body.trim().is_empty();
         let attachments = list(message, "attachments")
@@ -110,6 +112,7 @@ impl Converter<'_> {
         if is_preview && !keeps_preview {
             return self.leave_out("link preview left out");
         }
+
         let title = self.field(attachment, "title");
         let mut lines = vec![
             self.field(attachment, "pretext"),
@@ -124,10 +127,12 @@ impl Converter<'_> {
             },
             self.field(attachment, "text"),
         ];
+
         if text(attachment, "text").is_empty() {
             let shared = list(attachment, "message_blocks").iter();
             lines.extend(shared.map(|share| self.field(&share["message"], "blocks")));
         }
+
         for file in list(attachment, "files") {
             self.notes.insert("file of a forwarded message only linked");
             lines.push(file_line(file));
@@ -135,12 +140,14 @@ impl Converter<'_> {
         if !text(attachment, "thumb_url").is_empty() {
             self.notes.insert("attachment's thumbnail left out");
         }
+
         for field in list(attachment, "fields") {
             let name = self.field(field, "title");
             let value = self.field(field, "value");
             let name = if name.is_empty() { name } else { marked(&format!("{name}:"), "**") };
             lines.push(join([name, value], " "));
         }
+
         lines.push(self.elements(attachment, "blocks", "\n"));
         if lines.iter().all(|line| line.trim().is_empty()) {
             lines.push(self.field(attachment, "fallback"));
@@ -148,6 +155,7 @@ impl Converter<'_> {
         if is_preview && !lines.iter().any(|line| line.contains(address)) {
             lines.push(link("", address));
         }
+
         lines.push(link("", text(attachment, "image_url")));
         lines.push(self.elements(attachment, "actions", " · "));
         lines.push(self.field(attachment, "footer"));

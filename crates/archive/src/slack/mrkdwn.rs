@@ -61,12 +61,14 @@ impl<'a> Converter<'a> {
                 'h' if starts_word => bare_url(rest),
                 _ => None,
             };
+
             if let Some((converted, length)) = token {
                 out += &converted;
                 token_end = out.len();
                 rest = &rest[length..];
                 continue;
             }
+
             rest = &rest[c.len_utf8()..];
             emphasis.observe(out.len(), before, c, rest.chars().next());
             out.push(c);
@@ -106,6 +108,7 @@ impl<'a> Converter<'a> {
         if !code.contains('\n') {
             return Some((format!("{mark}{}{mark}", self.literal(code)), length));
         }
+
         // Markdown would take the first line of a block for the name of its language.
         let before = if starts_line { "" } else { "\n" };
         let after = if text[length..].chars().next().is_none_or(|c| c == '\n') { "" } else { "\n" };
@@ -140,6 +143,7 @@ impl<'a> Converter<'a> {
         let (target, label) = inside.split_once('|').unwrap_or((inside, ""));
         let target = if label.is_empty() { target } else { target.trim_end() };
         let target = unescape(target);
+
         let label = unescape(label);
         let or = |otherwise: &str| if label.is_empty() { otherwise } else { &label }.to_owned();
         let converted = match target.split_at_checked(1)? {
@@ -199,6 +203,7 @@ impl<'a> Converter<'a> {
         if !is_declared && emoji::is_in_identifier(before, name, after) {
             return None;
         }
+
         // An unknown name is passed over only if another follows, which would seem to start with `::`.
         let unknown = || emoji::name_at(after).map(|_| code.to_owned());
         Some((self.known_emoji(name).or_else(unknown)?, code.len()))
@@ -269,6 +274,7 @@ pub(super) fn unstyled(text: &str) -> String {
     if marks.count() < 2 {
         return text.to_owned();
     }
+
     let piece =
         |part: &str| if looks_marked(part.trim_end()) { as_code(part) } else { part.to_owned() };
     text.split_inclusive(char::is_whitespace).map(piece).collect()
@@ -298,6 +304,7 @@ impl Emphasis {
         if before == Some(c) || after == Some(c) {
             return;
         }
+
         if let Some(start) = open.take_if(|_| is_inside(before) && is_outside(after)) {
             self.paired.extend([start, at]);
         } else if is_outside(before) && is_inside(after) && after != Some('/') {
@@ -361,10 +368,12 @@ pub(super) fn link(label: &str, url: &str) -> String {
     if url.is_empty() || is_typed {
         return label;
     }
+
     let url = url.replace(char::is_whitespace, "%20");
     if label.is_empty() || label == url {
         return url;
     }
+
     let depth = label.chars().try_fold(0_usize, |depth, c| match c {
         '[' => Some(depth + 1),
         ']' => depth.checked_sub(1),

@@ -53,6 +53,7 @@ impl Converter<'_> {
         if let Some(children) = element["elements"].as_array() {
             return children.iter().all(|child| self.is_repeated_in(child, typed));
         }
+
         let key = match text(element, "type") {
             "text" => "text",
             "link" | "message_mention" => "url",
@@ -98,6 +99,7 @@ impl Converter<'_> {
             "" => self.span(span),
             typed => typed.to_owned(),
         });
+
         // Markdown has no escapes here, and three backticks would end the block.
         let mut code: String = code.collect();
         while code.contains("```") {
@@ -115,6 +117,7 @@ impl Converter<'_> {
                 None if text(span, "type") == "text" => return unstyled(text(span, "text")),
                 _ => self.span(span),
             };
+
             // Underscores mark nothing inside a word, and stars between Latin letters are arithmetic.
             let marks =
                 styles_of(span).map(|mark| if is_inside && mark == "_" { "*" } else { mark });

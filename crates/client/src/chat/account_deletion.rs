@@ -33,6 +33,7 @@ impl Chat {
             None => own,
         };
         self.request_feature(DeleteAccount::new(account, messages)).await?;
+
         if account == own {
             // An error means that the session has ended.
             let _ = self.state.clone().wait_for(|state| state.ended.is_some()).await;

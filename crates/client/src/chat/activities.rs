@@ -52,6 +52,7 @@ impl ActivityDecoder {
         if let Some(name) = client.known_room_name(room) {
             return Some(name.to_owned());
         }
+
         if let (Some(cause), Some(me)) = (&update.cause, client.account())
             && room == RoomId::direct(me, cause.account)
         {

@@ -88,6 +88,7 @@ impl Chat {
                 _ => FlagChange::Seen(message.id().into()),
             });
         }
+
         for (room, changes) in rooms {
             for changes in changes.chunks(CHANGES_MAX) {
                 self.request_feature(SetFlags::new(room, changes.to_vec())).await?;

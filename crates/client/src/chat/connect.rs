@@ -101,6 +101,7 @@ pub(crate) async fn prepare(
     if let Some(nick) = &options.nick {
         check_nick(nick).map_err(ConnectError::Nick)?;
     }
+
     // A session without a stored account leaves no files.
     let learned = match options.identity {
         IdentityAt::Nowhere => LearnedServers::default(),
@@ -108,6 +109,7 @@ pub(crate) async fn prepare(
     };
     let mut cluster = cluster.clone();
     cluster.servers.extend(learned.additional().cloned());
+
     let cluster = &cluster;
     let roam = match &options.start {
         Start::Anywhere => learned.first().map_or(Roam::Anywhere, Roam::First),
@@ -115,6 +117,7 @@ pub(crate) async fn prepare(
         Start::Only(server) => Roam::Only(cluster.address_of(server)?),
     };
     let mut account = Account::find(cluster, options).await?;
+
     let timing = Timing {
         patience: options.patience,
         // With only one server to wait for, retry more often.
@@ -126,6 +129,7 @@ pub(crate) async fn prepare(
     };
     let outbox = open_outbox(cluster, &options.outbox, &account)?;
     account.open_outbox = outbox.as_ref().map(|outbox| outbox.path().to_owned());
+
     let journal = outbox.as_ref().map(|outbox| outbox.journal().clone());
     let config = Config {
         servers: cluster.servers.clone(),

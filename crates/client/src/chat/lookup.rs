@@ -96,6 +96,7 @@ impl Chat {
             if let Some(message) = self.choose(found, author).await? {
                 return Ok(message);
             }
+
             let now_ms = self.clock_ms().await.unwrap_or(u64::MAX);
             if retries == RETRIES || now_ms.abs_diff(mid.unix_ms()) > SKEW_MAX_MS {
                 break;
@@ -103,6 +104,7 @@ impl Chat {
             retries += 1;
             tokio::time::sleep(RETRY_INTERVAL).await;
         }
+
         let location = match conversation {
             Target::Room(room) => id_and_name(room).1.to_owned(),
             Target::Nick(nick) => format!("@{nick}"),
@@ -150,6 +152,7 @@ impl Chat {
                 Some(message.account) == account || fold(&message.nick) == fold(author)
             });
         }
+
         let [first, _, ..] = messages.as_slice() else { return Ok(messages.pop()) };
         let authors =
             messages.iter().map(|message| format!("{} ({})", message.nick, message.account));

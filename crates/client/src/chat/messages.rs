@@ -278,6 +278,7 @@ impl Chat {
                     history.unreachable.push(server_name);
                 }
             }
+
             before = page.lines.first().map(|entry| entry.key());
             for message in self.decode(&page.lines, room).into_iter().rev() {
                 // A message may have moved to an earlier position between two pages.
@@ -286,6 +287,7 @@ impl Chat {
                     left -= 1;
                 }
             }
+
             if !page.more || before.is_none() {
                 break;
             }

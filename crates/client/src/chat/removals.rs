@@ -40,6 +40,7 @@ impl Removals {
         if self.bans.len() >= REMEMBERED_MAX {
             self.bans.pop_first();
         }
+
         match event {
             ClientEvent::Line { line: message, .. } => {
                 self.bans.insert(message.key());

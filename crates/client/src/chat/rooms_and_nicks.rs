@@ -26,6 +26,7 @@ impl Chat {
         if let (Some(room), _) = id_and_name(room) {
             return Ok(room);
         }
+
         match self.query(FindRoom { name: room.to_owned() }).await {
             Ok(list) => list.rooms.first().map(|room| room.id).ok_or_else(unexpected_answer),
             // Either the room doesn't exist, or the server is of the first release, which uses

@@ -58,6 +58,7 @@ impl Account {
             IdentityAt::File(file) => (Some(IdentityFile::new(file.clone())), None),
             IdentityAt::Nowhere => (None, None),
         };
+
         let found_by = match (&options.identity, &requested) {
             (IdentityAt::File(file), _) => {
                 let file = std::path::absolute(file).unwrap_or_else(|_| file.clone());
@@ -69,6 +70,7 @@ impl Account {
                 format!("nick {}", name.to_lowercase())
             }
         };
+
         let saved_at = Instant::now();
         let mut account = Self {
             restrictions: None,
@@ -85,6 +87,7 @@ impl Account {
             open_outbox: None,
             deleted_files: Vec::new(),
         };
+
         match &account.file {
             // A temporary guest claims no name unless they asked for one.
             None => account.requested_nick = requested,
@@ -98,6 +101,7 @@ impl Account {
                         file.path(),
                         account.state_folder.as_deref(),
                     ));
+
                     // The account already has a name, which may differ from the nick that it was
                     // found under, because `nick` changes it. A file that the user named implies no
                     // name, so there a nick is a request to rename.
@@ -168,6 +172,7 @@ impl Account {
         if self.id == Some(account) && file.stores_other_account(account) {
             return Ok(None);
         }
+
         // Another process changed the password or logged in again, so this session's token is about to be rejected.
         if file.load().ok().flatten().is_some_and(|saved| {
             let stored = saved.token();
@@ -175,20 +180,24 @@ impl Account {
         }) {
             return Ok(None);
         }
+
         let mut aside = None;
         if self.id.is_some_and(|before| before != account) {
             aside = file.back_up(account)?;
             self.copies.clear();
         }
+
         let saved = Kept::new(account, token);
         file.save(&saved)?;
         let copies = self.copies.iter().filter(|copy| !copy.stores_other_account(account));
+
         // A copy that can't be written keeps its old token.
         copies.for_each(|copy| drop(copy.save(&saved)));
         if self.id != Some(account) {
             self.restrictions =
                 Some(SharedRestrictions::of(account, file.path(), self.state_folder.as_deref()));
         }
+
         self.id = Some(account);
         self.token = token.to_vec();
         self.minting = None;

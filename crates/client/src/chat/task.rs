@@ -155,6 +155,7 @@ impl Task {
                 && self.sends.is_empty()
                 && self.level_waiters.is_empty());
             let reads = self.waiting.len() < EVENTS_MAX || awaits;
+
             let waits = listening && !self.waiting.is_empty();
             tokio::select! {
                 permit = events.reserve(), if waits => match permit {
@@ -191,16 +192,19 @@ impl Task {
                 },
             }
             self.may_reach_majority.send_replace(self.driver.client().may_reach_majority());
+
             if !self.level_waiters.is_empty()
                 && let Some(level) = self.driver.client().change_level()
             {
                 // A caller may have given up.
                 self.level_waiters.drain(..).for_each(|reply| _ = reply.send(level));
             }
+
             if self.account.is_save_due() {
                 self.save();
             }
         }
+
         self.save();
         self.window.close();
         self.driver.settle(Duration::from_millis(200)).await;
@@ -209,6 +213,7 @@ impl Task {
             // An error means that the caller has stopped waiting.
             let _ = done.send(());
         }
+
         for event in self.waiting {
             if events.send(event).await.is_err() {
                 break;
@@ -280,6 +285,7 @@ impl Task {
             _ => Flow::Continue,
         };
         self.account.forget_if_deleted(&event, self.driver.client());
+
         // A missing restriction refuses only one message, also if the program then exits at once.
         if matches!(event, ClientEvent::Failed { .. }) {
             self.account.save_restrictions(self.driver.client());
@@ -287,10 +293,12 @@ impl Task {
         if let Some(reason) = self.driver.client().end_reason() {
             self.refusals.send_modify(|refusals| refusals.note(SESSION, reason));
         }
+
         self.update_state(&event);
         if Removals::concerns(&event) {
             self.removals.send_modify(|removals| removals.note(&event, self.driver.client()));
         }
+
         let event = match event {
             ClientEvent::Answered { ticket, answer } => {
                 if let Answer::Named(named) = &answer {
@@ -300,6 +308,7 @@ impl Task {
                     done(&mut self.driver, Ok(answer));
                     return flow;
                 }
+
                 if let Some(reply) = self.requests.remove(&ticket) {
                     // The caller may have given up.
                     let _ = reply.send(Ok(answer));
@@ -319,6 +328,7 @@ impl Task {
                     let _ = reply.send(Err(failure));
                     return flow;
                 }
+
                 if let Some(reply) = self.requests.remove(&ticket) {
                     let _ = reply.send(Err(failure));
                     return flow;
@@ -327,6 +337,7 @@ impl Task {
                     done(&mut self.driver, Err(failure));
                     return flow;
                 }
+
                 if let Some(reason) = self.driver.client().refusals().why(ticket, &failure) {
                     self.refusals.send_modify(|refusals| refusals.note(ticket, reason));
                 }
@@ -334,6 +345,7 @@ impl Task {
             }
             event => event,
         };
+
         if listening && let Some(event) = self.decoder.event(event, self.driver.client()) {
             self.waiting.push_back(event);
         }
@@ -366,6 +378,7 @@ impl Task {
                     // The client may be attached to a server that accepts no messages.
                     state.troubles.retain(|(_, reason)| matches!(reason, LostWhy::Unable(..)));
                 });
+
                 let is_renewed = supersedes(self.driver.client().token(), &self.account.token);
                 self.save();
                 if is_renewed {

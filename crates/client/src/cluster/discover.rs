@@ -34,6 +34,7 @@ impl Cluster {
                 Some((query::roster(&cluster, &addr, ANSWER_LIMIT).await.ok()?, addr))
             });
         }
+
         let mut answers = Vec::new();
         while let Ok(Some(answer)) =
             timeout(if answers.is_empty() { ANSWER_LIMIT } else { GRACE }, queries.join_next())
@@ -41,8 +42,10 @@ impl Cluster {
         {
             answers.extend(answer.ok().flatten());
         }
+
         // Of equals, the first to answer is the nearest.
         let newest = answers.iter().rev().max_by_key(|(roster, _)| roster.version);
+
         // A fixed list is already in `client.toml`.
         let Some((newest, reached)) =
             newest.filter(|(list, _)| list.version.is_some() || self.servers.is_empty())
@@ -50,6 +53,7 @@ impl Cluster {
             return self.clone();
         };
         learned.update(&newest.serving, reached);
+
         // A given address may be the only one that works from here, but a name in a URL may lead to any server,
         // unless this machine's server uses it for a peer.
         let folders = server_folders().chain(self.folder.clone());
@@ -58,6 +62,7 @@ impl Cluster {
         let is_of_one_server = |addr: &String| {
             addr.parse::<SocketAddr>().is_ok() || !self.seeds.contains(addr) || peers.contains(addr)
         };
+
         let servers = newest.servers.iter().map(|server| {
             let answer = answers
                 .iter()

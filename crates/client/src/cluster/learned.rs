@@ -66,6 +66,7 @@ impl LearnedServers {
         if servers.is_empty() || !has_additional && self.saved.servers.is_empty() {
             return;
         }
+
         let saved = Saved {
             servers: servers.iter().take(SERVERS_MAX).cloned().collect(),
             given: self.given.clone(),

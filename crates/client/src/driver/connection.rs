@@ -193,6 +193,7 @@ impl ServerConnection {
                     Outgoing::Custom(stream) => stream.chunks_flushed(),
                     Outgoing::Quic(_) => 0,
                 };
+
                 // The kernel accepts data while it has buffer space, even if the peer is dead. But
                 // if blocked data has since been sent, the peer must have received what came before
                 // it.

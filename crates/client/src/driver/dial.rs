@@ -161,6 +161,7 @@ async fn race<T>(
             settled => Err(settled),
         }
     };
+
     let other = async {
         // Start on either the notification or the timeout.
         let _ = timeout(head_start, is_over.notified()).await;

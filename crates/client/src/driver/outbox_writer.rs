@@ -62,6 +62,7 @@ impl OutboxWriter {
         let done = (&mut writing.done).await;
         let upto = writing.upto;
         self.writing = None;
+
         match done {
             Ok((file, Ok(()))) => {
                 self.file = Some(file);

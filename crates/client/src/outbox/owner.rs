@@ -72,6 +72,7 @@ impl Contents {
         if !is_own {
             return Err(taken.journal.messages().len());
         }
+
         if let Some(account) = owner.account {
             taken.journal.apply(JournalRecord::Account(account));
         }

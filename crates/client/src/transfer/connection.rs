@@ -47,6 +47,7 @@ impl TransferConnection {
             let port = PortWatcher { hints: endpoint.hints(), endpoint, connection, address };
             Ok(Self { requester, port: Some(port) })
         };
+
         let tcp = |port| async move {
             let others = target.listeners_on(port);
             let dialled = tcp::dial_transfer(&target.addr, port, others, trust, DIAL_TIMEOUT).await;

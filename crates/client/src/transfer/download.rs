@@ -90,10 +90,12 @@ impl Download<'_> {
             stream.connection.run(|stream| stream.request_part(part)).await?;
             stream.requested += 1;
         }
+
         let piece = stream.connection.run(Requester::next_part).await?.bytes;
         if !stream.hashes.matches(self.file, Part::Piece(index), &piece) {
             return Err(Interruption::unavailable(DAMAGED));
         }
+
         self.stream = Some(stream);
         Ok(piece)
     }

@@ -101,6 +101,7 @@ impl<'a> Failover<'a> {
         if !depends_on_server.contains(&refusal.code) {
             return Err(TransferFailure::Refused(refusal));
         }
+
         self.failures.push((self.server(), refusal));
         self.current = (self.current + 1) % self.servers.servers.len();
         if self.failures.len() == self.servers.servers.len() {
@@ -118,6 +119,7 @@ impl<'a> Failover<'a> {
         if let Some(refusal) = failures.iter().map(|(_, refusal)| refusal).find(is_final) {
             return Err(TransferFailure::Refused(refusal.clone()));
         }
+
         let lacks_majority = failures.iter().any(|(_, refusal)| {
             Cause::from_english(&refusal.reason) == Some(Cause::StoredWithoutMajority)
         });
@@ -127,6 +129,7 @@ impl<'a> Failover<'a> {
             let reasons = failures.iter().map(|(server, refusal)| format!("{server}: {refusal}"));
             return Err(TransferFailure::NoServer(reasons.collect::<Vec<_>>().join("; ")));
         }
+
         self.rounds += 1;
         Ok(())
     }

@@ -40,6 +40,7 @@ impl Source {
         if size > FILE_BYTES_MAX {
             return Err(io::Error::new(io::ErrorKind::FileTooLarge, "it is larger than 8 GiB"));
         }
+
         let content = Content::File(file);
         let read = |offset: u64, limit: usize| {
             content.read(offset, (size - offset).min(limit as u64) as usize)

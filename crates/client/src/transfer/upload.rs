@@ -51,6 +51,7 @@ impl FileServers {
                     is_replicated: false,
                 });
             }
+
             upload.failover.advance(interruption).await.map_err(|failure| match failure {
                 TransferFailure::NoServer(reason) if upload.is_stored => {
                     TransferFailure::NotReplicated(reason)
@@ -78,6 +79,7 @@ impl<P: FnMut(Progress)> Upload<'_, P> {
         let mut connection = self.failover.connect().await?;
         let mut status = connection.run(|stream| stream.open(ticket)).await?;
         let mut fewest_missing = status.missing.len();
+
         let mut progressed_at = Instant::now();
         let mut unacknowledged = VecDeque::new();
         loop {
@@ -91,6 +93,7 @@ impl<P: FnMut(Progress)> Upload<'_, P> {
                     is_replicated: true,
                 });
             }
+
             if status.missing.len() < fewest_missing {
                 fewest_missing = status.missing.len();
                 progressed_at = Instant::now();
@@ -101,6 +104,7 @@ impl<P: FnMut(Progress)> Upload<'_, P> {
                     _ => "it does not store what it is sent",
                 }));
             }
+
             self.fill_window(&mut connection, &status.missing, &mut unacknowledged).await?;
             status = connection.run(Requester::next_status).await?;
             unacknowledged.pop_front();
@@ -124,6 +128,7 @@ impl<P: FnMut(Progress)> Upload<'_, P> {
             if batch.is_empty() && !unacknowledged.is_empty() {
                 break;
             }
+
             for part in batch.iter().copied() {
                 let source = self.source.clone();
                 let bytes = blocking(move || source.read(part)).await;

@@ -216,11 +216,13 @@ pub(crate) fn check_permission(
     if is_cut_off {
         return Err(Denied::CutOff);
     }
+
     let rules = rules_for(state, room, by);
     let removal = match uncommitted {
         Some(removal) if removal.ban.is_some() => Some(removal),
         uncommitted => removal_of(state, now_ms, by, room).or(uncommitted),
     };
+
     // Computed lazily: it takes several lookups, and most requests do not need it.
     let level = || access_level(state, by, room, rules.door, removal.as_ref());
     let required = permission.least(rules.door);
@@ -239,19 +241,23 @@ pub(crate) fn check_permission(
             }
             _ => false,
         };
+
         if allowed {
             return Ok(());
         }
         return Err(denial_reason(state, by, room, rules, level(), required, removal));
     }
+
     if !role_suffices(state, room, by, permission) && level() == AccessLevel::Op {
         return Err(Denied::BelowLevel(required));
     }
+
     // A founder who has stepped down can only appoint moderators, including themselves.
     let is_moderating = required == AccessLevel::Op && permission != Permission::Appoint;
     if is_moderating && has_stepped_down(state, room, by) {
         return Err(Denied::SteppedDown);
     }
+
     let level = || if has_stepped_down(state, room, by) { AccessLevel::Member } else { level() };
     modes::check(state, by, room, permission, level)?;
     let is_kept_out =
@@ -259,6 +265,7 @@ pub(crate) fn check_permission(
     if permission != Permission::Find && state.person_behind(by).is_some_and(is_kept_out) {
         return Err(Denied::MaskBanned);
     }
+
     let is_writing =
         permission.is_posting() || matches!(permission, Permission::Pin | Permission::AddMember);
     if is_writing && is_archived(state, room) && !bug!(ArchivedWrites) {
@@ -270,6 +277,7 @@ pub(crate) fn check_permission(
     if !permission.is_posting() {
         return Ok(());
     }
+
     // The user may have become the founder since.
     let is_quiet = members::is_quiet(state, room, by) && !is_founder(state, room, by);
     let is_person_silenced =
@@ -277,6 +285,7 @@ pub(crate) fn check_permission(
     if (is_quiet || is_person_silenced) && !bug!(QuietWrites) {
         return Err(Denied::Quiet);
     }
+
     let writes = match rules.writers {
         // Users who can't post in an announcement room can still react.
         _ if permission == Permission::React => true,
@@ -433,6 +442,7 @@ fn access_level(
         None => {}
     }
     let is_in = state.is_member(room, by);
+
     // In a private room, no role counts without membership.
     let is_exempt = bug!(RoleWithoutMembership) && state.founder(room) == Some(by);
     if join_policy == Door::Invited && !is_in && !is_exempt {

@@ -296,6 +296,7 @@ impl ReplicatedState {
         if bug!(TokenForEver) {
             return Ok(());
         }
+
         // Such a password was lost, and so was whatever may have revoked the token.
         let is_lost = |given: &LoginClaims| {
             self.is_restored_since(given.set_at.ms())
@@ -310,6 +311,7 @@ impl ReplicatedState {
                  with the earlier one, or ask the owner for a reset link"
             ));
         }
+
         // A guest has no generation, nor has an account whose password has not reached this server yet. Another server
         // may know newer credentials.
         if let Some(generation) = self.generation(account)
@@ -319,6 +321,7 @@ impl ReplicatedState {
         {
             return Err(self.outdated_login(account, given));
         }
+
         let device =
             given.and_then(|given| self.device(account, given.device)).map(|(_, device)| device);
         let is_revoked = device.is_some_and(|device| device.access == DeviceAccess::TakenBack);

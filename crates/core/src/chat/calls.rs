@@ -299,6 +299,7 @@ pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now: Now) {
     if !chat.calls.is_outdated && !chat.calls.refresh_at.is_some_and(is_due) {
         return;
     }
+
     let now_ms = node.clock.client_time_ms(now);
     chat.calls.links = routes::usable_links(node).collect();
     chat.calls.departures.retain(|_, (_, until)| now.time < *until);
@@ -307,12 +308,14 @@ pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now: Now) {
         tell(chat, node, id, Err(reason));
         chat.calls.leave(now.time, id);
     }
+
     endings::record(chat, node, now, now_ms);
     let calls = &mut chat.calls;
     let (plan, announcements) = plan::derive(calls, node);
     calls.is_plan_new |= plan != calls.plan;
     calls.plan = plan;
     calls.announce(node, announcements);
+
     let is_idle = calls.connections.is_empty()
         && calls.table.is_empty()
         && calls.received.is_empty()

@@ -109,6 +109,7 @@ fn changed(context: &mut CommitContext<'_>) {
     if matches!(context.change.feature, kinds::ROOM | kinds::ROOM_MODES | kinds::ARCHIVED) {
         room::defaults::room_changed(context);
     }
+
     match context.change.feature {
         kinds::SETTINGS => account::settings::changed(context),
         kinds::ROOM | kinds::IMPORTED_ROOM => room::policy::changed(context),
@@ -143,6 +144,7 @@ fn changed(context: &mut CommitContext<'_>) {
         kinds::API_TOKEN => context.review_sessions(context.event.actor),
         _ => {}
     }
+
     context.erase_if_room_is_deleted();
     for audience in RegisterKind::of(context.change.feature).map_or(&[][..], |kind| kind.notifies) {
         context.notify(*audience);
@@ -182,6 +184,7 @@ pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<RawUpdate> {
         members::member_list::members_update(room, state, presence, away_statuses).to_raw(),
         timeline::pins::pin_count(state, room).to_raw(),
     ];
+
     // A server that has not received the room yet does not know its name. A client that has it open
     // does.
     if state.name(room).is_some() {
@@ -189,6 +192,7 @@ pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<RawUpdate> {
             room::policy::room_details(state, room, room::policy::RoomRelation::Open).to_raw(),
         );
     }
+
     updates.extend(room::flags::subscriber_updates(state, room));
     updates.extend(admin::external::members(state, room).map(|members| members.to_raw()));
     updates.extend(timeline::pins::pinned_messages(state, room).map(|update| update.to_raw()));
@@ -227,6 +231,7 @@ pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> V
     updates.extend(
         admin::identities::own_identities(&chat.state, account).map(|update| update.to_raw()),
     );
+
     let preferences = account::notifications::stored_preferences(&chat.state, account);
     updates.extend(preferences.map(|update| update.to_raw()));
     updates.extend(
@@ -239,10 +244,12 @@ pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> V
     if chat.state.can_administer(account) {
         updates.push(admin::health::health_report(chat).to_raw());
     }
+
     updates.extend(
         account::favourites::favourites_of(&chat.state, account).map(|update| update.to_raw()),
     );
     updates.extend(admin::external::status(&chat.state, account).map(|update| update.to_raw()));
+
     let is_internal = !chat.state.is_external(account);
     updates.extend(
         admin::external::guest_setting(&chat.state)
@@ -254,6 +261,7 @@ pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> V
             .filter(|_| is_internal)
             .map(|update| update.to_raw()),
     );
+
     updates.extend(
         account::login::status::login_status_if_in_use(&chat.state, account)
             .map(|update| update.to_raw()),
@@ -262,6 +270,7 @@ pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> V
         account::email::email_status(&chat.state, now_ms, account).map(|update| update.to_raw()),
     );
     updates.extend(chat.emails.refused_for(account).map(|refused| refused.to_raw()));
+
     let warning = account::second_factor::wrong_codes(&chat.state, now_ms, account);
     updates.extend(warning.map(|update| update.to_raw()));
     updates.extend(timeline::files::file_setting(&chat.state).map(|setting| setting.to_raw()));

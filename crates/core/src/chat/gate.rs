@@ -157,6 +157,7 @@ impl RequestContext<'_> {
         if handler.scopes() == Scopes::ANONYMOUS {
             self.require_ready_server()?;
         }
+
         match (handler.authorize(self), is_retry) {
             (Ok(()), false) => handler.execute(self),
             (Ok(()), true) => handler.execute_retry(self),
@@ -186,6 +187,7 @@ impl RequestContext<'_> {
         {
             return Ok(());
         }
+
         let reason = text!(
             "administrator-protected",
             "administrators can't do that to the owner or to an administrator"
@@ -219,6 +221,7 @@ impl RequestContext<'_> {
         if !access::is_removed(state, now_ms, user) {
             return Ok(());
         }
+
         let nick = self.nick_of(user);
         let is_suspended = Inactivity::Suspended.check(state, now_ms, user).is_err();
         let reason = if is_suspended && self.chat_rank() >= ChatRank::Administrator {
@@ -239,6 +242,7 @@ impl RequestContext<'_> {
         else {
             return Ok(());
         };
+
         let reason = text!(
             "app-person-restricted",
             "{nick} is responsible for this app, and was removed from the room or made read-only; undo that, or replace the app",
@@ -261,6 +265,7 @@ fn outside_scope(scope: Scope, device: DeviceScope, allowed: Scopes) -> Refusal 
     if allowed == Scopes::ANONYMOUS && scope != Scope::ApiToken {
         return (ErrorReason::Invalid, "send this before attaching, on a new connection".into());
     }
+
     let reason = match scope {
         Scope::PostingBot => posting_only(),
         _ if allowed == Scopes::BOT && scope != Scope::ApiToken => "only an app can do that".into(),

@@ -93,6 +93,7 @@ impl Presence {
             return;
         }
         self.local.remove(&key);
+
         // A user who is already attached elsewhere does not linger here.
         match linger.filter(|_| !self.is_on_linked_server(&key)) {
             Some(until) => {
@@ -135,16 +136,19 @@ impl Presence {
             over.for_each(|key| self.index.remove(*key));
             remote.entries.retain(|key| here.contains(key));
         }
+
         for key in &update.gone {
             if remote.entries.remove(key) {
                 self.index.remove(*key);
             }
         }
+
         for key in &update.here {
             if remote.entries.len() < ENTRIES_PER_SERVER_MAX && remote.entries.insert(*key) {
                 self.index.add(*key);
             }
         }
+
         for key in update.here {
             // A user who is attached elsewhere stops lingering here.
             if self.end_lingering(key) {
@@ -161,6 +165,7 @@ impl Presence {
             self.end_lingering(key);
             self.vacate(key);
         }
+
         let index = &mut self.index;
         self.remote.retain(|_, remote| {
             let stays = remote.away_since.is_none_or(|since| now.time.since(since) < grace);
@@ -234,6 +239,7 @@ impl Presence {
         for key in sessions {
             *counted.entry(key).or_insert(0) += 1;
         }
+
         assert_eq!(self.local, counted, "who is here is who has a session");
         let ends = self.linger_ends.iter().map(|(until, key)| (*key, *until));
         assert_eq!(ends.collect::<BTreeMap<_, _>>(), self.lingering, "who lingers has an end");
@@ -320,6 +326,7 @@ pub(super) fn updates(
             gone: Vec::new(),
         }));
     }
+
     updates.extend(gone.chunks(ENTRIES_PER_FRAME_MAX).map(|p| PresenceUpdate {
         full: false,
         here: Vec::new(),

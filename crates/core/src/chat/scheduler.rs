@@ -81,6 +81,7 @@ impl Scheduler {
             return;
         }
         let now_ms = node.clock.client_time_ms(now);
+
         // An alert may arrive after later ones were handled. Notices keep those from being pushed again.
         let at = |ms: u64| Key { hlc: Hlc::at_ms(ms), ..Key::MIN };
         let late = self.arrived.take().map_or(Key::MAX, |key| at(key.hlc.ms()));
@@ -117,12 +118,14 @@ impl Scheduler {
         if pass.has_written {
             self.readiness.await_writes(node);
         }
+
         let now_ms = node.clock.client_time_ms(now);
         let (outgoing, alerted) = due.last;
         let revisit_ms = self.revisit_ms.into_iter().chain(pass.revisit_ms).min();
         self.outgoing = outgoing;
         self.alerted = alerted.or(self.alerted);
         self.revisit_ms = outgoing.and(revisit_ms);
+
         let next_ms = match outgoing {
             Some(_) => Some(now_ms),
             None => due.next_ms.into_iter().chain(revisit_ms).min(),

@@ -155,6 +155,7 @@ impl Sessions {
         } else {
             now.wall_ms.saturating_add(config.timing.max_skew_ms).saturating_add(1)
         };
+
         Self {
             all: BTreeMap::new(),
             index: SessionIndex::default(),
@@ -309,6 +310,7 @@ impl Sessions {
                 assert!(there, "a room knows who has it open");
             }
         }
+
         let (answers, entry_bytes) = self.unsent_bytes();
         assert!(answers <= limits.answers_bytes, "answers of all clients over their bound");
         assert!(entry_bytes <= limits.lines_bytes as u64, "lines of all clients over their bound");
@@ -316,6 +318,7 @@ impl Sessions {
         self.acks.assert_invariants();
         self.change_acks.assert_invariants();
         self.followers.assert_invariants();
+
         let follows = self.all.iter().filter(|(_, session)| session.follows);
         assert!(follows.map(|(id, _)| *id).eq(self.following()), "every follower is tracked");
         self.recent.assert_invariants();

@@ -141,6 +141,7 @@ impl ReplicatedState {
         for (room, sum) in &loaded.sums {
             rooms.set_sum(*room, *sum);
         }
+
         // Deletions come first, because each one scans the rooms that are loaded.
         for is_deletion in [true, false] {
             let is_due = |(key, _): &&(RegisterKey, _)| deleted_by(key).is_some() == is_deletion;
@@ -183,6 +184,7 @@ impl ReplicatedState {
         if is_discarded && !bug!(DeletedAccountWrites) {
             return Applied::default();
         }
+
         let before = self.registers.get(&key).cloned();
         match self.registers.get_mut(&key) {
             Some(held) => {
@@ -265,6 +267,7 @@ impl ReplicatedState {
                 if is_new && self.last_used(account).is_none() {
                     self.names.add_guest(account);
                 }
+
                 applied.renamed =
                     self.names.on_nick_change(account, before, Some((*key, nick.as_str())));
                 if self.is_visitor(account) {
@@ -304,11 +307,13 @@ impl ReplicatedState {
             }
             _ => {}
         }
+
         if let Some(account) = deleted_by(&key) {
             applied = self.remove_account(account);
             self.reindex_profile(account);
             self.owner = ownership::granted_to(self);
         }
+
         if let (RegisterKey::Nick(account), _)
         | (RegisterKey::Feature(PROFILE, ..), &Register::Feature { by: account, .. }) =
             (key, value)

@@ -159,11 +159,13 @@ impl Server {
                     other => self.others.push(other),
                 }
             }
+
             self.replica.assert_invariants();
             for (link, event) in &requested {
                 let settled = Frame::Settled(Settled { event: *event, own: 0 });
                 self.replica.handle(self.now, Input::Frame(*link, settled));
             }
+
             if requested.is_empty() && !self.answer() {
                 return;
             }

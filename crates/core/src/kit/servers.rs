@@ -231,6 +231,7 @@ impl Servers {
         for (n, write) in std::mem::take(&mut self.stalled_writes) {
             self.perform(n, write);
         }
+
         for _ in 0..self.rounds_max {
             (0..self.replicas.len()).for_each(|n| self.flush(n));
             if self.is_partitioned || self.frames.is_empty() {

@@ -23,6 +23,7 @@ impl Replica {
         {
             self.chat.sessions.subscriptions.account_state_changed(user);
         }
+
         if let Some(effect) =
             self.chat.emails.on_sent(&self.chat.state, &self.node, now, id, outcome)
         {

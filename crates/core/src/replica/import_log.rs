@@ -49,6 +49,7 @@ impl Replica {
         if node.broadcast.lag_with_imports() > node.broadcast.lag() {
             return Err(ImportBlocked::Disk);
         }
+
         let nobody = AccountId::new(0);
         let refused = |(_, reason): Refusal| ImportBlocked::Refused(reason.into());
         if !chat.state.has(registers::imports_used()) {
@@ -56,6 +57,7 @@ impl Replica {
             let marker = registers::imports_used();
             chat.write_change(node, now, by, marker, &()).map_err(refused)?;
         }
+
         chat.begin_using_annotations(node, now, nobody).map_err(refused)?;
         Draft::by_operator(AuditAction::ImportStarted).write(
             &chat.state,
@@ -82,6 +84,7 @@ impl Replica {
             _ if !node.has_quorum() => return Err(ImportBlocked::Quorum),
             _ => {}
         }
+
         Chat::check_writable(node, RequestId(0)).map_err(|rejection| {
             let (_, reason) = Refusal::from(rejection);
             ImportBlocked::Refused(reason.into())
@@ -107,6 +110,7 @@ impl Replica {
     pub fn check_stored(&self, events: &Vector) -> Result<(), ImportBlocked> {
         let broadcast = &self.node.broadcast;
         let mut behind = self.servers_behind(events);
+
         // A site fetches an import at the speed of its link.
         behind.retain(|name| self.members().relies_on(name));
         if events.iter().any(|(log, _)| broadcast.is_forked(log)) {

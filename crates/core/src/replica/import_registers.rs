@@ -92,6 +92,7 @@ impl Replica {
         let in_effect =
             || replicated.features(feature, room).filter(|register| !register.1.is_empty()).count();
         let defaults = || default_rooms(replicated).map_or(0, |defaults| defaults.rooms.len());
+
         let pins = || usize::from(pin_count(replicated, room).lines);
         match state {
             ImportedState::Emoji(name, _) if is_taken(name) => StateOutcome::InUse,
@@ -134,6 +135,7 @@ impl Replica {
         if self.preview_import_state(state, 0) != StateOutcome::Added {
             return Ok(());
         }
+
         let Self { node, chat } = self;
         let by = Author::without_session(OPERATOR);
         let written = match state {

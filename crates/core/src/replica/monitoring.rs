@@ -71,6 +71,7 @@ impl Replica {
     pub fn limit_usage(&self) -> [(&'static str, usize, usize); 3] {
         let state = &self.chat.state;
         let limits = &self.node.config.limits;
+
         // Counting only the rooms that were not deleted takes a scan, which matters only near the limit.
         let existing =
             if state.count() > limits.rooms / 2 { state.rooms().count() } else { state.count() };

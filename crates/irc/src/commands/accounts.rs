@@ -56,10 +56,12 @@ impl<H: Host> Connection<H> {
         if is_sasl {
             self.client.reply(RPL_SASLSUCCESS, &[], "SASL authentication successful");
         }
+
         if !self.client.is_welcomed() {
             self.registration.credentials = Some(Box::new(credentials));
             return Ok(());
         }
+
         // The visitor is gone, so the connection can't go on if the rest fails.
         match self.replace_visitor(&credentials).await {
             Err(Error::Rejected(rejection)) => Err(Error::Closing(rejection.reason)),
@@ -75,6 +77,7 @@ impl<H: Host> Connection<H> {
         self.request(&Quit("Logged in".into())).await?;
         let welcome = self.attach(Some(credentials)).await?;
         self.client.rename(&welcome.nick);
+
         if self.client.has(Cap::ChangeHost) {
             let line = self
                 .client
@@ -85,6 +88,7 @@ impl<H: Host> Connection<H> {
         }
         self.client.account = welcome.account;
         self.release_deliveries()?;
+
         // Its response also follows the account's rooms.
         self.watch_monitored().await?;
         for channel in channels.values() {
@@ -114,6 +118,7 @@ impl<H: Host> Connection<H> {
         if !self.client.is_welcomed() {
             return Err(fail("COMPLETE_CONNECTION_REQUIRED", "Connect first, and then register"));
         }
+
         let name = names::parse_nick(account)
             .ok_or_else(|| fail("BAD_ACCOUNT_NAME", "That is not a valid nick"))?;
         let is_named = chatty_protocol::session::check_nick(&name).is_ok();
@@ -122,10 +127,12 @@ impl<H: Host> Connection<H> {
             password: Secret::new(password),
             device: DEVICE.into(),
         };
+
         if let Err(error) = self.change(&request).await {
             let Error::Rejected(Rejection { why: cause, reason, .. }) = error else {
                 return Err(error);
             };
+
             let code = match cause {
                 ErrorReason::NameTaken => "ACCOUNT_EXISTS",
                 ErrorReason::Invalid if is_named => "WEAK_PASSWORD",
@@ -134,6 +141,7 @@ impl<H: Host> Connection<H> {
             };
             return Err(fail(code, &reason));
         }
+
         self.client.login = Some(name);
         self.confirm_login(self.client.account);
         self.start_cursor(DEVICE).await

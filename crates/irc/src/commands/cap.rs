@@ -25,6 +25,7 @@ impl<H: Host> Connection<H> {
                     registration.takes_long_lists = true;
                     client.caps.set(Cap::Notify, true);
                 }
+
                 let offered = Cap::offered(&settings).filter_map(|cap| match cap.value() {
                     value if has_values && !value.is_empty() => {
                         Some(format!("{}={value}", cap.name()))

@@ -47,6 +47,7 @@ impl<H: Host> Connection<H> {
             self.parts.waiting.extend(channels);
             return self.apply_parts().await;
         }
+
         let mut keys = line.param(1).split(',');
         for channel in line.list(0) {
             let outcome = self.join_channel(channel, keys.next().unwrap_or_default()).await;
@@ -60,6 +61,7 @@ impl<H: Host> Connection<H> {
         if self.client.joined(channel).is_some() {
             return Ok(());
         }
+
         let invalid = || {
             Error::numeric(ERR_BADCHANMASK, &[channel], "A channel name starts with exactly one #")
         };
@@ -136,6 +138,7 @@ impl<H: Host> Connection<H> {
         if self.client.joined(channel).is_none() {
             return Err(self.not_joined(channel).await);
         }
+
         let room = self.client.room_reference(channel)?;
         let text = Some(text);
         let response = self.call_change(|request| Topic { request, room, text }).await;

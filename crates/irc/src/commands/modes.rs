@@ -32,6 +32,7 @@ impl<H: Host> Connection<H> {
         if !channel.starts_with('#') {
             return self.user_mode(line).await;
         }
+
         if line.params.len() == 1 {
             let RoomModes { name, created_ms, modes, .. } = self.room_modes(channel).await?;
             let client = &mut self.client;
@@ -46,6 +47,7 @@ impl<H: Host> Connection<H> {
             );
             return Ok(());
         }
+
         self.client.own_modes = Some(Vec::new());
         let outcome = self.change_modes(line).await;
         let name = self.client.name.clone();
@@ -68,6 +70,7 @@ impl<H: Host> Connection<H> {
                 is_on = letter == '+';
                 continue;
             }
+
             let takes_param = "Ibekov".contains(letter) || (letter == 'l' && is_on);
             let param = if takes_param { params.next().map(String::as_str) } else { None };
             let outcome = match (LISTS.iter().find(|list| list.1 == letter), param) {
@@ -77,6 +80,7 @@ impl<H: Host> Connection<H> {
                 (_, None) if takes_param && (is_on || letter != 'k') => Err(need_more_params(line)),
                 _ => self.change_mode(channel, is_on, letter, param.unwrap_or_default()).await,
             };
+
             // The other changes would fail in the same way.
             if let Err(Error::Numeric(
                 ERR_NOSUCHCHANNEL | ERR_NOTONCHANNEL | ERR_CHANOPRIVSNEEDED,
@@ -106,6 +110,7 @@ impl<H: Host> Connection<H> {
                 reason,
             )
         };
+
         let mode = match (letter, LISTS.iter().find(|list| list.1 == letter)) {
             (_, Some(list)) => RoomMode::Mask(list.0, complete_mask(param), is_on),
             ('i', _) => RoomMode::Private(is_on),
@@ -128,6 +133,7 @@ impl<H: Host> Connection<H> {
                 ));
             }
         };
+
         let request = SetRoomMode { room: self.client.room_reference(channel)?, mode };
         self.change(&request).await.map(drop).map_err(|error| match error {
             Error::Rejected(rejection) if rejection.why == ErrorReason::Invalid => {

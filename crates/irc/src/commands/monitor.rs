@@ -29,6 +29,7 @@ impl<H: Host> Connection<H> {
                     }
                     report.push(nick.to_owned());
                 }
+
                 if !refused.is_empty() {
                     let params: [&str; 2] = [&WATCHED_NICKS_MAX.to_string(), &refused.join(",")];
                     client.reply(ERR_MONLISTFULL, &params, "Monitor list is full");
@@ -96,6 +97,7 @@ impl Client {
         {
             self.out.send(&self.numeric(RPL_MONOFFLINE).text(nick));
         }
+
         if is_new && self.is_monitored(&names::nick(&user.nick)) {
             self.out
                 .send(&self.numeric(RPL_MONONLINE).text(names::source(&user.nick, user.account)));

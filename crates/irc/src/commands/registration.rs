@@ -46,6 +46,7 @@ impl<H: Host> Connection<H> {
             return Err(need_more_params(line));
         }
         self.registration.user = Some(line.param(0).to_owned());
+
         // Formatting codes or a long name must not keep anyone from connecting.
         let mut real_name = line.param(3).replace(char::is_control, "");
         real_name.truncate(real_name.floor_char_boundary(REAL_NAME_BYTES_MAX));
@@ -61,6 +62,7 @@ impl<H: Host> Connection<H> {
         if nick.is_empty() {
             return Err(Error::numeric(ERR_NONICKNAMEGIVEN, &[], "No nickname given"));
         }
+
         let erroneous = |reason: String| Error::numeric(ERR_ERRONEUSNICKNAME, &[nick], reason);
         let reason = "That nick is reserved, or contains one of , ! @ * ? . or starts with one of : $ & + % =";
         let name = names::parse_nick(nick).ok_or_else(|| erroneous(reason.into()))?;
@@ -75,6 +77,7 @@ impl<H: Host> Connection<H> {
         if name == self.client.name {
             return Ok(());
         }
+
         check_nick(&name).map_err(erroneous)?;
         let response = self.call_change(|request| Nick { request, nick: name }).await;
         for item in response.map_err(|error| in_use(error, nick))?.items() {
@@ -95,12 +98,14 @@ impl<H: Host> Connection<H> {
         {
             self.log_in_with_pass(&user, &password).await?;
         }
+
         let credentials = self.registration.credentials.take();
         if credentials.is_none() && !self.client.settings.allows_guests {
             let reason = "This chat has no guests. Log in with SASL, or with ACCOUNT:PASSWORD as the server password.";
             self.client.report("*", Err(Error::fail(&["ACCOUNT_REQUIRED"], reason)))?;
             return Err(Error::Closing(reason.into()));
         }
+
         let welcome = match self.attach(credentials.as_deref()).await {
             Err(error) if error.reason() == Some(ErrorReason::NameTaken) => {
                 self.close_session();
@@ -111,6 +116,7 @@ impl<H: Host> Connection<H> {
             Err(Error::Rejected(rejection)) => return Err(Error::Closing(rejection.reason)),
             outcome => outcome?,
         };
+
         self.client.account = welcome.account;
         self.client.name = welcome.nick;
         self.registration.user = None;
@@ -123,6 +129,7 @@ impl<H: Host> Connection<H> {
         let device =
             user.split_once('@').map(|(_, device)| format!("@{device}")).unwrap_or_default();
         let own = names::nick(&self.client.name) + &device;
+
         let mut reason = String::new();
         for (account, password) in pass.split_once(':').into_iter().chain([(own.as_str(), pass)]) {
             match self.log_in(account, password).await {

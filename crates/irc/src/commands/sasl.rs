@@ -42,12 +42,14 @@ impl<H: Host> Connection<H> {
             self.abort_sasl();
             return Ok(());
         }
+
         let Some(mut exchange) = self.registration.sasl.take() else {
             return self.begin_sasl(chunk);
         };
         if chunk.len() > CHUNK_BYTES {
             return Err(Error::numeric(ERR_SASLTOOLONG, &[], "The SASL message is too long"));
         }
+
         if chunk != "+" {
             exchange.response.push_str(chunk);
         }
@@ -58,6 +60,7 @@ impl<H: Host> Connection<H> {
             self.registration.sasl = Some(exchange);
             return Ok(());
         }
+
         let credentials = self.check_response(&exchange).await?;
         self.adopt(credentials, true).await
     }
@@ -71,6 +74,7 @@ impl<H: Host> Connection<H> {
             let reason = "That account has not added your certificate. Log in with the password, and use NickServ's CERT ADD.";
             return self.log_in_with_certificate(&account).await.ok_or_else(|| failure(reason));
         }
+
         let (account, password) = split_plain(&text).ok_or_else(invalid)?;
         self.log_in(account, password).await.map_err(|rejection| match rejection.why {
             // After a failure the client would give up or go on as a guest, instead of trying another server.
@@ -89,6 +93,7 @@ impl<H: Host> Connection<H> {
             );
             return Err(failure("That SASL mechanism is not available"));
         }
+
         self.registration.sasl = Some(SaslExchange { is_external, response: String::new() });
         self.client.out.reply(&Message::new("", "AUTHENTICATE").param("+"));
         Ok(())

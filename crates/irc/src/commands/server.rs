@@ -35,6 +35,7 @@ impl<H: Host> Connection<H> {
             &[],
             format!("Welcome to {}, {}", settings.network, client.nick()),
         );
+
         client.reply(RPL_YOURHOST, &[], format!("Your host is {name}, running version {version}"));
         client.reply(RPL_CREATED, &[], "Every server of this chat has all of its channels");
         client.out.reply(&client.numeric(RPL_MYINFO).params([
@@ -45,6 +46,7 @@ impl<H: Host> Connection<H> {
             "Ibeklov",
         ]));
         client.show_isupport();
+
         match counts {
             Ok(counts) => client.show_counts(&counts),
             Err(Error::Closing(reason)) => return Err(Error::Closing(reason)),
@@ -88,6 +90,7 @@ impl<H: Host> Connection<H> {
         let client = &mut self.client;
         let subject = line.param(0);
         client.reply(RPL_HELPSTART, &[subject], "Help");
+
         if subject.is_empty() {
             let names = COMMANDS.iter().map(|command| command.name.to_owned());
             client.reply_list(&client.numeric(RPL_HELPTXT).param("*"), ' ', names);
@@ -114,6 +117,7 @@ impl<H: Host> Connection<H> {
             // The response follows everything that is queued for this client.
             self.call(|request| Request::Ping(Plain { request })).await?;
         }
+
         let pong = self.client.server_line("PONG").param(&self.client.settings.server_name);
         self.client.out.reply(&pong.text(token));
         Ok(())
@@ -126,6 +130,7 @@ impl Client {
             b'!'..=b'~' if !b"=\\".contains(&byte) => char::from(byte).to_string(),
             byte => format!("\\x{byte:02X}"),
         });
+
         let tokens = format!(
             "AWAYLEN={AWAY_BYTES_MAX} BOT=B CASEMAPPING=ascii CHANLIMIT=#:{ROOMS_OPEN_MAX} \
              CHANMODES=Ibe,k,l,imnst CHANNELLEN={} CHANTYPES=# CHATHISTORY={HISTORY_LIMIT} \
@@ -138,6 +143,7 @@ impl Client {
             ROOM_CHARS_MAX + 1,
             network.into_iter().collect::<String>(),
         );
+
         for tokens in tokens.split(' ').into_iter().collect::<Vec<_>>().chunks(TOKENS_PER_LINE_MAX)
         {
             self.reply(RPL_ISUPPORT, tokens, "are supported by this server");
@@ -158,6 +164,7 @@ impl Client {
             &[],
             format!("I have {online} clients and {} servers", servers.saturating_sub(1)),
         );
+
         // To a client the cluster is one server, on which all users are local.
         for (number, scope) in [(RPL_LOCALUSERS, "local"), (RPL_GLOBALUSERS, "global")] {
             let text = format!("Current {scope} users {online}, max {online_peak}");
@@ -175,6 +182,7 @@ impl Client {
                 "- To keep your nick and channels, and get what you miss: /msg NickServ REGISTER <password>"
             }
         };
+
         self.reply(
             RPL_MOTD,
             &[],

@@ -48,12 +48,14 @@ impl<H: Host> Connection<H> {
             NICKSERV => Box::pin(self.handle_nickserv(&command, &words)).await,
             _ => Box::pin(self.handle_chanserv(&command, &words)).await,
         };
+
         let answer = match answer {
             Ok(text) | Err(Error::Fail(_, text) | Error::Numeric(_, _, text)) => text,
             Err(Error::Rejected(rejection)) => rejection.reason,
             Err(closing) => return Err(closing),
         };
         self.synchronize().await?;
+
         let source = format!("{service}!{service}@{}", self.client.settings.server_name);
         for text in answer.lines() {
             let notice = Message::new(&source, "NOTICE").param(self.client.nick()).text(text);

@@ -79,6 +79,7 @@ impl<H: Host> Connection<H> {
                 "You can only see and change your own modes",
             ));
         }
+
         let modes = |profile: &Profile| [('B', profile.bot), ('i', profile.invisible)];
         if line.params.len() == 1 {
             let letters =
@@ -87,6 +88,7 @@ impl<H: Host> Connection<H> {
             self.client.out.reply(&self.client.numeric(RPL_UMODEIS).param(letters));
             return Ok(());
         }
+
         let mut profile = before.clone();
         let mut is_on = true;
         let mut outcome = Ok(());
@@ -101,6 +103,7 @@ impl<H: Host> Connection<H> {
                 }
             }
         }
+
         if profile != before {
             self.change(&SetProfile(profile.clone())).await?;
             let changed = modes(&profile).into_iter().filter(|mode| !modes(&before).contains(mode));
@@ -155,6 +158,7 @@ impl<H: Host> Connection<H> {
             .last()
             .and_then(|nicks| nicks.split(',').next())
             .filter(|nick| !nick.is_empty());
+
         let requested = requested.ok_or_else(no_nickname)?;
         let found = self.find_nick(requested).await?;
         let is_external = match &found {
@@ -167,9 +171,11 @@ impl<H: Host> Connection<H> {
             client.reply(RPL_ENDOFWHOIS, &[requested], "End of WHOIS list");
             return Ok(());
         };
+
         let nick = names::nick(&user.nick);
         let settings = client.settings.clone();
         client.show_user(RPL_WHOISUSER, &user);
+
         let channels = rooms.iter().map(|(room, membership)| {
             format!("{}{}", client.prefix(*membership), names::channel(room))
         });

@@ -25,6 +25,7 @@ impl<H: Host> Connection<H> {
             .param(1)
             .split_once('%')
             .map_or((line.param(1), None), |parts| (parts.0, Some(parts.1)));
+
         let found = match self.client.room_reference(mask) {
             // It asks for IRC operators, and there are none.
             _ if flags.contains('o') => Vec::new(),
@@ -40,6 +41,7 @@ impl<H: Host> Connection<H> {
                     .collect::<Vec<_>>()
             }
         };
+
         found.iter().for_each(|found| self.client.show_who(found, fields));
         self.client.reply(RPL_ENDOFWHO, &[mask], "End of WHO list");
         Ok(())

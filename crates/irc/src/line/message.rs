@@ -83,6 +83,7 @@ pub fn push_tag(tags: &mut String, key: &str, value: &str) {
     if name.is_empty() || !name.chars().all(|c| c.is_ascii_alphanumeric() || "-./".contains(c)) {
         return;
     }
+
     if !tags.is_empty() {
         tags.push(';');
     }
@@ -90,6 +91,7 @@ pub fn push_tag(tags: &mut String, key: &str, value: &str) {
     if !value.is_empty() {
         tags.push('=');
     }
+
     for c in value.chars().filter(|c| *c != '\0') {
         match TAG_ESCAPES.iter().find(|(escaped, _)| *escaped == c) {
             Some((_, letter)) => tags.extend(['\\', *letter]),

@@ -55,10 +55,12 @@ impl Line {
             return Err(BadLine::new(Problem::TooLong, bytes));
         }
         rest = rest.trim_start_matches(' ');
+
         // A client's own idea of its source is ignored.
         if rest.starts_with(':') {
             rest = first_word(rest).1;
         }
+
         let (command, mut rest) = first_word(rest);
         let mut params = Vec::new();
         while !rest.is_empty() {
@@ -67,6 +69,7 @@ impl Line {
                 rest.strip_prefix(':').map_or_else(|| first_word(rest), |trailing| (trailing, ""));
             params.push(param.to_owned());
         }
+
         let tags = parse_tags(tags).collect();
         let line = Self { tags, command: command.to_ascii_uppercase(), params };
         Ok(Some(line).filter(|line| !line.command.is_empty()))
@@ -136,6 +139,7 @@ impl LineReader {
                 self.start = 0;
                 return None;
             };
+
             self.start += end + 1;
             if std::mem::take(&mut self.overflowed) || end > TAGS_BYTES_MAX + LINE_BYTES_MAX {
                 return Some(Err(BadLine::new(Problem::TooLong, &[])));

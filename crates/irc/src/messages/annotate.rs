@@ -35,6 +35,7 @@ impl<H: Host> Connection<H> {
         let message = REPLY_TAGS.iter().find_map(|key| msgid::parse(line.tag(key)?));
         let added = line.tag(REACT_TAG).map(|emoji| (emoji, true));
         let reaction = added.or_else(|| Some((line.tag(UNREACT_TAG)?, false)));
+
         // IRC allows any text as a reaction. Only its own clients can show that.
         let reaction = reaction.filter(|(emoji, _)| check_emoji(emoji).is_ok());
         let (Some(message), Some((emoji, add))) = (message, reaction) else {
@@ -69,6 +70,7 @@ impl<H: Host> Connection<H> {
         let unknown = || Error::fail(&["UNKNOWN_MSGID", target, id], "There is no such message");
         let message = msgid::parse(id).ok_or_else(unknown)?;
         self.find_message(room, message).await?.ok_or_else(unknown)?;
+
         if !reason.is_empty() {
             // A deletion is stored for ever, so its reason is only relayed. A user who can't post
             // can still delete.
@@ -78,6 +80,7 @@ impl<H: Host> Connection<H> {
             }
             self.synchronize().await?;
         }
+
         match self.change(&DeleteMessage::new(message.in_room(room))).await {
             Err(error) if error.reason() == Some(ErrorReason::Unknown) => Err(unknown()),
             Err(Error::Rejected(rejection)) => {

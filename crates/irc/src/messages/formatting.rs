@@ -57,6 +57,7 @@ pub(super) fn from_markdown(text: &str) -> String {
             }
             _ => continue,
         };
+
         // IRC's formatting ends with each line.
         if !source.contains('\n') {
             edits.extend(
@@ -64,6 +65,7 @@ pub(super) fn from_markdown(text: &str) -> String {
             );
         }
     }
+
     edits.sort_unstable();
     let mut formatted = String::new();
     let mut copied = 0;
@@ -98,6 +100,7 @@ fn line_to_markdown(mut rest: &str) -> String {
         if style.is_some() || c == RESET {
             push_styled(&mut markdown, &std::mem::take(&mut run), styles);
         }
+
         match (c, style) {
             (_, Some(style)) => styles[style] ^= true,
             (RESET, _) => styles = Default::default(),
@@ -116,6 +119,7 @@ fn push_styled(markdown: &mut String, run: &str, mut styles: [bool; STYLES.len()
     if words.is_empty() {
         return markdown.push_str(run);
     }
+
     styles[MONOSPACE] &= !words.contains('`');
     let marks = STYLES.iter().zip(styles).filter(|(_, is_on)| *is_on).map(|((_, mark), _)| *mark);
     markdown.push_str(&run[..run.len() - run.trim_start().len()]);

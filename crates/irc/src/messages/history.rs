@@ -72,6 +72,7 @@ impl<H: Host> Connection<H> {
             "BETWEEN" => 5,
             _ => return Err(invalid_params(line, "Unknown subcommand")),
         };
+
         let limit = line.param(count - 1).parse::<u64>().ok().filter(|limit| *limit > 0);
         let limit =
             limit.ok_or_else(|| invalid_params(line, "The limit must be a positive number"))?;
@@ -99,6 +100,7 @@ impl<H: Host> Connection<H> {
             "BETWEEN" => self.bounds(line, of.room, line.param(3)).await?,
             _ => Some(Key::MAX..=Key::MAX),
         };
+
         let mut pages = Vec::new();
         let mut within = Key::MIN..Key::MAX;
         if let (Some(first), Some(second)) = (first, second) {
@@ -109,6 +111,7 @@ impl<H: Host> Connection<H> {
                 _ if is_backwards => *second.end()..*first.start(),
                 _ => *first.end()..*second.start(),
             };
+
             if subcommand == "AROUND" {
                 pages.push(self.page_before(&of, *first.start(), limit / 2).await?);
                 let rest = limit - u32::try_from(pages[0].posts().len()).unwrap_or(0);
@@ -119,6 +122,7 @@ impl<H: Host> Connection<H> {
                 pages.push(self.page_after(of.room, within.start, limit).await?);
             }
         }
+
         let (start, batch) = self.client.open_batch(&["chathistory", name]);
         let is_within = |key: Key| within.start < key && key < within.end;
         for post in
@@ -157,6 +161,7 @@ impl<H: Host> Connection<H> {
         else {
             return Err(invalid_params(line, "Give two times, each as timestamp=TIME"));
         };
+
         let page = Page::of(self.request(&ReadLatest).await)?;
         let me = self.client.account;
         let latest = page.posts().iter().filter_map(|post| {
@@ -169,6 +174,7 @@ impl<H: Host> Connection<H> {
             };
             (from.min(to) < ms && ms < from.max(to)).then_some((name, ms))
         });
+
         let latest: Vec<_> = latest.collect();
         let skipped = if to < from { latest.len().saturating_sub(limit as usize) } else { 0 };
         let (start, batch) = self.client.open_batch(&["draft/chathistory-targets"]);

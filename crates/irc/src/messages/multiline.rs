@@ -46,6 +46,7 @@ impl Multiline {
         if line.tag("batch") != Some(self.name()) {
             return Err(invalid("That batch is not open"));
         }
+
         if !names::same(target, self.start.param(2)) {
             let context = ["MULTILINE_INVALID_TARGET", self.start.param(2), target];
             return Err(Error::fail(&context, "Every line must have the batch's target"));
@@ -56,9 +57,11 @@ impl Multiline {
         if continues && text.is_empty() {
             return Err(invalid("A blank line can't continue another"));
         }
+
         self.text.extend((self.lines > 0).then_some(if continues { CONCAT } else { '\n' }));
         self.text.push_str(text);
         self.lines += 1;
+
         let too_long = |code, most: usize| {
             Err(Error::fail(&[code, &most.to_string()], "The message is too long. Split it."))
         };
@@ -98,6 +101,7 @@ impl<H: Host> Connection<H> {
             self.messages.multiline = Some(Box::new(batch));
             return Ok(());
         }
+
         let batch = open.filter(|batch| reference.strip_prefix('-') == Some(batch.name()));
         let batch = batch.ok_or_else(|| invalid("That batch is not open"))?;
         if batch.is_rejected {
@@ -106,6 +110,7 @@ impl<H: Host> Connection<H> {
         if batch.text.trim().is_empty() {
             return Err(invalid("The message has no text"));
         }
+
         let is_notice = batch.command.as_deref() == Some("NOTICE");
         let draft = Draft { line: &batch.start, is_notice, text: &batch.text };
         let outcome = self.send_draft(draft, batch.start.param(2)).await;

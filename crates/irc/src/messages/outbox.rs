@@ -97,15 +97,18 @@ impl<H: Host> Connection<H> {
             if outbox.messages.len() <= most && !outbox.is_throttled() {
                 return Ok(());
             }
+
             let now = self.host.elapsed();
             if outbox.messages.len() < fewest {
                 deadline = now + REQUEST_LIMIT;
                 fewest = outbox.messages.len();
             }
+
             if deadline <= now {
                 let reason = "The server is too busy. Your last messages may not have been sent.";
                 return Err(Error::Closing(reason.into()));
             }
+
             let is_answered = outbox.messages.iter().all(|message| message.is_refused);
             let retry_at = outbox.retry_at.filter(|_| is_answered);
             if retry_at.is_some_and(|at| at <= now) {

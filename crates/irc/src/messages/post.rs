@@ -99,11 +99,13 @@ impl Post {
             }
             _ => return None,
         };
+
         let manner = event.trailing_fields().manner;
         let details = event.details();
         let (manner, text) =
             manner.unmarked(&text).map_or((Manner::Said, &*text), |unmarked| (manner, unmarked));
         let mut tags = client_tags(&details.tags);
+
         // The original only counts if it says what other clients show, which an edit ends.
         let original = parse_tags(&details.tags).find(|(key, _)| key == ORIGINAL_TAG);
         let original = original.map(|(_, original)| formatting::sanitize(&original));
@@ -112,6 +114,7 @@ impl Post {
         if event.actor.is_webhook() {
             text = formatting::from_markdown(&text);
         }
+
         if let Some(parent) = details.reply.map(|reply| reply.parent) {
             // Few clients show replies, so IRC users address each other by name.
             if details.tags.is_empty() && manner == Manner::Said && recipient.is_none() {
@@ -124,6 +127,7 @@ impl Post {
             tags.extend(reply_tags(parent));
         }
         let content = Content::Text(manner, text, details.file.and(message.identity()));
+
         // The time of its position, so that times order messages as the history does.
         let stamp = Some((event.mid, event.hlc.ms()));
         let post = Self::new(event.room, Author::new(user(event.actor), &name), stamp, content);
@@ -139,6 +143,7 @@ impl Post {
                 ..Self::new(typing.room, author, None, Content::Tags(None))
             });
         }
+
         if let Some(reply) = PrivateReply::read(update).filter(|reply| !reply.text.is_empty()) {
             let text = format!("(only you can see this) {}", formatting::from_stored(&reply.text));
             let author = Author::new(user(reply.app), &reply.nick);
@@ -149,6 +154,7 @@ impl Post {
                 Content::Text(Manner::Notice, text, None),
             ));
         }
+
         match SignalReceived::read(update) {
             Some(received) => Some(Self::of_signal(received, user)),
             None => Self::of_message_update(MessageUpdate::read(update)?, user),
@@ -179,6 +185,7 @@ impl Post {
         let is_own = message.author == cause.account;
         let which =
             if is_own { "their message".into() } else { format!("a message from {writer}") };
+
         let mut tags = Vec::from(reply_tags(message));
         let content = match cause.action {
             MessageAction::Edited => {
@@ -202,6 +209,7 @@ impl Post {
             }
             _ => return None,
         };
+
         let room = update.message.room;
         let is_to_writer = !is_own && room == RoomId::direct(cause.account, message.author);
         let author = Author::new(user(cause.account), &cause.nick);

@@ -62,6 +62,7 @@ impl<H: Host> Connection<H> {
         if self.client.read_markers.0.is_none() {
             self.load_read_markers().await?;
         }
+
         let of = match self.conversation_or_fail(name, &["INVALID_PARAMS", name]).await {
             Err(Error::Fail(..)) if time.is_none() => {
                 self.client.out.reply(&self.client.read_marker_line(name, None));
@@ -69,6 +70,7 @@ impl<H: Host> Connection<H> {
             }
             conversation => conversation?,
         };
+
         let time = time.map(|ms| ms.min(self.client.now_ms + CLOCK_SLACK_MS));
         if let Some(ms) = time.filter(|ms| self.client.read_markers.advance(of.room, *ms)) {
             self.change(&ReadTime::Advance(of.room, ms)).await?;
@@ -80,6 +82,7 @@ impl<H: Host> Connection<H> {
                 self.call_change(|request| Mark { request, shown }).await?;
             }
         }
+
         let time = self.client.read_markers.get(of.room);
         self.client.out.reply(&self.client.read_marker_line(name, time));
         Ok(())

@@ -84,6 +84,7 @@ impl<H: Host> Connection<H> {
         if self.messages.inbox.hides(post) {
             return;
         }
+
         let is_own = post.author.account == self.client.account;
         let is_replayed = post.key.is_some_and(|key| self.messages.replay.is_history(key));
         if is_replayed && self.client.has(Cap::Batch) {
@@ -95,6 +96,7 @@ impl<H: Host> Connection<H> {
         {
             return self.client.out.send_rendered(lines);
         }
+
         let Some(target) = self.target_of(post) else { return };
         let client = &mut self.client;
         let inbox = &mut self.messages.inbox;
@@ -119,6 +121,7 @@ impl<H: Host> Connection<H> {
             content => {
                 let is_to_self =
                     post.recipient.as_ref().is_some_and(|recipient| recipient.0 == client.account);
+
                 // The user's other clients would answer a CTCP request that is not meant for them.
                 let is_hidden = is_own && (is_echo || matches!(content, Content::Ctcp { .. }));
                 if is_echo && client.has(Cap::EchoMessage) {
@@ -153,6 +156,7 @@ impl<H: Host> Connection<H> {
             inbox.remember_peer(post.room, post.author.nick());
             return Some(self.client.nick());
         }
+
         if let Some((_, nick)) = &post.recipient {
             inbox.remember_peer(post.room, nick);
         }

@@ -57,6 +57,7 @@ impl Post {
         if forms.target != target || (takes_multiline(client) && !is_one_line()) {
             return None;
         }
+
         let form = TAG_CAPS.iter().fold(0, |form, cap| 2 * form + usize::from(client.has(*cap)));
         Some(forms.lines[form].get_or_init(|| {
             let mut bytes = Vec::new();
@@ -80,6 +81,7 @@ impl Post {
             let name = client.out.new_batch();
             lines = self.lines(client, target, Some(&name));
         }
+
         let mut start = client.out.len();
         let count = lines.len();
         for (index, mut line) in lines.into_iter().enumerate() {
@@ -87,6 +89,7 @@ impl Post {
             if let Some(batch) = batch.filter(|_| !is_multiline || index == 0 || is_last) {
                 line = line.tag("batch", batch);
             }
+
             client.out.send(&line);
             if is_reply && (is_last || !is_multiline) {
                 client.out.mark_reply(start);
@@ -156,12 +159,14 @@ impl Post {
         if multiline.is_none() {
             parts.retain(|part| !part.text.is_empty());
         }
+
         let note;
         if parts.len() > LINES_MAX {
             note = format!("[{} more lines]", parts.len() - (LINES_MAX - 1));
             parts.truncate(LINES_MAX - 1);
             parts.push(Part { text: &note, continues: false });
         }
+
         let Some(batch) = multiline else {
             let lines = parts.iter().enumerate().map(|(index, part)| {
                 let line = match index {
@@ -172,6 +177,7 @@ impl Post {
             });
             return lines.collect();
         };
+
         let start =
             self.first_line(client, "BATCH").params([&format!("+{batch}"), MULTILINE, target]);
         let lines = parts.iter().map(|part| {
@@ -237,6 +243,7 @@ fn split(text: &str, bytes: usize) -> Vec<Part<'_>> {
                 rest = &rest[end..];
             }
         }
+
         if parts.len() == first {
             parts.push(Part { text: "", continues: false });
         }

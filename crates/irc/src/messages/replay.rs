@@ -67,6 +67,7 @@ impl Replay {
             .fetched
             .as_ref()
             .is_some_and(|fetched| fetched.0 == post.room && fetched.1.covers(event));
+
         // Filling a gap will show it, in order.
         !(self.is_finished || was_fetched || self.gaps.contains_key(&post.room))
     }
@@ -180,6 +181,7 @@ impl<H: Host> Connection<H> {
         if let Err(Error::Closing(reason)) = self.request(&GetCursor).await {
             return Err(Error::Closing(reason));
         }
+
         self.fill_gaps().await?;
         let replay = &self.messages.replay;
         Ok((!replay.has_gaps()).then(|| replay.handled.clone()))
@@ -226,6 +228,7 @@ impl<H: Host> Connection<H> {
             }
             page => page?,
         };
+
         let is_missed = |key: Key| gap.since <= key && !seen.covers(key.event());
         if let Some(first) = page.posts().first()
             && first.key.is_some_and(is_missed)
@@ -245,6 +248,7 @@ impl<H: Host> Connection<H> {
             );
             self.note(channel, &text);
         }
+
         let mut shown = seen.clone();
         for post in page.posts() {
             let Some(key) = post.key.filter(|key| is_missed(*key)) else { continue };

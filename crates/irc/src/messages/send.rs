@@ -64,6 +64,7 @@ impl<H: Host> Connection<H> {
         if line.tag("batch").is_some() {
             return self.add_to_multiline(line);
         }
+
         let draft = Draft { line, is_notice: line.command == "NOTICE", text: line.param(1) };
         let targets = match targets(line) {
             Ok(targets) => targets,
@@ -95,11 +96,13 @@ impl<H: Host> Connection<H> {
         if draft.text.len() + target.len() + 3 * self.client.name.len() < 400 {
             return Ok(());
         }
+
         let source = names::source(&self.client.name, self.client.account);
         let space = Message::new(&source, &draft.line.command).param(target).space();
         if draft.text.len() <= space {
             return Ok(());
         }
+
         let text =
             format!("The message was not sent. Split it into lines of at most {space} bytes.");
         Err(Error::numeric(ERR_INPUTTOOLONG, &[], text))
@@ -113,6 +116,7 @@ impl<H: Host> Connection<H> {
             }
             return Ok(());
         }
+
         let ctcp =
             draft.text.strip_prefix(CTCP).map(|rest| rest.strip_suffix(CTCP).unwrap_or(rest));
         let action =
@@ -128,14 +132,17 @@ impl<H: Host> Connection<H> {
                 (if draft.is_notice { Manner::Notice } else { Manner::Said }, draft.text)
             }
         };
+
         let stored = formatting::to_stored(original);
         if stored.is_empty() || (manner != Manner::Said && stored.trim().is_empty()) {
             return Err(no_text());
         }
+
         let mut tags = client_tags(draft.line);
         if stored != original {
             push_tag(&mut tags, ORIGINAL_TAG, original);
         }
+
         let to = self.address(target).await?;
         let reply = match tags.is_empty() {
             true => None,
@@ -186,6 +193,7 @@ impl<H: Host> Connection<H> {
         if self.client.joined(target).is_some() {
             return Ok(Target::Room(self.client.room_reference(target)?));
         }
+
         self.drain_outbox().await?;
         let join_first = Error::numeric(ERR_CANNOTSENDTOCHAN, &[target], "Join the channel first");
         match Box::pin(self.room_modes(target)).await {
@@ -200,6 +208,7 @@ impl<H: Host> Connection<H> {
         let Some(parent) = REPLY_TAGS.iter().find_map(|key| msgid::parse(message.tag(key)?)) else {
             return Ok(None);
         };
+
         self.drain_outbox().await?;
         let found = match self.conversation(target).await {
             Ok(conversation) => self.find_message(conversation.room, parent).await?,

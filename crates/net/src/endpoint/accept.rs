@@ -116,6 +116,7 @@ async fn handshake(
     if !refusal_log.should_log(Instant::now(), (from, advice)) {
         return;
     }
+
     match advice {
         Some(advice) => tracing::warn!(%from, "a connection was refused: {refused}; {advice}"),
         None => tracing::info!(%from, "a connection was not accepted: {refused}"),
@@ -211,12 +212,14 @@ async fn complete(connecting: Connecting, cluster: ClusterId) -> Result<Accepted
     if !speaks(&connection, ALPN_SERVER) {
         return Ok(Accepted::Client { connection });
     }
+
     let identity = identity(&connection, cluster).inspect_err(|reason| {
         connection.close(CloseCode::NotAMember.into(), reason.to_string().as_bytes());
     })?;
     config::admit_server(&connection);
     let mut stream = connection.open_uni().await?;
     stream.write_all(ADMITTED).await?;
+
     // The stream was just opened, so it cannot be closed.
     let _ = stream.finish();
     Ok(Accepted::Peer { connection, identity })

@@ -93,6 +93,7 @@ impl Background {
                 self.set_window(self.window / 2);
             }
         }
+
         self.base[0] = self.base[0].min(round_trip);
         self.round_min = self.round_min.min(round_trip);
         self.is_window_used |= is_window_used;
@@ -108,6 +109,7 @@ impl Background {
         let base = self.base[0].min(self.base[1]);
         let target_max = if base >= LONG_PATH { LONG_TARGET_MAX } else { TARGET_MAX };
         let goal = base + (base / 2).clamp(TARGET_MIN, target_max) + self.margin;
+
         // At the current rate, this window would give exactly the round trip that is the goal.
         let fitting = (self.window as f64 * goal.div_duration_f64(self.round_min)) as u64;
         if self.round_min > goal {

@@ -109,10 +109,12 @@ fn bind_socket(address: SocketAddr) -> io::Result<UdpSocket> {
             (socket, address)
         }
     };
+
     // The system caps the size at its own limit. That only causes packet loss in bursts.
     socket.set_recv_buffer_size(SOCKET_BUFFER_BYTES)?;
     socket.set_send_buffer_size(SOCKET_BUFFER_BYTES)?;
     socket.bind(&address.into())?;
+
     let limits = [
         ("net.core.rmem_max", socket.recv_buffer_size()?),
         ("net.core.wmem_max", socket.send_buffer_size()?),
@@ -173,6 +175,7 @@ pub(super) fn server_endpoint(secret: &[u8; 32]) -> EndpointConfig {
     let mut config = EndpointConfig::new(Arc::new(reset));
     config.cid_generator(move || Box::new(HashedConnectionIdGenerator::from_key(ids)));
     config.min_reset_interval(RESET_INTERVAL);
+
     // That bit tells QUIC from the media of calls.
     config.grease_quic_bit(false);
     config
@@ -236,6 +239,7 @@ pub(super) fn dialling_session(tls: Arc<QuicClientConfig>, is_quiet: bool) -> Cl
     if !is_quiet {
         return dialling_with(tls, transport);
     }
+
     make_quiet(&mut transport);
     let mut config = dialling_with(tls, transport);
     config.initial_dst_cid_provider(Arc::new(|| first_id(QUIET_PREFIX)));
@@ -300,12 +304,14 @@ fn transfer_transport(streams: u32, is_quiet: bool) -> Arc<TransportConfig> {
     if is_quiet {
         make_quiet(&mut transport);
     }
+
     transport.max_concurrent_bidi_streams(streams.into());
     transport.max_concurrent_uni_streams(0_u32.into());
     transport.stream_receive_window(WINDOW_MAX.into());
     transport.receive_window(WINDOW_MAX.into());
     transport.send_window(WINDOW_MAX.into());
     transport.congestion_controller_factory(Arc::new(BackgroundFactory::Files));
+
     // The controller needs prompt acknowledgements, also when its window is a few packets.
     transport.ack_frequency_config(None);
     Arc::new(transport)

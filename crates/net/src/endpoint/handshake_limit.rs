@@ -94,16 +94,19 @@ impl HandshakeCounts {
                 Err(Denied::NotValidated)
             };
         }
+
         let peer = self.peers.iter_mut().find(|(_, (at, count))| *at == from && *count < PEER_MAX);
         if let Some((name, (_, count))) = peer {
             *count += 1;
             return Ok(PermitKind::Peer(name.clone()));
         }
+
         let network = network(from.ip());
         let here = self.addresses.get(&network).copied().unwrap_or(0);
         if self.validated >= VALIDATED_MAX || here >= ADDRESS_MAX {
             return Err(Denied::Full);
         }
+
         self.validated += 1;
         self.addresses.insert(network, here + 1);
         Ok(PermitKind::Validated(network))

@@ -133,6 +133,7 @@ impl ServerCertVerifier for PinnedVerifier {
         if self.accepts_any {
             return Ok(ServerCertVerified::assertion());
         }
+
         let authority = intermediates
             .iter()
             .find(|shown| Fingerprint::of(shown) == self.fingerprint)
@@ -143,6 +144,7 @@ impl ServerCertVerifier for PinnedVerifier {
             .map_err(|_| Error::InvalidCertificate(CertificateError::NotValidForName))?;
         let mut roots = RootCertStore::empty();
         roots.add(authority.clone().into_owned())?;
+
         let validity = Validity::of(end_entity)
             .map_err(|_| Error::InvalidCertificate(CertificateError::BadEncoding))?;
         let now = if self.accepts_expired { now.min(unix(validity.not_after())) } else { now };

@@ -36,6 +36,7 @@ impl ErrorQueue {
         if socket.local_addr()?.is_ipv6() {
             setsockopt(socket, sockopt::Ipv6RecvErr, &true)?;
         }
+
         let socket = Arc::new(OwnedFd::from(socket.try_clone()?));
         #[expect(
             deprecated,
@@ -85,6 +86,7 @@ fn read_error(socket: &OwnedFd) -> Option<Option<SocketAddr>> {
     let message =
         recvmsg::<SockaddrStorage>(socket.as_raw_fd(), &mut parts, Some(&mut control), flags)
             .ok()?;
+
     let refused = message.cmsgs().is_ok_and(|mut all| {
         all.any(|one| match one {
             ControlMessageOwned::Ipv4RecvErr(error, _)

@@ -27,6 +27,7 @@ impl Parse for Arguments {
                 arguments.words.push(word);
                 continue;
             }
+
             match word.to_string().as_str() {
                 "response" => arguments.response = Some(input.parse()?),
                 "also" => arguments.also.push(input.parse()?),
@@ -126,6 +127,7 @@ fn numbered(item: &DeriveInput, number: &LitInt) -> Tokens {
     let name = &item.ident;
     let docs = item.attrs.iter().filter(|attribute| attribute.path().is_ident("doc"));
     let docs = docs.filter_map(|doc| Some(&doc.meta.require_name_value().ok()?.value));
+
     let parts: Vec<String> = match &item.data {
         Data::Enum(data) => {
             data.variants.iter().map(|variant| format!("`{}`", variant.ident)).collect()
@@ -139,6 +141,7 @@ fn numbered(item: &DeriveInput, number: &LitInt) -> Tokens {
             names.into_iter().zip(types).map(part).collect()
         }
     };
+
     let parts = parts.join(if matches!(item.data, Data::Enum(_)) { " or " } else { ", " });
     quote! {
         #item

@@ -162,6 +162,7 @@ impl ChangeSummary {
                 Term::Until(_) | Term::ForGood => Self::restriction(Subject::Suspension, None),
             });
         }
+
         let (number, _) = parts(request)?;
         Some(match number {
             RevokeDevice::NUMBER | RevokeApiToken::NUMBER => {
@@ -218,6 +219,7 @@ impl ChangeSummary {
             Subject::Reaction => text!("change-reaction", "a reaction"),
             Subject::Other => text!("change-other", "another change of yours"),
         };
+
         let change = match self.room.and_then(|room| rooms.known_name(room)) {
             Some(room) => text!("change-in-room", "{change} in #{room}", change, room),
             None => change,

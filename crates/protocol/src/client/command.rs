@@ -31,6 +31,7 @@ impl Client {
                 if matches!(self.phase, Phase::Ended) {
                     return self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
                 }
+
                 let request = self.request_id();
                 let room = legacy_request.room_mut().and_then(|name| self.rooms.resolve(name));
                 let outgoing = if legacy_request.has_change_id() {
@@ -38,6 +39,7 @@ impl Client {
                 } else {
                     OutgoingRequest::Query(legacy_request)
                 };
+
                 let deadline = now + self.patience();
                 if let Err(failure) = self
                     .check_size(outgoing.size())
@@ -123,6 +125,7 @@ impl Client {
         if matches!(self.phase, Phase::Ended) {
             return self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
         }
+
         self.hold_reported &= self.outbox.len() > 0;
         let room = match &mut to {
             Target::Room(name) => self.rooms.resolve(name),
@@ -168,6 +171,7 @@ impl Client {
         if matches!(self.phase, Phase::Ended) {
             return self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
         }
+
         let mid = id.unwrap_or_else(|| self.new_mid(now));
         let request = self.request_id();
         let outgoing = OutgoingRequest::feature(feature, mid);
@@ -178,9 +182,11 @@ impl Client {
         {
             return self.emit(ClientEvent::Failed { ticket, failure });
         }
+
         if id.is_some() {
             self.requests.keep_id(request);
         }
+
         self.update_resting(now);
         if F::FOLLOWS_MESSAGES {
             self.requests.order_after_messages(request, self.outbox.last_submitted());
@@ -202,6 +208,7 @@ impl Client {
         if session.detach.is_some() || session.looks_until.is_some() {
             return;
         }
+
         let conn = session.conn;
         let minor = session.minor;
         let unknown = self.requests.take_unsupported(minor);
@@ -218,18 +225,21 @@ impl Client {
                 self.fail(ticket, failure, Some(ErrorReason::UnknownRequest));
             }
         }
+
         self.finish_arriving(now, minor);
         self.check_pending_texts();
         self.requests.release_flushed(|room, upto| self.outbox.is_flushed(room, upto));
         for request in self.requests.due(now, minor, |request| self.restrictions.allows(request)) {
             self.send(conn, request);
         }
+
         for room in self.rereads.due(now) {
             let request = self.request_id();
             if let Some(history) = self.rereads.next_request(room, request, minor) {
                 self.send(conn, history.into());
             }
         }
+
         while !self.restrictions.is_arriving()
             && let Some(step) = self.outbox.next_step(now)
         {
@@ -248,6 +258,7 @@ impl Client {
                         self.send(conn, SendMessage::request(send, extras));
                         continue;
                     }
+
                     // An older server shows a reply in the room, which loses nothing.
                     let Extras { reply, file, is_urgent, .. } = extras;
                     match (reply, file) {

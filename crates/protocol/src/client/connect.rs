@@ -91,6 +91,7 @@ impl Client {
             }
         };
         self.dialled = (self.dialer.dial_time(now, &addr), now);
+
         let until =
             now + self.dialer.attach_timeout(&addr).max((self.dialled.0 * 5).min(SLOW_ATTACH_MAX));
         self.phase = Phase::Attaching { conn, addr, until, probe_until: None };
@@ -100,9 +101,11 @@ impl Client {
             let request = self.request_id();
             self.send(conn, Request::Unattended(Plain { request }));
         }
+
         if self.send_login(conn) {
             return;
         }
+
         if let Some(secret) = self.invitation.clone().filter(|_| self.token.is_empty()) {
             let shown = UseInvitation { secret }.before_attach(self.request_id());
             self.send(conn, shown);
@@ -110,6 +113,7 @@ impl Client {
         if self.send_name_check(conn) {
             return;
         }
+
         let attach = self.attach();
         self.send(conn, Request::Attach(attach));
     }
@@ -150,6 +154,7 @@ impl Client {
             },
         };
         self.dialer.mark_untrusted(&addr);
+
         if self.account.is_some() || !self.dialer.all_untrusted() {
             if has_turn {
                 self.fail_over(now, LostWhy::Closed(reason));
@@ -157,6 +162,7 @@ impl Client {
             }
             return;
         }
+
         self.outputs.push_back(Output::Hangup(conn));
         let reason = format!(
             "none of the given servers belongs to this cluster ({reason}); the URL or folder is for \
@@ -195,6 +201,7 @@ impl Client {
                 }
                 let short = now.since(session.since) < self.config.timing.backoff_max;
                 self.dialer.left(now, &session.addr, short, &mut self.rng);
+
                 // The application already knows that no server accepts messages, so don't report
                 // each one.
                 let looks = self.hold_reported
@@ -205,6 +212,7 @@ impl Client {
                 if !matches!(reason, LostWhy::Leaving) {
                     self.emit(ClientEvent::Lost { server: session.server, why: reason });
                 }
+
                 self.outbox.lost();
                 self.requests.lost();
                 self.rereads.lost();
@@ -223,15 +231,18 @@ impl Client {
         if *attaching != conn {
             return;
         }
+
         let addr = addr.clone();
         if self.end_if_journal_is_foreign(conn, welcome.account) {
             return;
         }
+
         if let Some(journal) = self.config.journal.take()
             && journal.account() != Some(welcome.account)
         {
             self.outbox.note_account(welcome.account);
         }
+
         self.account = Some(welcome.account);
         self.token = welcome.token;
         let ahead_ms = self.tip.clock_ms(now).saturating_sub(welcome.clock_ms);
@@ -243,12 +254,14 @@ impl Client {
         let mut session = Session::new(now, conn, addr.clone(), server, welcome.minor);
         session.attach_time = self.dialled.0.min(now.since(self.dialled.1));
         self.requests.extend_deadlines(now + (session.attach_time * 30).min(PROGRESS_LIMIT));
+
         // A command that sends one message and ends would otherwise leave it at a cut-off server.
         let is_server_cut_off = self.cut_off_conn == Some(conn);
         session.looks_until = is_server_cut_off.then(|| now + self.config.timing.beside);
         self.phase = Phase::Attached(session);
         self.cancel_probes();
         self.sites = super::sites::Sites::default();
+
         let outage = self.lost_at.take().map(|at| now.since(at));
         let is_behind = !welcome.stale.is_empty();
         self.emit(ClientEvent::Attached(Attached {
@@ -259,15 +272,18 @@ impl Client {
             stale: welcome.stale.clone(),
             outage,
         }));
+
         self.set_cut_off(self.is_cut_off && is_server_cut_off);
         self.on_welcome_nick(welcome.nick);
         for closed in welcome.closed {
             self.on_room_not_reopened(closed, is_behind);
         }
+
         let repairs = self.rooms.welcome(&welcome.rooms, welcome.clock_ms, ahead_ms);
         if welcome.minor >= crate::wire::session::ANNOTATIONS_SINCE {
             self.check_for_missed_updates(is_behind, !repairs.is_empty());
         }
+
         for (room, legacy_request) in repairs {
             // This server may not know a room yet and may have opened another room with the same
             // name. Close that one, except on an older server, which identifies rooms only by name
@@ -279,6 +295,7 @@ impl Client {
             self.requests.submit_internal(request, legacy_request, room);
         }
         self.resume_restrictions(welcome.minor, welcome.origin, &welcome.stale);
+
         // Measure the round trip before a hint needs it.
         self.ping(now);
         self.pump(now);
@@ -329,6 +346,7 @@ impl Client {
                 session.detach = Some((request, until));
                 let conn = session.conn;
                 let minor = session.minor;
+
                 // Nothing is sent after this, so send pending requests to leave rooms now.
                 self.requests.release_flushed(|_, _| true);
                 for request in
@@ -366,10 +384,12 @@ impl Client {
         if let Some(Failure::Refused(code, _)) = &cause {
             self.end_reason.get_or_insert(ErrorReason::from(*code));
         }
+
         self.cancel_background_dials(Time::from_micros(u64::MAX));
         if let Some(Failure::Refused(Code::BadToken, reason)) = &cause {
             self.confirm_account_deletion(reason);
         }
+
         let paused = self.end_reason.filter(|reason| {
             matches!(reason, ErrorReason::LoginExpired | ErrorReason::SecondFactorRequired)
         });

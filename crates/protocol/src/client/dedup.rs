@@ -40,6 +40,7 @@ impl DeliveredSet {
         let Err(at) = found else { return false };
         ids.insert(at, id);
         self.order.push_back((event, source, id));
+
         while self.order.len() > remembered
             && let Some(&(event, source, id)) = self.order.front()
             && (cursor.covers(event) || self.order.len() > SEEN_MAX)

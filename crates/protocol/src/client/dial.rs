@@ -91,6 +91,7 @@ impl Dialer {
             roam: config.roam.clone(),
             timing: config.timing.clone(),
         };
+
         if let Roam::First(addr) | Roam::Only(addr) = &config.roam {
             dialer.add(None, addr, 0);
         }
@@ -111,10 +112,12 @@ impl Dialer {
             }
             return;
         }
+
         let only = matches!(&self.roam, Roam::Only(only) if only != addr);
         if only || self.known.len() >= KNOWN_MAX {
             return;
         }
+
         self.known.push(KnownServer {
             name: name.cloned(),
             addr: addr.to_owned(),
@@ -297,6 +300,7 @@ impl Dialer {
         let retry_at = now + Duration::from_micros(half.saturating_add(rng.below(half)));
         known.retry_at = retry_at;
         let name = known.name.clone();
+
         // The same server under another address fails in the same way.
         if let Some(name) = name {
             for twin in self.known.iter_mut().filter(|twin| twin.name.as_ref() == Some(&name)) {
@@ -340,6 +344,7 @@ impl Dialer {
                 known.attach = self.timing.attach;
             }
         }
+
         for known in self.known.iter_mut().filter(|known| known.is_shared && known.addr == addr) {
             known.step = known.step.min(self.timing.backoff_min * 2);
         }
@@ -376,9 +381,11 @@ impl Dialer {
             known.retry_at = Time::default();
             known.attach = self.timing.attach;
         }
+
         for server in servers {
             self.add(Some(&server.name), &server.addr, 1);
         }
+
         self.failures = 0;
         for known in &mut self.known {
             known.is_remote &=

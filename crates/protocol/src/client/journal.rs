@@ -157,6 +157,7 @@ pub(super) fn journal_target(to: &Target, room: Option<RoomId>, extras: &Extras)
     if extras.is_empty() && extras.kind.is_none() {
         return to;
     }
+
     let mut bytes = crate::types::to_bytes(&(to, extras));
     if extras.needs_activity() || extras.kind.is_some() {
         bytes.extend(crate::types::to_bytes(&(extras.is_thread_only, extras.is_urgent)));
@@ -188,10 +189,12 @@ impl Journal {
                 if let Some(ended) = disguised_in::<Key>(RESTRICTION_END_PREFIX, &to) {
                     return self.restrictions.retain(|(key, _), _| *key != ended);
                 }
+
                 if let Some((recipient, extras)) = extras_in(&to) {
                     to = recipient;
                     self.extras.insert(nth, extras);
                 }
+
                 if let Target::Room(room_ref) = &mut to
                     && let (Some(room), name) = id_and_name(room_ref)
                 {

@@ -159,6 +159,7 @@ impl Client {
             }
             _ => {}
         }
+
         // The id stays the same at each server, so that a change is recognised when it is retried.
         let mid = self.new_mid(now);
         let payload = crate::types::to_bytes(feature);
@@ -252,6 +253,7 @@ impl Client {
         if self.end_if_journal_is_foreign(conn, account) {
             return;
         }
+
         if login.account.or(self.account) != Some(account) {
             self.switch_account(account);
         }
@@ -270,6 +272,7 @@ impl Client {
                 self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
             }
         }
+
         self.rooms = Rooms::new(self.config.remembered);
         self.rereads = Refetches::default();
         self.restrictions.clear();
@@ -288,6 +291,7 @@ impl Client {
         else {
             return;
         };
+
         match refused.code {
             _ if reason == ErrorReason::ApprovalPending => {
                 *until = now + APPROVAL_INTERVAL;

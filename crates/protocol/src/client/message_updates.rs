@@ -32,6 +32,7 @@ impl SeenUpdates {
         if is_new {
             self.order.push_back(identity);
         }
+
         if self.order.len() > REMEMBERED_MAX
             && let Some(oldest) = self.order.pop_front()
         {

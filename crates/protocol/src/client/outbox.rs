@@ -217,6 +217,7 @@ impl Outbox {
             let reason = "too many unsent messages; wait until they are acknowledged".into();
             return Err(Failure::Refused(Code::Busy, reason));
         }
+
         self.last_nth += 1;
         let nth = self.last_nth;
         if self.notes.wanted == Journaling::Yes {
@@ -225,6 +226,7 @@ impl Outbox {
             self.notes.open.push(JournalRecord::Said { nth, to, text, level: wanted });
             self.notes.waits.submitted.push(ticket);
         }
+
         self.drafts.push_back(OutboxMessage {
             to,
             room,
@@ -265,14 +267,17 @@ impl Outbox {
         if self.paused_until.is_some_and(|until| until <= now) {
             self.paused_until = None;
         }
+
         let due = self.postponed.iter().filter(|(_, at)| **at <= now).map(|(mid, _)| *mid);
         for mid in due.collect::<Vec<_>>() {
             self.postponed.remove(&mid);
             self.unsent.insert(mid);
         }
+
         let waits = !(self.unsent.is_empty() && self.drafts.is_empty());
         let rest = self.burst_ready_at.since(now);
         self.paced_until = (waits && rest > BURST).then(|| now + (rest - BURST));
+
         let under_way = self.in_flight.len() + self.awaiting_flush();
         let held = self.paused_until.is_some() || self.paced_until.is_some();
         if !waits || held || under_way >= self.window {
@@ -290,6 +295,7 @@ impl Outbox {
         let nth = draft.nth;
         self.retained.insert(mid, draft);
         self.unanswered += 1;
+
         match self.notes.wanted {
             Journaling::Yes => {
                 self.notes.open.push(JournalRecord::Named { nth, mid });
@@ -359,9 +365,11 @@ impl Outbox {
         if message.reached.is_some_and(|reached| reached >= level) {
             return None;
         }
+
         if message.reached.is_none() {
             self.unanswered -= 1;
         }
+
         message.reached = Some(level);
         let ticket = message.ticket;
         let room = message.room;
@@ -380,6 +388,7 @@ impl Outbox {
                 message.maybe_accepted = true;
             }
         }
+
         self.postponed.clear();
         self.unsent = self.retained.keys().copied().collect();
         for waits in self.notes.flushing.values().chain([&self.notes.waits]) {
@@ -388,6 +397,7 @@ impl Outbox {
             }
         }
         self.paused_until = None;
+
         // The next server has its own rate limit. Keep the window at 1 if no server accepts writes:
         // see `hold`.
         self.burst_ready_at = Time::default();
@@ -415,6 +425,7 @@ impl Outbox {
                 message.maybe_accepted = true;
             }
         }
+
         let retained = std::mem::take(&mut self.retained).into_values();
         let drafts = std::mem::take(&mut self.drafts);
         let owed = retained.filter(|message| message.reached.is_none()).chain(drafts);

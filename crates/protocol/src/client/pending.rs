@@ -201,6 +201,7 @@ impl PendingRequests {
         if minor >= FEATURES_SINCE || self.waiting == 0 {
             return Vec::new();
         }
+
         let is_unknown = |pending: &PendingRequest| {
             matches!(pending.outgoing, OutgoingRequest::Feature { .. })
                 && pending.stage != RequestStage::InFlight
@@ -224,6 +225,7 @@ impl PendingRequests {
         if self.waiting == 0 {
             return due;
         }
+
         for (request, pending) in &mut self.open {
             let ready = match pending.stage {
                 RequestStage::Unsent => true,

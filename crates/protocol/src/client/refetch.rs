@@ -69,6 +69,7 @@ impl Refetches {
         if self.rooms.is_empty() {
             return Vec::new();
         }
+
         let due = |refetch: &Refetch| match refetch.stage {
             RefetchStage::Due => true,
             RefetchStage::Later(at) => at <= now,
@@ -160,6 +161,7 @@ impl Client {
         if let Some(first) = page.lines.first() {
             refetch.before = Some(first.key());
         }
+
         let missing = page.lines.into_iter().filter(|entry| !self.rooms.has(entry, &self.base));
         refetch.entries.extend(missing);
         let enough = refetch.pages >= PAGES_MAX;
@@ -167,6 +169,7 @@ impl Client {
             refetch.stage = RefetchStage::Due;
             return;
         }
+
         let cut = enough && !met && page.more;
         let Some(refetch) = self.rereads.rooms.remove(&room) else { return };
         let mut entries = refetch.entries;
@@ -177,6 +180,7 @@ impl Client {
                 "you missed more messages than are shown here: see the history"
             ));
         }
+
         for entry in entries {
             self.deliver(now, entry);
         }
@@ -190,6 +194,7 @@ impl Client {
             self.base.join(&held);
             self.cursor.join(&held);
             self.rooms.covered();
+
             // The held token ended the replay. Without this, entries delivered before the next
             // token would not advance the cursor, and the next server would not know that it lacks
             // them.

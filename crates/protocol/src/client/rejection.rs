@@ -138,6 +138,7 @@ impl Client {
             Roam::Only(_) => None,
             _ => Some(self.dialer.refused(now, &session.addr).map_or(late, |at| at.min(late))),
         };
+
         match again {
             Some(again) if again <= now => {
                 // The request is known not to have been executed.
@@ -188,6 +189,7 @@ impl Client {
             let room = self.requests.room_of(request);
             let is_away = error_code == Some(ErrorReason::NotHere);
             self.on_restriction_refused(request);
+
             match self.requests.take(request) {
                 Some((Some(ticket), outgoing)) => {
                     if let (Some(ClientRequest::Open { .. }), Some(room), false) =

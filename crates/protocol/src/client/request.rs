@@ -158,6 +158,7 @@ impl OutgoingRequest {
                 {
                     return Who { request, room: format!("@{name}") }.into();
                 }
+
                 let number = *number;
                 let mid = *mid;
                 let payload = payload.clone();

@@ -239,6 +239,7 @@ impl Restrictions {
         if self.all.len() >= RESTRICTIONS_MAX && !self.all.contains_key(&key) {
             self.all.pop_first();
         }
+
         let restriction = self.all.entry(key).or_default();
         restriction.dependents.insert(dependents);
         if let Dependents::Room(room) = dependents
@@ -246,6 +247,7 @@ impl Restrictions {
         {
             restriction.room_names.insert(room, room_names.iter().map(|name| fold(name)).collect());
         }
+
         // A server that has restarted can't seal it again.
         restriction.sealed = sealed.or(restriction.sealed.take());
         restriction

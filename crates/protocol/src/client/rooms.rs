@@ -133,6 +133,7 @@ impl Rooms {
         if let Some((id, _)) = self.open.iter().find(|(_, room)| room.name == name) {
             return Some(*id); // the common case
         }
+
         let small = name.to_lowercase();
         let folded = fold(name);
         let rank = |(id, room): (&RoomId, &Room)| {
@@ -212,6 +213,7 @@ impl Rooms {
                 room.name.clone_from(&opened.name);
             }
         }
+
         let missing = self.open.iter().filter(|(id, _)| !welcomed.contains(id));
         let open =
             |room: &Room| ClientRequest::Open { room: room.name.clone(), last: 0, mode: room.mode };
@@ -301,9 +303,11 @@ impl Rooms {
             // The entry was in flight when its room was closed.
             None => return None,
         };
+
         if !seen.insert(&entry, self.remembered, cursor) {
             return None;
         }
+
         // A clock that is far ahead would make all other entries late, as would one that was
         // trusted until it was corrected.
         newest.take_if(|newest| newest.hlc.ms() > horizon_ms);
@@ -326,11 +330,13 @@ impl Rooms {
         if entry.event.kind != KIND_DIRECT {
             return Some(ClientEvent::Line { line: entry, late: false });
         }
+
         let room = entry.event.room;
         let key = entry.key();
         let newest = self.elsewhere_newest.get(&room).copied();
         let newest = newest.filter(|newest| newest.hlc.ms() <= horizon_ms);
         let late = is_late(newest, key);
+
         if key.hlc.ms() <= horizon_ms && newest.is_none_or(|newest| newest < key) {
             if self.elsewhere_newest.len() >= DIRECTS_MAX && newest.is_none() {
                 self.elsewhere_newest.pop_first();
@@ -354,9 +360,11 @@ impl Rooms {
             seen: closed.remove(&opened.room.id).map(|closed| closed.seen).unwrap_or_default(),
             newest: None,
         });
+
         room.name.clone_from(&opened.room.name);
         room.since = opened.room.since;
         room.mode = mode;
+
         for entry in &opened.lines {
             room.seen.insert(entry, self.remembered, cursor);
             room.newest = room.newest.max(Some(entry.key()));
@@ -378,6 +386,7 @@ impl Client {
         let room = self.requests.room_of(opened.request);
         let is_open = room.is_some_and(|room| self.rooms.name(room).is_some());
         let taken = self.requests.take(opened.request);
+
         // The client reopens only rooms that the application has open.
         let Some((ticket, outgoing)) = taken.filter(|(ticket, _)| ticket.is_some() || is_open)
         else {
@@ -390,6 +399,7 @@ impl Client {
             let close = ClientRequest::Close { room: opened.room.name, mode: CloseMode::Keep };
             return self.requests.submit_internal(request, close, opened.room.id);
         };
+
         let (mode, requested) = match outgoing {
             OutgoingRequest::Query(ClientRequest::Open { mode, room, .. })
             | OutgoingRequest::Change(ClientRequest::Open { mode, room, .. }, _) => (mode, room),

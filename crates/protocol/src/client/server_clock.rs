@@ -49,6 +49,7 @@ impl ServerClock {
         if mid > self.last_mid || mad {
             return mid;
         }
+
         let next = Mid::new(self.last_mid.bits().saturating_add(1));
         if next.bits() & 0x3fff_ffff_ffff_ffff != 0 {
             return next;

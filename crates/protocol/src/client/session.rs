@@ -188,6 +188,7 @@ impl Client {
         if session.silent_at(timing) <= now {
             return self.fail_over(now, LostWhy::Silent);
         }
+
         if session.ping_at(timing) <= now {
             self.ping(now);
         }
@@ -369,6 +370,7 @@ impl Client {
         {
             return self.finish_detach();
         }
+
         self.on_restriction_done(done.request);
         let room = self.requests.room_of(done.request);
         if let Some((ticket, outgoing)) = self.requests.answered(done.request) {
@@ -389,6 +391,7 @@ impl Client {
     fn on_pong(&mut self, now: Time, pong: Pong) {
         let Phase::Attached(session) = &mut self.phase else { return };
         let Some((request, at)) = session.pinged else { return };
+
         // Pings are answered in order, so the response to an older one says nothing about a probe.
         let is_newest = pong.request >= request;
         let timed = session.timed.take_if(|(timed, _)| *timed <= pong.request);
@@ -399,6 +402,7 @@ impl Client {
         if !is_newest {
             return;
         }
+
         session.pinged = None;
         session.probe_until = None;
         // A delay on the way there must not put message IDs into the server's future.
@@ -422,6 +426,7 @@ impl Client {
     pub(super) fn on_room_closed(&mut self, closed: RoomClosed) {
         self.rereads.drop_room(closed.room);
         self.resume_cursor();
+
         // The application may have requested this at a server that died before answering. Then only
         // the request is answered and no event is emitted.
         let id_of = |name: &str| self.rooms.id_of(name);

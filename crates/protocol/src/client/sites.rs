@@ -60,6 +60,7 @@ impl Client {
         if self.sites.due.is_none_or(|at| now < at) {
             return;
         }
+
         let round_trip = session.round_trip.shortest;
         let addresses = self.dialer.remote_addresses(&session.addr);
         if !self.sites.probes.is_empty() || round_trip < NEAR || addresses.is_empty() {
@@ -68,6 +69,7 @@ impl Client {
             self.sites.due = Some(now + self.sites.pause);
             return;
         }
+
         self.sites.due = Some(now + round_trip / 2);
         for addr in addresses {
             self.last_conn += 1;

@@ -18,6 +18,7 @@ impl Client {
         if session.conn != conn || is_busy {
             return;
         }
+
         let addr = session.addr.clone();
         self.outputs.push_back(Output::Hangup(conn));
         // The pacing state belonged to the old connection.

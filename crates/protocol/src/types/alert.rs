@@ -152,6 +152,7 @@ impl AlertContent {
         if !labels.is_empty() {
             lines.push(as_code(&labels.iter().map(Label::to_string).collect::<Vec<_>>().join(" ")));
         }
+
         let links = [("Source", source), ("Runbook", runbook)].into_iter();
         let links = links.filter(|(_, url)| !url.is_empty());
         let links: Vec<_> = links.map(|(name, url)| format!("[{name}]({url})")).collect();

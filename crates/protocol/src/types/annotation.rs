@@ -97,6 +97,7 @@ impl Event {
                 .into_iter()
                 .collect();
         };
+
         let (action, root) = match kind {
             AnnotationKind::Edit { .. } => (Some(MessageAction::Edited), None),
             AnnotationKind::Tombstone { root } => (Some(MessageAction::Deleted), root),
@@ -105,6 +106,7 @@ impl Event {
                 (Some(MessageAction::Reacted { emoji, added }), None)
             }
         };
+
         let root = root.map(|root| of_root(root, access.clone()));
         let account = self.actor;
         let mid = self.mid;
@@ -131,6 +133,7 @@ pub fn check_emoji(emoji: &str) -> Result<(), String> {
             '©' | '®' | '‼' | '⁉' | '™' | 'ℹ' | 'Ⓜ' | '⤴' | '⤵' | '〰' | '〽' | '㊗' | '㊙'
             | '↔'..='↪' | '⌚'..='⏿' | '▪'..='➿' | '⬅'..='⭕' | '\u{1f000}'..='\u{1faff}')
     };
+
     let is_element = |element: &str| {
         let mut chars = element.chars();
         let first = chars.next();
@@ -142,6 +145,7 @@ pub fn check_emoji(emoji: &str) -> Result<(), String> {
             _ => false,
         }
     };
+
     if emoji.len() <= EMOJI_BYTES_MAX && emoji.split(JOINER).all(is_element) {
         return Ok(());
     }

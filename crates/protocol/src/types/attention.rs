@@ -100,6 +100,7 @@ impl RoomMention {
         if !text.contains('@') {
             return None;
         }
+
         let unquoted = |line: &str| match line.trim_start().starts_with('>') {
             true => line.replace('@', " "),
             false => line.to_owned(),

@@ -70,6 +70,7 @@ impl Ending {
             DECLINED => return Some((announcement, Self::Declined)),
             _ => {}
         }
+
         let (minutes, seconds) = ending.strip_suffix(" s")?.split_once(" min ")?;
         let whole_minutes = minutes.parse::<u32>().ok()?.checked_mul(60)?;
         Some((announcement, Self::Lasted(whole_minutes.checked_add(seconds.parse().ok()?)?)))

@@ -94,6 +94,7 @@ impl Event {
         {
             return hash;
         }
+
         let mut bytes = [0u8; TYPICAL_BYTES];
         match postcard::to_slice(self, &mut bytes) {
             Ok(encoded) => blake3::hash(encoded).into(),

@@ -123,6 +123,7 @@ pub fn check_image(image: &[u8]) -> Result<(), Text> {
             limit = IMAGE_BYTES_MAX / 1024
         ));
     }
+
     let is_complete = match sniff(image) {
         Some("image/png") => image.ends_with(b"IEND\xae\x42\x60\x82"),
         Some("image/jpeg") => image.ends_with(&[0xff, 0xd9]),
@@ -134,6 +135,7 @@ pub fn check_image(image: &[u8]) -> Result<(), Text> {
     let Some(size) = size.filter(|size| is_complete && size.width > 0 && size.height > 0) else {
         return Err(text!("image-damaged", "the image is damaged or incomplete; save it again"));
     };
+
     if size.width.max(size.height) > IMAGE_PIXELS_MAX {
         return Err(text!(
             "image-too-many-pixels",

@@ -57,6 +57,7 @@ impl Markup {
         {
             return None;
         }
+
         let text = text::plain(typed);
         let mask = mask::of(&text);
         let mut lines = Vec::new();
@@ -65,6 +66,7 @@ impl Markup {
             lines.push(Line { text: text.get(start..start + mask.len())?, mask });
             start += mask.len() + 1;
         }
+
         let spans = blocks(&lines, 0, Tables::None);
         let rich = may_be_rich.then(|| blocks(&lines, 0, tables)).filter(|rich| {
             *rich != spans || mask::code_blocks(&text).any(|(tag, _)| !tag.is_empty())
@@ -185,6 +187,7 @@ impl Line<'_> {
         if rest.trim_matches(['-', '*', ' ']).is_empty() {
             return None;
         }
+
         let number = match mark {
             "-" | "*" => None,
             _ if mark.starts_with(['0', '+']) => return None,
@@ -293,6 +296,7 @@ fn styled(text: &str, tag: Tag<'_>, outer: Range<usize>) -> Option<Styled> {
         }
         _ => return None,
     };
+
     let inner = outer.start + before..outer.end.checked_sub(after)?;
     let content = text.get(inner.clone())?;
     let has_block = content.contains("\n\n") || (content.contains("```") && content.contains('\n'));
@@ -325,6 +329,7 @@ fn nest(
         if depth >= INLINE_DEPTH_MAX || outer.start < at || outer.end > range.end {
             continue;
         }
+
         spans.extend(leaf(at..outer.start));
         let inner = nest(text, inner, all, depth + 1);
         spans.push(match style {

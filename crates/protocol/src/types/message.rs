@@ -442,6 +442,7 @@ impl Event {
             annotations.edit = held.edit;
             annotations.access = held.access;
         }
+
         // The body has the text, so it is not sent twice.
         let text = annotations.edit.as_mut().map(|edit| take(&mut edit.text));
         self.rewritten(text, Some(annotations))
@@ -459,6 +460,7 @@ impl Event {
         let (Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. })) = &mut body else {
             return self.clone();
         };
+
         let mut trailing_fields = self.trailing_fields();
         let mut details = MessageDetails { annotations, ..self.details() };
         if let Some(mut new_text) = new_text {
@@ -466,6 +468,7 @@ impl Event {
                 new_text = file.text_with(&new_text);
             }
             trailing_fields.manner = Manner::of(&new_text).0;
+
             // They may repeat the old text.
             details.tags.clear();
             let edit =

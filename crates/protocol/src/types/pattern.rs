@@ -74,6 +74,7 @@ impl Pattern {
             matches.peek()?;
             found.extend(matches);
         }
+
         found.sort_unstable_by_key(|range| range.start);
         found.dedup_by(|next, previous| {
             let touches = next.start <= previous.end;

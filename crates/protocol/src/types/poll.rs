@@ -65,6 +65,7 @@ impl<'a> Poll<'a> {
                 max = OPTIONS_MAX
             ));
         }
+
         let mark = if is_multiple { ANY_OF } else { ONE_OF };
         Ok(format!(
             "{QUESTION}{}\n{mark}{}",

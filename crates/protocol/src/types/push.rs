@@ -294,6 +294,7 @@ impl Endpoint {
         if !path.bytes().all(|byte| byte.is_ascii_graphic() && !b"#<>`\\\"".contains(&byte)) {
             return Err(invalid());
         }
+
         let is_listed = extra_hosts.contains(&authority);
         if !is_listed && !authority.is_browser_service() {
             return Err(format!(

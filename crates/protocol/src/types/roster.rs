@@ -235,6 +235,7 @@ impl ClusterView {
         if other.roster.id.is_after(self.roster.id) {
             self.roster = other.roster.clone();
         }
+
         for (key, address) in &other.addresses {
             if self.addresses.get(key) < Some(address) {
                 self.addresses.insert(*key, address.clone());

@@ -26,6 +26,7 @@ impl RoundTrip {
             self.shortest = sample;
             return;
         }
+
         self.variation = (self.variation * 3 + self.smoothed.abs_diff(sample)) / 4;
         self.smoothed = (self.smoothed * 7 + sample) / 8;
         // It rises slowly, since the route may have changed.

@@ -40,6 +40,7 @@ impl Secret {
             }
             held &= (1 << bits) - 1;
         }
+
         if bits > 0 {
             text.push(letter(held << (5 - bits)));
         }
@@ -104,6 +105,7 @@ impl Secret {
                 min = chars_min
             ));
         }
+
         if self.0.len() > PASSWORD_BYTES_MAX {
             return Err(text!(
                 "password-too-long",

@@ -117,6 +117,7 @@ pub fn parse_number(key: &str, text: &str) -> Option<u64> {
     let Some(unit) = text.strip_prefix(digits).filter(|unit| !unit.is_empty()) else {
         return Some(number);
     };
+
     let seconds = number.checked_mul(seconds_of(unit)?)?;
     let own = seconds_of(key.rsplit(['.', '_']).next()?)?;
     seconds.is_multiple_of(own).then_some(seconds / own)
@@ -162,6 +163,7 @@ pub fn parse_size(text: &str) -> Option<u64> {
         "tib" => 1 << 40,
         _ => return None,
     };
+
     let number = number.trim_end();
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
     let digits: u128 = format!("{whole}{fraction}").parse().ok()?;
@@ -183,6 +185,7 @@ pub fn contact_url(text: &str) -> Option<String> {
     if let Some(rest) = text.strip_prefix("https://") {
         return (!rest.is_empty()).then(|| text.to_owned());
     }
+
     let address = text.strip_prefix("mailto:").unwrap_or(text);
     let (user, domain) = address.split_once('@')?;
     (!user.is_empty() && domain.contains('.')).then(|| format!("mailto:{address}"))

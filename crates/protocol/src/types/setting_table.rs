@@ -239,6 +239,7 @@ impl Setting {
                 format!("{}: {text:?} is not valid; use starttls, tls or none", self.key)
             });
         }
+
         let number = parse_number(self.key, text).filter(|_| matches!(self.kind, Number(..)));
         self.kind
             .normalize(&number.map_or_else(|| text.to_owned(), |number| number.to_string()))

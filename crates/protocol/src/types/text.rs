@@ -57,6 +57,7 @@ pub fn plain_of(spans: &[Span]) -> String {
         if (is_block || is_after_block) && !plain.is_empty() {
             plain.push('\n');
         }
+
         plain.push_str(match span {
             Span::Text(text) | Span::Link(text) | Span::Name(text) => text,
             Span::Me(text) | Span::Code(text) | Span::Block(text) => text,
@@ -159,6 +160,7 @@ impl<'a, W: Matcher> SpanParser<'a, W> {
             let next = after.strip_prefix("\r\n").or_else(|| after.strip_prefix('\n'));
             self.taken = text.len() - next.unwrap_or(after).len();
         }
+
         self.take_text(before);
         self.spans.push(span);
         self.taken
@@ -180,6 +182,7 @@ impl<'a, W: Matcher> SpanParser<'a, W> {
         let Some((length, closing)) = self.closing(&text[from..], marks) else {
             return (from, None);
         };
+
         let end = from + length + closing;
         let code = &text[from..from + length];
         let span = if marks >= FENCE && code.contains('\n') {
@@ -211,6 +214,7 @@ impl<'a, W: Matcher> SpanParser<'a, W> {
             if closing.min(FENCE) == marks.min(FENCE) {
                 return Some((start, closing));
             }
+
             self.steps += closing;
             at = start + closing;
         }
@@ -232,6 +236,7 @@ impl<'a, W: Matcher> SpanParser<'a, W> {
             return None;
         }
         let mut end = scheme.len();
+
         // The closing brackets that the URL still needs. Any others belong to the surrounding text.
         let mut open: Vec<char> = Vec::new();
         for c in host.chars() {
@@ -239,6 +244,7 @@ impl<'a, W: Matcher> SpanParser<'a, W> {
             if ends_link(c) || (matches!(c, ')' | ']' | '}') && open.pop() != Some(c)) {
                 break;
             }
+
             match c {
                 '(' => open.push(')'),
                 '[' => open.push(']'),
@@ -270,6 +276,7 @@ impl<'a, W: Matcher> SpanParser<'a, W> {
         if word_continues(first, before.chars().rev()) {
             return None;
         }
+
         let bare = rest.strip_prefix('@').unwrap_or(rest);
         let (length, mentioned) = self.matcher.find(bare, &mut self.steps)?;
         let end = text.len() - bare.len() + length;

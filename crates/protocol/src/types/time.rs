@@ -124,6 +124,7 @@ impl FromStr for Key {
         if (stamp.len(), seq.len()) != (48, 16) || !is_digits(stamp) || !is_digits(seq) {
             return Err(bad());
         }
+
         let (hlc, origin) = stamp.split_at_checked(16).ok_or_else(bad)?;
         let hlc = u64::from_str_radix(hlc, 16).map_err(|_| bad())?;
         let origin = u128::from_str_radix(origin, 16).map_err(|_| bad())?;

@@ -181,6 +181,7 @@ impl Token {
         }
         let (body, mac) = bytes.split_at_checked(bytes.len().checked_sub(MAC_BYTES)?)?;
         let mac: [u8; MAC_BYTES] = mac.try_into().ok()?;
+
         // `blake3::Hash` compares in constant time.
         if blake3::keyed_hash(&key.0, body) != blake3::Hash::from_bytes(mac) {
             return None;

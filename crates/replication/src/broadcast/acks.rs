@@ -49,6 +49,7 @@ impl Broadcast {
     pub fn persisted(&mut self, now: Now, token: PersistToken) -> Option<Arc<Batch>> {
         let batch = self.writing.done(token)?;
         let durable = Arc::make_mut(&mut self.durable);
+
         // Events of one log are usually adjacent, and the last one covers the others.
         for run in batch.entries.chunk_by(|one, next| one.log == next.log) {
             let Some(Entry { log, event, chain }) = run.last() else { continue };
@@ -57,6 +58,7 @@ impl Broadcast {
                 state.durable_chain = *chain;
                 durable.raise(*log, event.seq);
             }
+
             for link in self.links.values_mut() {
                 link.unannounced.insert(*log);
                 let is_awaited = !link.is_remote() || self.members.counts(&self.members.me);
@@ -71,6 +73,7 @@ impl Broadcast {
                 }
             }
         }
+
         #[cfg(any(test, feature = "models"))]
         if self.is_lossy() {
             self.owe_proofs(now);
@@ -103,10 +106,12 @@ impl Broadcast {
             } else {
                 continue;
             };
+
             if !logs.is_empty() {
                 announcing.push((*id, logs));
             }
         }
+
         for (id, logs) in announcing {
             let haves: Vec<Have> = logs
                 .into_iter()
@@ -172,6 +177,7 @@ impl Broadcast {
         if old.as_ref() == Some(&holder) {
             return;
         }
+
         if let Some(old) = old.filter(|old| old.server != holder.server) {
             self.disks.remove(&old.server);
             self.writing.next.disks.retain(|(server, ..)| *server != old.server);
@@ -210,6 +216,7 @@ impl Broadcast {
         if self.is_forked(log) {
             return 0;
         }
+
         let healthy = holder.filter(|server| !self.rolled_back.contains(server));
         let disk = healthy.and_then(|server| self.disks.get(&server));
         disk.and_then(|disk| disk.get(&log)).copied().unwrap_or(0)
@@ -219,6 +226,7 @@ impl Broadcast {
     pub fn missing_on(&self, server_name: &ServerName, of: &Vector) -> u64 {
         let holder = self.name_holders.get(server_name).map(|holder| holder.server);
         let disk = holder.and_then(|server| self.disks.get(&server));
+
         // A rolled-back disk still has what it announced of this run.
         let rolled_back = holder.is_some_and(|server| self.rolled_back.contains(&server));
         count_missing(of, |log| match disk {
@@ -253,6 +261,7 @@ impl Broadcast {
                 })
             })
         };
+
         // Logs sort by the start of their run.
         let remote: Vec<_> = lacking(true).filter(|(log, _)| !log.origin.is_import()).collect();
         lacking(false).chain(remote.into_iter().rev().take(TOKEN_SITE_LOGS_MAX)).collect()

@@ -18,17 +18,20 @@ impl Broadcast {
         if self.tails_bytes <= max {
             return;
         }
+
         let newest = |(log, state): (&Log, &LogState)| {
             state.tail.back().map(|entry| (entry.event.hlc, *log))
         };
         let mut logs: Vec<(Hlc, Log)> = self.logs.iter().filter_map(newest).collect();
         logs.sort_unstable();
+
         for (_, log) in logs {
             let Some(state) = self.logs.get_mut(&log) else { continue };
             while self.tails_bytes > max - max / 8 {
                 let Some(entry) = state.tail.pop_front() else { break };
                 self.tails_bytes -= entry.event.cost();
             }
+
             if !state.tail.is_empty() {
                 return;
             }

@@ -60,6 +60,7 @@ impl Broadcast {
             let held = vector.get(log).copied().unwrap_or(0);
             (held < *announced).then_some(RolledBack { log: *log, announced: *announced, held })
         });
+
         match (lost, peer.standing) {
             (Some(lost), DiskHealth::Sound) => {
                 self.rolled_back(link, &peer.slot.to_string(), peer.server, lost);
@@ -73,6 +74,7 @@ impl Broadcast {
             }
             (None, _) => self.clear_rollback(link),
         }
+
         for (log, upto) in vector {
             self.set_disk(peer.server, *log, *upto);
         }
@@ -86,6 +88,7 @@ impl Broadcast {
         if bug!(AccusedForGood) || !self.rolled_back.remove(&peer.server) {
             return;
         }
+
         let message = format!(
             "the disk {} of {} holds all that it announced, and counts toward the majority \
              again: the one that held less was a copy",
@@ -131,6 +134,7 @@ impl Broadcast {
                 ),
             ));
         }
+
         if let Some(link) = self.links.get_mut(&link) {
             link.accused = true;
         }
@@ -142,6 +146,7 @@ impl Broadcast {
         if self.disk_health == DiskHealth::RolledBack {
             return;
         }
+
         let RolledBack { log, announced, held } = lost;
         self.set_disk_health(DiskHealth::RolledBack);
         self.out.push_back(Output::Log(

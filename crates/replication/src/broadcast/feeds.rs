@@ -124,6 +124,7 @@ impl FeedState {
             let rank = ages.iter().position(|age| *age == feed.since);
             feed.since = Time::from_micros(rank.unwrap_or(0) as u64);
         }
+
         self.duplicates.values_mut().for_each(|(_, since)| *since = Time::from_micros(0));
         self.pruned_at.clear();
         self.regraft_at = Time::from_micros(0);
@@ -147,27 +148,32 @@ impl Broadcast {
         if feeding.pruned.contains(&link) {
             return; // frames in flight
         }
+
         feeding.idle.remove(&link); // it does push
         if let Some(feed) = feeding.feeds.iter_mut().find(|feed| feed.link == link) {
             feed.hops = hops;
             feeding.feeds.sort();
             return;
         }
+
         let new = Feed { hops, since: now.time, link };
         if feeding.feeds.len() < max {
             feeding.feeds.push(new);
             feeding.feeds.sort();
             return;
         }
+
         let (count, since) = feeding.duplicates.entry(link).or_insert((0, now.time));
         if now.time.since(*since) > window {
             *count = 0;
             *since = now.time;
         }
+
         *count = count.saturating_add(1);
         if *count < 2 {
             return;
         }
+
         let worst = match feeding.feeds.last().copied() {
             Some(last) if last > new && !bug!(FirstFeedKept) => last,
             _ => new,
@@ -175,11 +181,13 @@ impl Broadcast {
         if feeding.pruned_at.get(&worst.link).is_some_and(|at| now.time.since(*at) < period) {
             return;
         }
+
         if worst.link != link {
             feeding.feeds.pop();
             feeding.feeds.push(new);
             feeding.feeds.sort();
         }
+
         feeding.duplicates.remove(&worst.link);
         feeding.duplicates.remove(&link);
         feeding.pruned_at.insert(worst.link, now.time);
@@ -226,8 +234,10 @@ impl Broadcast {
         {
             return;
         }
+
         let live =
             |link: &LinkId| self.links.get(link).is_some_and(|l| !l.suspect && !l.is_spare());
+
         // Another site only returns what this one has sent it, and a carrier has no substitute.
         let is_pushing =
             |link: &&LinkId| live(link) && !feeding.is_silent(**link) && !self.is_remote(**link);
@@ -242,6 +252,7 @@ impl Broadcast {
         state.feeding.unprune(best);
         let from = state.next;
         self.counts.wants += 1;
+
         // Even if nothing is missing: a `to` below `from` asks only for pushing.
         let want = Want { log, from, to: from.saturating_sub(1), push: Push::Start };
         self.send_control(best, Frame::Want(want));
@@ -281,6 +292,7 @@ impl Broadcast {
         for state in self.logs.values_mut() {
             state.feeding.muted.insert(link);
         }
+
         self.counts.overflows += 1;
         self.out.push_back(Output::DropQueue(link, Class::Live));
         if !bug!(SilentDrop) {

@@ -164,9 +164,11 @@ impl FileLedger {
                 self.live.remove(&key)
             }
         };
+
         let Usage { files: count, bytes } =
             self.usage.entry((message.account, message.room)).or_default();
         *count = *count + usize::from(row.is_some()) - usize::from(old.is_some());
+
         let old = old.map_or(0, |(_, row)| row.bytes);
         let new = row.map_or(0, |row| row.bytes);
         for sum in [bytes, &mut self.total_bytes] {
@@ -186,6 +188,7 @@ impl FileLedger {
         } else {
             self.missing.remove(&key);
         }
+
         if !is_live || !is_whole {
             self.uploaded.remove(&key);
         }
@@ -432,6 +435,7 @@ impl FileLedger {
             .iter()
             .filter(|key| self.is_on_demand && self.is_only_remote(**key))
             .count();
+
         let files = self.live.len();
         let bytes = self.total_bytes;
         FileTotals {

@@ -29,6 +29,7 @@ impl Broadcast {
         let (Some(of), Some(from), Some(to)) = (position(of), position(from), position(to)) else {
             return true;
         };
+
         let behind = |position: usize| (position + all.len() - to) % all.len();
         let skipped = usize::from(behind(of) < behind(from));
         from == of || behind(from) - skipped < self.feeds.max()
@@ -44,10 +45,12 @@ impl Broadcast {
         let own = (self.own, self.members.me.clone());
         let linked = self.links.values().map(|l| (Log::of(l.peer.origin), l.peer.slot.clone()));
         let logs: Vec<(Log, ServerName)> = linked.chain([own]).collect();
+
         // The new link, for the logs of all linked servers.
         for (log, of) in &logs {
             self.plan_one(*log, of, link, &peer.slot, LogKnown::Now);
         }
+
         // The peer may be linked to servers that this one has lost, and then follows the plan for their logs.
         self.last_runs.insert(peer.slot.clone(), Log::of(peer.origin));
         for (of, log) in &self.last_runs {
@@ -59,6 +62,7 @@ impl Broadcast {
                 state.feeding.expect_nothing(link);
             }
         }
+
         // The new log, for all other links. A server that has already requested it keeps receiving
         // it.
         let others: Vec<(LinkId, ServerName)> =

@@ -64,6 +64,7 @@ impl LogState {
         if upto == self.durable {
             return Some(self.durable_chain);
         }
+
         let first = self.tail.front()?.event.seq;
         let at = usize::try_from(upto.checked_sub(first)?).ok()?;
         self.tail.get(at).map(|entry| entry.chain)

@@ -155,9 +155,11 @@ impl Broadcast {
             Some(_) => lacks |= link.proof.overdue(now, patience).is_some(),
             None => {}
         }
+
         if !lacks || now.time < link.proof.resent_at + patience {
             return;
         }
+
         link.proof.again = true;
         for id in self.overdue_links(now).into_iter().take(HEAL_FANOUT) {
             self.schedule_resend(id);
@@ -213,6 +215,7 @@ impl Broadcast {
             if !(std::mem::take(&mut link.touched) || is_due) {
                 continue;
             }
+
             link.announce_at = None;
             link.ack_at = None;
             link.proof.news = None;
@@ -220,9 +223,11 @@ impl Broadcast {
             link.proof.sent = now.time;
             due.push(*id);
         }
+
         if due.is_empty() {
             return;
         }
+
         let haves: Vec<Have> = self
             .durable
             .iter()
@@ -297,6 +302,7 @@ impl Broadcast {
             let links = u32::try_from(self.links.len()).unwrap_or(u32::MAX);
             self.losses.probe_at = now.time + PROBE_LINK.saturating_mul(links);
         }
+
         let mut cut = false;
         for link in self.links.values_mut() {
             let overdue = |(since, _): &(Time, _)| *since + self.timing.suspect_after <= now.time;
@@ -305,6 +311,7 @@ impl Broadcast {
                 cut = true;
             }
         }
+
         if cut {
             self.check_feeds(now);
         }

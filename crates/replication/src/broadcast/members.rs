@@ -24,6 +24,7 @@ impl Broadcast {
         self.members = Members::of(self.members.me.clone(), view);
         self.files
             .set_on_demand(!view.may_vote(self.server) && !self.members.counts(&self.members.me));
+
         for member in &view.roster.members {
             if self.name_holders.get(&member.name).is_none_or(|old| old.server != member.disk) {
                 self.set_holder(NameHolder {

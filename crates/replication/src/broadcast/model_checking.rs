@@ -89,11 +89,13 @@ impl Broadcast {
             state.repair.set_deadlines(LATER);
             state.feeding.forget_time();
         }
+
         for link in self.links.values_mut() {
             link.announce_at = link.announce_at.map(|_| LATER);
             link.ack_at = link.ack_at.map(|_| LATER);
             link.piggyback_from = Time::from_micros(0);
         }
+
         self.digest_at = LATER;
         self.writing.since = Time::default();
         self.rng = Rng::new(0);
@@ -101,6 +103,7 @@ impl Broadcast {
         if self.reads.is_empty() {
             self.last_read = 0;
         }
+
         self.writing.last = 0;
         if let Some((token, ..)) = &mut self.writing.in_flight {
             self.writing.last = 1;
@@ -134,6 +137,7 @@ impl Broadcast {
                 state.feeding.forget_feeds(&self.links);
             }
         }
+
         let under_way = self.writing.in_flight.as_mut();
         let under_way = under_way.filter(|(_, b, _)| !b.disks.is_empty() || b.entries.len() > 1);
         let under_way = under_way.map(|(_, batch, _)| Arc::make_mut(batch));

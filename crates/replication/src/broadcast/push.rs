@@ -36,6 +36,7 @@ impl Broadcast {
         if state.forked {
             return;
         }
+
         let links: Vec<LinkId> = self
             .links
             .iter()
@@ -48,9 +49,11 @@ impl Broadcast {
             })
             .map(|(id, _)| *id)
             .collect();
+
         if links.is_empty() {
             return;
         }
+
         for chunk in chunks(entries, EVENTS_BYTES_MAX) {
             let (Some(first), Some(last)) = (chunk.first(), chunk.last()) else { continue };
             let cost = chunk.iter().map(|entry| entry.event.cost()).sum();
@@ -73,6 +76,7 @@ impl Broadcast {
                 link.touched = true;
             }
         }
+
         let frame = Arc::new(frame);
         self.out.push_back(Output::Send { links: links.to_vec(), class: Class::Live, frame, cost });
         for id in links {
@@ -122,6 +126,7 @@ pub(super) fn chunks(entries: &[Entry], bytes_max: usize) -> impl Iterator<Item 
         if rest.is_empty() {
             return None;
         }
+
         let (piece, more) = rest.split_at(fits.max(1));
         rest = more;
         Some(piece)

@@ -49,6 +49,7 @@ impl Broadcast {
             (true, false) => RangeStatus::Done,
             (false, false) => RangeStatus::Partial,
         };
+
         if !events.is_empty() {
             let last = self.check(log, base, &events)?;
             self.link_has(link, log, last);
@@ -67,6 +68,7 @@ impl Broadcast {
         if base == 0 || events.is_empty() || last > SEQ_MAX {
             return Err("events with an invalid log position".into());
         }
+
         let numbered = events.iter().zip(base..).all(|(event, seq)| event.seq == seq);
         if !numbered {
             return Err("events with a gap in their sequence numbers".into());
@@ -88,6 +90,7 @@ impl Broadcast {
         if self.logs.len() >= LOGS_MAX {
             return false;
         }
+
         let mut state = LogState::new(None);
         // A peer that dropped its queue may have dropped the start of this log, and will not push
         // it until asked.
@@ -104,6 +107,7 @@ impl Broadcast {
         if state.forked {
             return;
         }
+
         let last = chunk.base + chunk.events.len() as u64 - 1;
         if last < state.next {
             self.counts.duplicates += chunk.events.len() as u64;
@@ -112,10 +116,12 @@ impl Broadcast {
             }
             return;
         }
+
         if log == self.own {
             self.fork(log, link); // events that this run never wrote
             return;
         }
+
         if full {
             self.missing_later(now, log); // the disk is behind: request them later
             return;
@@ -124,6 +130,7 @@ impl Broadcast {
             self.buffer(now, link, log, chunk);
             return;
         }
+
         let known = usize::try_from(state.next - chunk.base).unwrap_or(usize::MAX);
         self.counts.duplicates += known as u64;
         let Chunk { events, chain, hops, .. } = chunk;
@@ -133,13 +140,16 @@ impl Broadcast {
             Entry { log, event, chain: end }
         });
         let new: Vec<Entry> = new.collect();
+
         if end != chain {
             self.fork(log, link);
             return;
         }
+
         for entry in new {
             self.apply(entry, hops, link);
         }
+
         self.drain_buffer(now, log, hops, link);
         self.progressed(now, log);
         self.postpone_repair(now, link, log);
@@ -173,6 +183,7 @@ impl Broadcast {
             if !fits {
                 break;
             }
+
             let chain = (seq == last).then_some(chunk.chain);
             // Two peers may send different events, of different sizes, under one number.
             let other =
@@ -192,12 +203,14 @@ impl Broadcast {
                 self.hole(now, from, log);
                 return;
             }
+
             let (event, chain) = first.remove();
             state.buffer_bytes -= event.cost();
             self.buffers_bytes -= event.cost();
             if seq < state.next {
                 continue;
             }
+
             let entry = Entry { log, chain: event.chain(state.chain), event };
             if chain.is_some_and(|chain| entry.chain != chain) {
                 self.fork(log, from);
@@ -214,12 +227,14 @@ impl Broadcast {
         if state.forked || bug!(ForkIgnored) {
             return;
         }
+
         state.forked = true;
         self.buffers_bytes -= state.buffer_bytes;
         state.buffer_bytes = 0;
         state.buffer.clear();
         state.repair = Repair::default();
         self.waiting.remove(&log);
+
         let held = state.held();
         let peer = self.links.get(&link).map_or_else(String::new, |l| l.peer.slot.to_string());
         let message = if log == self.own {
@@ -236,6 +251,7 @@ impl Broadcast {
             )
         };
         self.out.push_back(Output::Log(Severity::Error, message));
+
         // The log's origin may not have seen the conflicting events.
         let makers = self.links.iter().filter(|(_, link)| link.peer.origin == log.origin);
         for maker in makers.map(|(id, _)| *id).collect::<Vec<_>>() {

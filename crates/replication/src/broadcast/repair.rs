@@ -103,6 +103,7 @@ impl Broadcast {
         if haves.iter().any(|have| have.upto > SEQ_MAX) {
             return Err("an invalid log prefix".into());
         }
+
         let Some(from) = self.links.get(&link) else { return Ok(()) };
         let server = from.peer.server;
         let in_flight = from.frame_time() / 4;
@@ -110,10 +111,12 @@ impl Broadcast {
             if !self.ensure_log(have.log) {
                 return Err(format!("more than {} logs", super::LOGS_MAX));
             }
+
             self.link_has(link, have.log, have.upto);
             if announcement == Announcement::Incremental {
                 self.count_disk(server, have.log, have.upto);
             }
+
             let Some(state) = self.logs.get_mut(&have.log) else { continue };
             if state.chain_at(have.upto).is_some_and(|held| held != have.chain) {
                 self.fork(have.log, link);
@@ -122,10 +125,12 @@ impl Broadcast {
             if have.upto < state.next || state.forked {
                 continue;
             }
+
             if have.log == self.own {
                 self.fork(have.log, link);
                 continue;
             }
+
             // Request what a new peer holds immediately. Incrementally announced events are
             // probably in flight.
             let delay = match announcement {
@@ -142,6 +147,7 @@ impl Broadcast {
             }
             self.waiting.insert(have.log);
         }
+
         if announcement == Announcement::Full {
             self.gather_vector(link, haves);
         }
@@ -159,6 +165,7 @@ impl Broadcast {
     pub(super) fn on_digest(&mut self, link: LinkId, hash: u64) {
         let now = self.digest().hash;
         let Some(from) = self.links.get_mut(&link) else { return };
+
         // Equal hashes are as good as the full vector: the peer's disk holds what ours does, or did
         // when we sent the digest.
         let pending =
@@ -169,6 +176,7 @@ impl Broadcast {
             return;
         };
         held.iter().for_each(|(log, upto)| from.raise_has(log, upto));
+
         // The peer must learn this too, once, although neither side sends its vector.
         let first = !from.has_announced;
         let held: BTreeMap<Log, u64> = held.iter().collect();
@@ -180,6 +188,7 @@ impl Broadcast {
             self.send_control(link, Frame::Digest(Digest { hash: !hash }));
             return;
         }
+
         self.recount(link, &held);
         if first {
             self.send_control(link, Frame::Digest(Digest { hash }));
@@ -216,6 +225,7 @@ impl Broadcast {
             // Newer announcements get a time-out of their own.
             state.repair.announced = (furthest >= next).then_some((now.time + timeout, furthest));
         }
+
         if state.repair.hole.is_some() && state.buffer.is_empty() {
             state.repair.hole = None;
             // Events that did not fit in the buffer may never be announced again.
@@ -223,6 +233,7 @@ impl Broadcast {
                 state.repair.announced.get_or_insert((now.time + timeout, furthest));
             }
         }
+
         if let Some(pending) = &mut state.repair.pending {
             pending.backoff = self.timing.want_retry_min;
             if furthest < next {
@@ -278,6 +289,7 @@ impl Broadcast {
             state.repair.pending = Some(PendingWant { until: now.time + RECHECK, ..pending });
             return;
         }
+
         let last = state.repair.pending.take();
         state.repair.announced = None;
         let hole = state.repair.hole.take();
@@ -287,6 +299,7 @@ impl Broadcast {
             self.note_timers(log);
             return;
         }
+
         if furthest < state.next {
             // No live peer claims it. A new link or `Have` restarts the repair.
             self.note_timers(log);
@@ -298,6 +311,7 @@ impl Broadcast {
             self.missing_later(now, log);
             return;
         }
+
         let next = state.next;
         let mut able: Vec<LinkId> =
             self.links.iter().filter(|(_, l)| l.has(log) >= next).map(|(id, _)| *id).collect();
@@ -316,6 +330,7 @@ impl Broadcast {
             able.retain(|id| has_failed || !is_spare(id));
         }
         able.sort_by_key(|id| self.rank(*id, log));
+
         // Request a hole from the link that revealed it, and retry a failed request elsewhere.
         let best = able.first().copied();
         let link = match (last, hole) {
@@ -338,6 +353,7 @@ impl Broadcast {
         );
         let Some(source) = self.links.get_mut(&link) else { return };
         source.set_busy(now.time);
+
         let to = source.has(log);
         let is_slow = !source.frame_time().is_zero();
         let until = now.time + self.round_trip(link) + backoff + jitter;
@@ -349,6 +365,7 @@ impl Broadcast {
         } else {
             Push::Unchanged
         };
+
         state.repair.pending = Some(PendingWant { link, until, backoff, is_slow });
         self.counts.wants += 1;
         self.send_control(link, Frame::Want(Want { log, from, to, push }));
@@ -383,6 +400,7 @@ impl Broadcast {
             state.repair.pending = Some(PendingWant { until, ..pending });
             return;
         }
+
         let has = self.links.get(&link).map_or(0, |l| l.has(log));
         let full = self.is_full();
         if has >= next && !full && answer == RangeStatus::Done {

@@ -52,6 +52,7 @@ impl Broadcast {
         if from == 0 {
             return Err("a request for event 0; events are numbered from 1".into());
         }
+
         let Some(state) = self.logs.get_mut(&log) else {
             // Either an earlier run of this server claimed the log, or the peer linked to the log's
             // origin before this server did.
@@ -64,12 +65,14 @@ impl Broadcast {
             }
             return Ok(());
         };
+
         if push == Push::Start && !bug!(UnmarkedGraft) {
             state.feeding.unmute(link);
         }
         if to < from || state.forked {
             return Ok(());
         }
+
         let to = to.min(state.held());
         if let Some(requester) = self.links.get_mut(&link) {
             requester.serving.queue.insert(log, (from, to));
@@ -99,6 +102,7 @@ impl Broadcast {
             if serving.queued >= window {
                 return;
             }
+
             let active = match serving.active {
                 Some(active) => active,
                 None => match serving.queue.pop_first() {
@@ -112,10 +116,12 @@ impl Broadcast {
             if active.reading {
                 return;
             }
+
             if active.next > active.to {
                 self.send_range(id, active, &[]); // none of the range is stored here
                 continue;
             }
+
             let bytes_max = READ_BYTES_MAX.min(window.saturating_sub(active.sent).max(1));
             match self.in_memory(active, bytes_max) {
                 Some(entries) => self.send_range(id, active, &entries),
@@ -198,6 +204,7 @@ impl Broadcast {
             link.serving.queued += cost;
             link.touched = true;
             self.counts.range_sends += piece.len() as u64;
+
             let frame = Arc::new(Frame::Range(Range {
                 log: active.log,
                 base,

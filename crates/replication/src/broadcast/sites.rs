@@ -46,6 +46,7 @@ impl Broadcast {
         if self.members.site(me).is_none() {
             return;
         }
+
         let is_first = self
             .links
             .values()

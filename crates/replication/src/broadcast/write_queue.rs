@@ -59,6 +59,7 @@ impl WriteQueue {
         if self.in_flight.is_some() || (self.next.can_wait() && !self.is_time_due) {
             return None;
         }
+
         self.is_time_due = false;
         self.next.floors = cutoffs.clone();
         let mut batch = std::mem::take(&mut self.next);
@@ -68,6 +69,7 @@ impl WriteQueue {
         let batch = Arc::new(batch);
         self.last += 1;
         let token = PersistToken(self.last);
+
         // Nothing else was in flight, so all other counted bytes belong to this batch.
         self.in_flight = Some((token, batch.clone(), self.bytes - left));
         self.since = now;

@@ -68,6 +68,7 @@ impl CatchUpProgress {
         let Self { events, bytes, since, .. } = self;
         let all = events.saturating_add(lag);
         let millis = u64::try_from(now.since(*since).as_millis()).unwrap_or(u64::MAX).max(1);
+
         // Bytes per millisecond equal kilobytes per second.
         let speed = bytes / millis;
         format!(
@@ -97,6 +98,7 @@ impl Node {
         if now.time < self.catch_up.check_at && !begins {
             return;
         }
+
         self.catch_up.check_at = now.time + CHECK_PERIOD;
         let lag = self.blocking_lag();
         let far = self.config.limits.attach_lag as u64;
@@ -115,6 +117,7 @@ impl Node {
             }
             return;
         };
+
         if self.links.is_empty() {
             let Some(CatchUpProgress { events, .. }) = self.catch_up.progress.take() else {
                 return;

@@ -180,9 +180,11 @@ impl Clock {
         if !self.judged {
             return;
         }
+
         clocks.sort_unstable();
         let Some(median) = clocks.get((clocks.len() - 1) / 2).copied() else { return };
         self.median = Some((median, now.time));
+
         // The wall clock may be behind while the timestamps, which follow other servers, are right.
         // Or the timestamps may still be ahead after the wall clock was corrected.
         let limit_ms = if self.allows_drift { HORIZON_MS } else { self.max_skew_ms / 2 };

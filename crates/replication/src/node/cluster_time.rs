@@ -122,6 +122,7 @@ impl ClusterTime {
             let ms = ends().max().filter(|_| is_behind).unwrap_or(0);
             SavedTime { agreed_ms: ms, stamped_ms: ms, ..SavedTime::default() }
         });
+
         let resume = |ms| (ms > 0 && !bug!(TimeForgotten)).then_some(Reading(ms, now.time));
         Self {
             max_skew_ms,

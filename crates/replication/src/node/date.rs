@@ -83,6 +83,7 @@ impl Node {
         if is_sole && !has_jumped {
             self.time.confirm(time);
         }
+
         let was_logged = std::mem::replace(&mut self.date.logged_suspension, is_sole && has_jumped);
         if self.date.logged_suspension && !was_logged {
             let message = "the date has jumped far ahead: no messages expire until you run \
@@ -103,6 +104,7 @@ impl Node {
         if self.clock.fence() == super::Fence::Skewed {
             return DateConfirmation::Outvoted;
         }
+
         self.time.confirm(time);
         self.broadcast.write_time();
         let now = self.time.now(time);

@@ -177,6 +177,7 @@ impl Drift {
                 .max(old.readings.host_ms.abs_diff(readings.host_ms));
             old.error_ms < error_ms && difference <= old.error_ms + error_ms
         };
+
         if !self.samples.get(&link).is_some_and(|old| is_better(old.aged(at))) {
             self.samples.insert(link, Sample { readings, error_ms, at });
         }
@@ -201,11 +202,13 @@ impl Drift {
         if !self.has_reference {
             return None;
         }
+
         let nth = |nth: usize, of: fn(Readings) -> u64| {
             let mut values: Vec<_> =
                 all.iter().map(|sample| sample.nearest(of(sample.readings), own.time_ms)).collect();
             *values.select_nth_unstable(nth).1
         };
+
         // Of two servers, the one with the older disk must not set the other back.
         let median = nth((all.len() - 1) / 2, |readings| readings.time_ms)
             .max(nth(all.len() / 2, |readings| readings.agreed_ms));
@@ -218,6 +221,7 @@ impl Drift {
                 .count()
                 >= majority
         };
+
         let hosts_ms = [own.host_ms]
             .into_iter()
             .chain(all.iter().map(|sample| sample.readings.host_ms))
@@ -234,11 +238,13 @@ impl Drift {
                 .saturating_sub((elapsed_ms(self.slewed_at, at) / SLEW_ONE_IN).min(STEP_MS)),
             _ => return None,
         };
+
         if target == corrected_ms
             || target.abs_diff(corrected_ms).min(target.abs_diff(own.host_ms)) > HORIZON_MS
         {
             return None;
         }
+
         if target.saturating_add(2 * AGREEMENT_MS) < corrected_ms {
             self.set_back = ((self.client_lead_ms(at) + corrected_ms - target).min(HORIZON_MS), at);
         }

@@ -70,6 +70,7 @@ impl LinkHealth {
                 SITE_PING_PERIOD + down.max(SITE_DOWN_AFTER),
             );
         }
+
         let period = self.round_trip.ping_period(Duration::ZERO);
         (timing.suspect_after.max(period + suspect), timing.down_after.max(period + down))
     }
@@ -128,6 +129,7 @@ impl Health {
         if gap <= STALL {
             return;
         }
+
         for health in self.links.values_mut() {
             health.heard = health.heard + gap;
             health.answered = health.answered + gap;
@@ -154,6 +156,7 @@ impl Health {
         if is_fresh {
             health.clock = Some((pong.clock_ms, now.time));
         }
+
         health.round_trip.add(rtt);
         health.answered = now.time;
         is_fresh
@@ -229,6 +232,7 @@ impl Health {
             .flat_map(|health| {
                 let (suspect_after, down_after) = health.timeouts(&self.timing);
                 let silent = health.heard + if health.suspect { down_after } else { suspect_after };
+
                 // The pause between rare pings must not look like a stall.
                 let is_rare = health.ping_period(&self.timing) > self.timing.ping_period;
                 [
@@ -255,10 +259,12 @@ impl Health {
                 health.heard = now.time; // close only once; the driver sends `LinkDown`
                 continue;
             }
+
             if silence >= suspect_after && !health.suspect {
                 health.suspect = true;
                 actions.push(HealthAction::Suspect(*link));
             }
+
             if health.ping_at <= now.time {
                 health.ping_at = now.time + health.ping_period(&self.timing);
                 actions.push(HealthAction::Ping(*link));

@@ -89,6 +89,7 @@ impl ImportLog {
         self.last = event.hlc.max(self.last.next());
         self.window.push_back(event.cost());
         self.window_bytes += event.cost();
+
         while self.window_bytes > IMPORT_WINDOW_BYTES
             && !bug!(ImportUnpaced)
             && let Some(bytes) = self.window.pop_front()

@@ -127,12 +127,14 @@ impl Membership {
             changing: Changing::new(now),
             check_at: None,
         };
+
         if let Some(state) = &loaded.roster {
             broadcast.set_view(&state.view);
             if membership.status() == MemberStatus::Member(Stage::Joining) {
                 // The folder may come from an earlier membership, even from another era.
                 broadcast.forget_peer_disks();
             }
+
             if membership.is_entering_era(state) {
                 // A crash may have come between the roster and the rest of its batch.
                 reset_for_new_era(broadcast);
@@ -187,6 +189,7 @@ impl Membership {
         if let Some(member) = roster.member(self.me.server) {
             return MemberStatus::Member(member.stage);
         }
+
         // The remaining voters may be unable to decide the removal again without this server.
         let is_known = roster.has_majority(&roster.voters, |disk| self.informed.contains(&disk));
         if self.state != self.saved {
@@ -205,6 +208,7 @@ impl Membership {
         if self.state.is_some() {
             return;
         }
+
         // A linked server counts as unadopted until it sends a roster.
         let voters: BTreeSet<ServerName> = broadcast.members.voters().cloned().collect();
         self.unadopted = self.peers.values().map(|at| (at.peer.server, voters.clone())).collect();
@@ -242,6 +246,7 @@ impl Membership {
         let Some(peer) = self.peers.get(&link).map(|linked| linked.peer.clone()) else {
             return Ok(());
         };
+
         match frame {
             Frame::Roster(signed) if self.state.is_some() => {
                 self.receive(broadcast, now, &peer, &signed)?;
@@ -275,6 +280,7 @@ impl Membership {
         if !bug!(RosterAfterHaves) {
             self.announce(broadcast);
         }
+
         let era = state.view.roster.id.era;
         if let Some(newest) = self.state.clone()
             && newest.view.roster.id.era == era
@@ -282,6 +288,7 @@ impl Membership {
         {
             self.store(broadcast, StoredRoster { member_era: era, ..StoredRoster::clone(&newest) });
         }
+
         let relink = self.state == self.saved && std::mem::take(&mut self.must_relink);
         let refusal = |peer: &Peer| match self.admits(peer) {
             Ok(()) => relink.then(|| "reconnecting with a new roster".to_owned()),
@@ -296,6 +303,7 @@ impl Membership {
         if announced.is_healthy != broadcast.is_healthy() {
             self.announce(broadcast);
         }
+
         self.send_marks(broadcast);
         if self.check_at.is_some_and(|at| at <= now) {
             if bug!(RosterAfterHaves) {
@@ -350,10 +358,12 @@ impl Membership {
         if old.as_ref().is_some_and(|old| old.id == new.id) {
             return;
         }
+
         if old.as_ref().is_some_and(|old| old.id.era != new.id.era) {
             self.must_relink |= !broadcast.is_healthy();
             reset_for_new_era(broadcast);
         }
+
         self.unadopted.retain(|disk, _| new.member(*disk).is_some());
         self.informed.retain(|disk| new.member(*disk).is_some());
         self.voting = Voting::default();

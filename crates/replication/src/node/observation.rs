@@ -108,6 +108,7 @@ impl Node {
         let members = self.members();
         let broadcast = &self.broadcast;
         let others = members.stages().filter(|(server, _)| server.name != members.me);
+
         let written = broadcast.next_seq() - 1;
         Observation {
             name: members.me.clone(),

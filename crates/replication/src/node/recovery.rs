@@ -23,6 +23,7 @@ impl Node {
             if self.writable().is_err() {
                 return;
             }
+
             let is_change = event.kind == Change::KIND;
             if is_change && self.check_feature(Change::feature_of(&event.body)).is_err() {
                 continue;
@@ -31,6 +32,7 @@ impl Node {
                 self.rewrite_imported(event);
                 continue;
             }
+
             let identity = Identity { room: event.room, account: event.actor, mid: event.mid };
             let body = EncodedBody(event.kind, event.body.clone());
             // Other servers have accepted this body before.

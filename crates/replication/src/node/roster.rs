@@ -43,6 +43,7 @@ impl Node {
         if batch.roster.is_none() {
             return;
         }
+
         for (link, reason) in self.membership.persisted(&mut self.broadcast, batch) {
             self.cut_off(now, link, reason);
         }
@@ -50,6 +51,7 @@ impl Node {
             self.cut_off(now, link, "reconnecting after a change of site".into());
         }
         self.clock.allow_drift(super::timekeeping::allows_drift(&self.broadcast));
+
         // The voters may have changed.
         self.judge_clock(now);
     }

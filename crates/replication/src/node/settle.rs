@@ -119,6 +119,7 @@ impl Node {
         if is_full || self.settling.pending.contains_key(&event) || bug!(SettledAtOnce) {
             return;
         }
+
         let answers = self.local_links().filter(|(_, peer)| peer.minor >= SETTLES_FROM);
         let silent: BTreeSet<LinkId> = answers.map(|(link, _)| *link).collect();
         let slowest = silent.iter().map(|link| self.round_trip(*link)).max().unwrap_or_default();
@@ -156,6 +157,7 @@ impl Node {
             };
             *confirmed = confirmed.iter().filter(is_being_written).collect();
         }
+
         let before = pending.len();
         pending.retain(|event, pending| {
             if pending.until.is_some_and(|until| until <= now.time) {
@@ -171,6 +173,7 @@ impl Node {
         if self.settling.waiters.is_empty() {
             return;
         }
+
         let own = self.broadcast.next_seq() - 1;
         let mut owed = std::mem::take(&mut self.settling.waiters);
         owed.retain(|(link, event), until| {

@@ -84,6 +84,7 @@ impl Node {
         if !self.has_quorum() {
             return now;
         }
+
         let voters = self.links.iter().filter(|(_, peer)| self.members().counts(&peer.slot));
         let quickest = voters
             .map(|(link, _)| self.health.response_time(*link))

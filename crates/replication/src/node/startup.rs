@@ -53,6 +53,7 @@ impl Node {
             self.start =
                 Startup::Fetching(self.broadcast.claimed_locally().without_imports(), None);
         }
+
         if let Startup::Fetching(target, lost) = &mut self.start {
             let durable = self.broadcast.durable();
             let broadcast = &self.broadcast;

@@ -84,6 +84,7 @@ impl Node {
             };
             return self.send_control(link, Frame::OffsetPong(OffsetPong { time, offset_ms }));
         }
+
         let is_understood = self.links.get(&link).is_some_and(|peer| peer.minor >= TIME_PONGS_FROM);
         let answer = self.time.answer(now.time, link, ping, pong).filter(|_| is_understood);
         self.send_control(link, answer.map_or(Frame::Pong(pong), Frame::TimePong));
@@ -95,11 +96,13 @@ impl Node {
         if self.health.pong(now, link, answer.pong) && !self.members().may_be_away(name) {
             self.time.report(now.time, link, is_voter, answer);
         }
+
         if is_voter {
             self.drift.sample(now.time, link, OffsetPong { time: answer, offset_ms });
         } else {
             self.drift.link_down(link);
         }
+
         self.correct_clock(now.time);
         self.update_link_health(now, link);
         self.judge_clock(now);
@@ -111,6 +114,7 @@ impl Node {
             self.drift.has_reference = false;
             return;
         }
+
         let now_ms = self.time.now(time).wall_ms;
         let members = &self.broadcast.members;
         let own = Readings {
@@ -122,6 +126,7 @@ impl Node {
         if let Some(wall_ms) = self.drift.adjust(time, own, is_voter, members.majority()) {
             self.time.correct(Now { time, wall_ms });
         }
+
         if self.drift.needs_warning() {
             let offset_ms = self.drift.offset_ms();
             let seconds = offset_ms.unsigned_abs().saturating_add(500) / 1000;
@@ -142,6 +147,7 @@ impl Node {
         {
             self.clock.rewind(ms);
         }
+
         let mut clocks = self
             .health
             .clocks(now, |server_name| members.voters().any(|voter| voter == server_name));
@@ -149,6 +155,7 @@ impl Node {
             // Peers that report less are about to adopt it.
             clocks.iter_mut().for_each(|ms| *ms = estimate.max(*ms));
         }
+
         // Where most wall clocks agree, one that differs is fenced, even if its cluster time is right.
         let own = match self.time.basis() {
             Basis::WallClocks => self.time.machine(now.time),
@@ -167,6 +174,7 @@ impl Node {
             self.correct_clock(now.time);
         }
         let before = self.clock.fence();
+
         // A server that has met no majority cannot tell how old its disk is, so its estimate is not held against the
         // certificate.
         let own = match self.time.basis() {
@@ -205,6 +213,7 @@ impl Node {
         if fence == before {
             return;
         }
+
         match fence {
             Fence::Skewed => {
                 // Timestamps issued while the clock was ahead stay ahead. The next run starts

@@ -107,6 +107,7 @@ impl Node {
         if self.version.needed >= needed || self.members().has_sites() && needed <= SITES_FROM {
             return Ok(());
         }
+
         let others = self.members().others().map(|server| &server.name);
         let in_the_way =
             others.filter_map(|server_name| match self.broadcast.last_minor_version(server_name) {
@@ -116,6 +117,7 @@ impl Node {
                 )),
                 None => Some(format!("{server_name} has not been seen yet; start it")),
             });
+
         let in_the_way: Vec<String> = in_the_way.collect();
         if in_the_way.is_empty() {
             Ok(())
@@ -149,9 +151,11 @@ impl Node {
             self.version.is_behind = true;
             self.out.extend(self.version.advice());
         }
+
         if since.needed(feature) <= self.version.needed {
             return;
         }
+
         self.version.needed = since.needed(feature);
         let refused =
             |(link, peer): (&LinkId, &Peer)| Some((*link, self.version.admits(peer).err()?));

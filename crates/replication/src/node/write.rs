@@ -201,9 +201,11 @@ impl Node {
                 max = BODY_BYTES_MAX
             ));
         }
+
         if kind == Change::KIND {
             self.use_change(now, &bytes);
         }
+
         self.time.stamping(now.time);
         let event = Event {
             seq: self.broadcast.next_seq(),

@@ -88,6 +88,7 @@ impl ActivityRecord {
             self.flags.sort_unstable();
             return None;
         };
+
         // Among equal flags, the smaller key wins.
         if (flag, held.1) > (held.0, key) {
             return Some((std::mem::replace(held, (flag, key)).1, key));

@@ -127,9 +127,11 @@ impl AnnotationRecord {
             }
             lost.push((self.reactions.remove(at).key, key));
         }
+
         let at = self.reactions.partition_point(|held| (held.mid, held.key) < (new.mid, key));
         let name = new.emoji.clone();
         self.reactions.insert(at, new);
+
         let is_rival = |held: &StoredReaction| {
             held.account == account
                 && (MessageNote::share_limit(&held.emoji, &name) || bug!(ReactionsDisplaceNotes))
@@ -226,6 +228,7 @@ impl<'a, S: StoreReader> AnnotationReader<'a, S> {
         if record.tombstone.is_some() {
             return Ok(Some(Annotations::deleted()));
         }
+
         let replies = self.count_replies(&record)?;
         let edit = record.edit.map(|(_, key)| self.edit(key)).transpose()?.flatten();
         let reactions = self.reactions(&record.reactions)?;
@@ -277,6 +280,7 @@ impl<'a, S: StoreReader> AnnotationReader<'a, S> {
             if self.erasure(reaction.account)?.is_some() {
                 continue;
             }
+
             let user = (reaction.account, reaction.nick.as_str());
             let is_full = groups.len() >= EMOJI_PER_MESSAGE_MAX;
             match groups.iter_mut().find(|(emoji, _)| *emoji == reaction.emoji) {

@@ -62,6 +62,7 @@ impl AuditQuery {
         let keys = store.keys_before(timeline::audit(), self.before, SCANNED_MAX)?;
         let mut found =
             FoundRecords { records: Vec::new(), next: keys.get(SCANNED_MAX - 1).copied() };
+
         let is_durable = |key: &Key| self.within.covers(key.event());
         for key in keys.into_iter().filter(is_durable) {
             if let Some((identity, record)) =

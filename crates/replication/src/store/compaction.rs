@@ -25,6 +25,7 @@ impl<S: StoreReader> WriteBatch<'_, S> {
             if self.superseded.contains_key(&key) {
                 continue; // this batch has changed it
             }
+
             let winner = match successor {
                 // The current winner may have superseded the write that superseded this one.
                 Successor::Register(register) => {
@@ -41,10 +42,12 @@ impl<S: StoreReader> WriteBatch<'_, S> {
                 Successor::Event(event) => Some(event),
                 Successor::Account(..) | Successor::Activity(_) => Some(key.event()),
             };
+
             let safe = winner.is_some_and(|winner| tidy.replicated.covers(winner));
             if !safe && !bug!(LoserVoidedEarly) {
                 continue;
             }
+
             if let Successor::Account(account, after) = successor {
                 let next = self.erase_account(account, key, after)?;
                 self.superseded.insert(key, next.map(|_| Successor::Account(account, next)));
@@ -56,6 +59,7 @@ impl<S: StoreReader> WriteBatch<'_, S> {
                 self.superseded.insert(key, next.map(|_| Successor::Activity(next)));
                 return Ok(Compacted::Upto(Key::MIN));
             }
+
             self.superseded.insert(key, None);
             self.erase(key)?;
         }

@@ -72,6 +72,7 @@ impl RetentionCount {
             ms = key.hlc.ms().clamp(ms, ms + Mid::KEYED_PERIOD_MS - 1);
             self.backdated.entry(mid.unix_ms()).or_insert(ms);
         }
+
         *self.newest.entry(ms).or_default() += 1;
         self.found += 1;
         while let Some(oldest) = self.newest.first_entry()
@@ -96,6 +97,7 @@ pub(super) fn advance<S: StoreReader>(
             count.is_finished = true;
             break;
         }
+
         if let Some(entry) = entry_at(store, key)? {
             count.take(entry.event.mid, key);
         }

@@ -110,6 +110,7 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         for feature in PERSONAL_FEATURES {
             registers.extend(self.feature_registers(feature, RoomId::own(account))?);
         }
+
         for register in registers {
             if let Some(value) = self.register(register)?.take() {
                 self.rows.push(Row::ForgetRegister(register));

@@ -110,6 +110,7 @@ fn urgent<S: StoreReader>(store: &S, since_ms: u64, within: &Vector) -> Result<R
         keys.retain(|key| key.hlc.ms() >= since_ms);
         let Some(oldest) = keys.last() else { break };
         below = *oldest;
+
         for key in keys.into_iter().filter(|key| within.covers(key.event())) {
             let message = entry_at(store, key)?.and_then(|entry| entry.identity());
             for entry in
@@ -124,6 +125,7 @@ fn urgent<S: StoreReader>(store: &S, since_ms: u64, within: &Vector) -> Result<R
             }
         }
     }
+
     let has_more = alerts.len() > URGENT_MAX;
     messages.extend(alerts.into_iter().take(URGENT_MAX));
     messages.sort_by_key(Line::key);
@@ -146,12 +148,14 @@ pub(super) fn page<S: StoreReader>(
     let is_shown = |entry: &Line| {
         entry.event.room == room && !entry.event.is_update() && is_retained(&entry.event, cutoff)
     };
+
     let mut entries = Vec::new();
     let mut below = before;
     for _ in 0..10 {
         if entries.len() >= limit {
             break;
         }
+
         let keys = timeline.before(store, below, limit)?;
         let end = keys.len() < limit;
         for key in keys {
@@ -160,6 +164,7 @@ pub(super) fn page<S: StoreReader>(
                 entries.sort_by_key(Line::key);
                 return Ok((entries, true));
             }
+
             below = key;
             let here = if fits(key) { Some(key) } else { previous_key(store, key, &fits)? };
             if let Some(key) = here.filter(|key| *key < before)
@@ -169,11 +174,13 @@ pub(super) fn page<S: StoreReader>(
                 entries.extend(Some(annotations.current(entry)?).filter(is_shown));
             }
         }
+
         if end {
             entries.sort_by_key(Line::key);
             return Ok((entries, false));
         }
     }
+
     let more = !timeline.before(store, below, 1)?.is_empty();
     entries.sort_by_key(Line::key);
     Ok((entries, more))
@@ -233,6 +240,7 @@ fn newest<S: StoreReader>(
             break;
         }
     }
+
     fitting.truncate(limit);
     let mut bytes = 0;
     let mut annotations = AnnotationReader::new(store);
@@ -262,10 +270,12 @@ fn since<S: StoreReader>(
     if within.ahead_of(cursor) > scan_max as u64 {
         return too_far(store, cursor, within);
     }
+
     let mut cutoffs: BTreeMap<RoomId, u64> = BTreeMap::new();
     for room in rooms {
         cutoffs.insert(*room, cutoff_ms(store, *room)?);
     }
+
     let is_current =
         |event: &Event| cutoffs.get(&event.room).is_some_and(|ms| is_retained(event, *ms));
     let mut annotations = AnnotationReader::new(store);
@@ -278,6 +288,7 @@ fn since<S: StoreReader>(
             let entries = store.events(log, from, upto, SCAN_BYTES)?;
             let Some(last) = entries.last() else { break };
             from = last.event.seq.saturating_add(1);
+
             for entry in entries.into_iter().filter(|entry| is_current(&entry.event)) {
                 let timeline_entry = Line { origin: log.origin, event: entry.event };
                 if bug!(CursorAsPosition) && is_below(store, cursor, &timeline_entry)? {
@@ -286,17 +297,20 @@ fn since<S: StoreReader>(
                 if is_delivered_as_alias(store, cursor, within, &timeline_entry)? {
                     continue;
                 }
+
                 let mut events = timeline_entry.event.updates(timeline_entry.key());
                 events.retain(|update| is_current(update) && !bug!(ReplaySkipsUpdates));
                 if timeline_entry.event.annotation().is_none() {
                     events.push(timeline_entry.event);
                 }
+
                 for event in events {
                     let timeline_entry = annotations.current(Line { origin: log.origin, event })?;
                     bytes += timeline_entry.event.cost();
                     timeline_entries.push(timeline_entry);
                 }
             }
+
             if bytes > bytes_max {
                 return too_far(store, cursor, within);
             }

@@ -44,6 +44,7 @@ impl Expiring {
             1 => text!("erasure-one-conversation", "1 conversation"),
             count => text!("erasure-conversations", "{count} conversations", count),
         };
+
         if self.is_partial {
             text!(
                 "erasure-at-least",

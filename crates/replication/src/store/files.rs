@@ -47,6 +47,7 @@ pub fn look_up<S: StoreReader>(store: &S, message: &Identity) -> Result<FileLook
     {
         return Ok(FileLookup::Deleted(key.event()));
     }
+
     let entry = annotations.find(message)?;
     let file = entry.as_ref().and_then(|entry| entry.event.details().file);
     Ok(entry.zip(file).map_or(FileLookup::Unknown, |(entry, file)| FileLookup::Live(entry, file)))

@@ -42,12 +42,14 @@ impl<'a> Redactor<'a> {
         if self.queued.contains(&event.id(log)) && event.flag().is_some() {
             return Ok(Arc::new(event.void()));
         }
+
         let annotation = event.annotation().filter(|(.., annotation)| {
             !matches!(annotation.kind, AnnotationKind::Tombstone { .. })
         });
         let Some(message) = annotation.map(|(message, ..)| message).or(event.identity()) else {
             return Ok(event);
         };
+
         let is_copied = |key: Key| self.copied.covers(key.event());
         let erasure =
             RegisterKey::Feature(ERASED_ACCOUNT, RoomId::cluster(), message.account.bits());

@@ -239,6 +239,7 @@ impl Register {
             // A write-once register, or values of different registers: keep the current value.
             _ => false,
         };
+
         if wins {
             *self = other.clone();
         }
@@ -251,6 +252,7 @@ pub fn write_of(log: Log, event: &Event) -> Option<(RegisterKey, Register)> {
     if event.kind == Msg::KIND {
         return None; // the common case: skip decoding
     }
+
     let key = event.key(log.origin);
     let room = event.room;
     let actor = event.actor;
@@ -265,6 +267,7 @@ pub fn write_of(log: Log, event: &Event) -> Option<(RegisterKey, Register)> {
             let high = actor.max(peer);
             return Some((RegisterKey::Direct(room), Register::Direct { low, high }));
         }
+
         let Change { feature, about, merge, value, .. } = event.change()?;
         // An image stays in its event.
         let header = ImageChange::decode(feature, &value).map(|image| image.header.to_vec());
@@ -272,6 +275,7 @@ pub fn write_of(log: Log, event: &Event) -> Option<(RegisterKey, Register)> {
         let value = Register::Feature { key, merge, value, by: actor };
         return Some((RegisterKey::Feature(feature, room, about), value));
     }
+
     // Most events are messages, whose decoding would copy the text.
     let write = match (event.kind != Msg::KIND).then(|| event.body())?? {
         Body::Msg(_) => return None,

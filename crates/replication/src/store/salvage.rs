@@ -58,6 +58,7 @@ impl<F: Fn(&Identity) -> bool> DamagedState<F> {
                 now.activity(event.actor, &message)?.is_some() || !now.keys(&message)?.is_empty();
             return Ok(!is_known && !is_gone(now, &message)? && !self.is_gone(&message));
         }
+
         let Some((message, nick, annotation)) = event.annotation() else {
             return self.is_write_missing(now, entry);
         };
@@ -67,6 +68,7 @@ impl<F: Fn(&Identity) -> bool> DamagedState<F> {
         if matches!(annotation.kind, AnnotationKind::Tombstone { .. }) {
             return Ok(true);
         }
+
         let erasure = erasure_of(event.actor);
         if self.is_gone(&message)
             || self.winners.contains_key(&erasure)
@@ -74,6 +76,7 @@ impl<F: Fn(&Identity) -> bool> DamagedState<F> {
         {
             return Ok(false);
         }
+
         // A rewritten event sorts after all others.
         let mut record = now.annotations(&message)?.unwrap_or_default();
         let superseded = record.merge(event, Key::MAX, nick, annotation.kind);
@@ -100,6 +103,7 @@ impl<F: Fn(&Identity) -> bool> DamagedState<F> {
         if is_discarded(now, &key, &value)? {
             return Ok(false);
         }
+
         Ok(now
             .register(&key)?
             .is_none_or(|mut held| !is_first_write_wins(&held) && held.merge(&value)))

@@ -94,6 +94,7 @@ impl ActivityRecord {
                 );
             }
         }
+
         if let Some(due) = self.scheduled().map(|key| at(message.mid.unix_ms(), key)) {
             positions.insert((timeline::plans(account), due));
             positions.insert(
@@ -116,6 +117,7 @@ pub(super) fn index(
     if before == after {
         return;
     }
+
     committed.plans.insert(account);
     rows.extend(before.difference(&after).map(|(list, key)| Row::RemoveFromTimeline(*list, *key)));
     for (list, key) in after.difference(&before) {
@@ -151,6 +153,7 @@ impl PlanQuery {
                 [outgoing, alerts].concat()
             }
         };
+
         for position in positions {
             let Some(Line { event, .. }) = entry_at(store, position)? else { continue };
             let Some((message, flag)) = event.flag() else { continue };

@@ -137,11 +137,13 @@ fn log_step<S: StoreReader>(
         }
         piece.events += 1;
     }
+
     let next = from.saturating_add(piece.events);
     if entries.is_empty() {
         piece.damage = Some(format!("event {next} of log {log} is missing, it holds {upto}"));
         return Ok(piece);
     }
+
     piece.next = if next <= upto {
         Some(ScrubPosition::Log(log, next, walk.chain))
     } else {
@@ -167,19 +169,23 @@ fn room_step<S: StoreReader>(
             all = false;
             break;
         }
+
         let entries = store.events(key.event().log, key.seq, key.seq, 1)?;
         let Some(entry) = entries.first().filter(|entry| entry.event.key(key.origin) == key) else {
             piece.damage = Some(format!("room {room} has no event for its timeline entry {key}"));
             return Ok(piece);
         };
+
         found.add(entry_hash(key, &entry.event));
         bytes += entry.event.cost();
         after = key;
     }
+
     if !all {
         piece.next = Some(ScrubPosition::Room(RoomPosition { room, after, found }));
         return Ok(piece);
     }
+
     let sum = store.sum(room)?;
     if sum != found && !bug!(BlindScrub) {
         let reason = format!(

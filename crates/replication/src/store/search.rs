@@ -110,6 +110,7 @@ impl<'a, S: StoreReader> CurrentMessages<'a, S> {
         if !matches!(annotation.kind, AnnotationKind::Edit { .. }) {
             return Ok(None);
         }
+
         let latest = self.store.annotations(&message)?.and_then(|record| record.edit);
         if latest.is_none_or(|(_, key)| key != entry.event.key(entry.log.origin)) {
             return Ok(None);
@@ -131,6 +132,7 @@ impl<'a, S: StoreReader> CurrentMessages<'a, S> {
         if !is_retained(&timeline_entry.event, cutoff_ms) {
             return Ok(None);
         }
+
         Ok(Some(self.annotations.current(timeline_entry)?)
             .filter(|timeline_entry| !timeline_entry.event.is_update()))
     }
@@ -157,6 +159,7 @@ pub fn check<S: StoreReader>(
         if nth >= checked_max || bytes >= CHECKED_BYTES_MAX {
             return Ok(Found { lines: entries, next: last_checked, is_cut: true });
         }
+
         let key = key?;
         last_checked = Some(key);
         let Some(entry) = messages.at(key)? else { continue };
@@ -165,6 +168,7 @@ pub fn check<S: StoreReader>(
         {
             continue;
         }
+
         if entries.len() >= query.limit {
             return Ok(Found {
                 next: entries.last().map(Line::key),

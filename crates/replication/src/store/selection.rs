@@ -95,6 +95,7 @@ pub(super) fn select_merged<S: StoreReader>(
         let from_there = Selection::RoomAfter { key: just_before(first.key()), limit };
         return select_merged(store, room, earlier, &from_there, within);
     }
+
     let is_forward = matches!(selection, Selection::After { .. } | Selection::RoomAfter { .. });
     let mut entries = Vec::new();
     let mut more = false;
@@ -107,11 +108,13 @@ pub(super) fn select_merged<S: StoreReader>(
         } else if is_cut {
             from = page.first().map_or(from, |first| from.max(first.key()));
         }
+
         more |= is_cut;
         entries.extend(
             page.into_iter().filter(|entry| entry.identity().is_some() || entry.event.is_update()),
         );
     }
+
     entries.retain(|entry| (from..=to).contains(&entry.key()));
     entries.sort_by_key(Line::key);
     let count = entries.len();
@@ -161,10 +164,12 @@ fn first_unread<S: StoreReader>(
         if unread.is_empty() {
             break;
         }
+
         unread.append(&mut oldest);
         unread.truncate(UNREAD_STEP);
         oldest = unread;
     }
+
     let cutoff_ms = cutoff_ms(store, room)?;
     for key in oldest {
         if entry_at(store, key)?.is_some_and(|entry| {
@@ -190,12 +195,14 @@ fn forward_page<S: StoreReader>(
     let mut annotations = AnnotationReader::new(store);
     let keys = timeline.after(store, above, 10 * limit)?;
     let is_cut = keys.len() == 10 * limit;
+
     let mut entries = Vec::new();
     let mut bytes = 0;
     for key in keys.into_iter().filter(|key| fits(*key)) {
         if entries.len() >= limit || bytes >= FORWARD_BYTES {
             return Ok((entries, true));
         }
+
         let Some(entry) = entry_at(store, key)? else { continue };
         let entry = annotations.current(entry)?;
         if entry.event.room == room

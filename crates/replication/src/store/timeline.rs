@@ -112,6 +112,7 @@ impl Timeline {
         else {
             return Ok(true);
         };
+
         Ok(is_before_cutoff(reply.root.mid, cutoff_ms)
             || store.keys(&reply.root.in_room(entry.event.room))?.is_empty())
     }

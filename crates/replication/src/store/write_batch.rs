@@ -49,6 +49,7 @@ pub fn plan<S: StoreReader>(store: &S, batch: &Batch) -> Result<(Vec<Row>, Commi
         files: BTreeMap::new(),
         activity: ActivityChanges::default(),
     };
+
     let mut outcomes = Vec::with_capacity(batch.entries.len());
     for entry in &batch.entries {
         let outcome = planned.message(entry)?;
@@ -61,9 +62,11 @@ pub fn plan<S: StoreReader>(store: &S, batch: &Batch) -> Result<(Vec<Row>, Commi
                 planned.erase_later(entry)?;
             }
         }
+
         if bug!(UnknownErased) && entry.event.kind != VOID && entry.event.body().is_none() {
             stored = void(entry);
         }
+
         planned.rows.push(Row::Event(stored));
         planned.change(entry)?;
         planned.write(entry)?;
@@ -71,6 +74,7 @@ pub fn plan<S: StoreReader>(store: &S, batch: &Batch) -> Result<(Vec<Row>, Commi
         planned.flag(entry)?;
         planned.audit(entry)?;
     }
+
     let annotated = planned.annotated_messages()?;
     let swept = match batch.sweep {
         Some(after) => Some(planned.sweep(after, &batch.floors)?),
@@ -84,6 +88,7 @@ pub fn plan<S: StoreReader>(store: &S, batch: &Batch) -> Result<(Vec<Row>, Commi
         Committed { outcomes, swept, compacted: tidied, annotated, ..Committed::default() };
     planned.write_activity(&mut committed)?;
     planned.write_annotations();
+
     let WriteBatch { mut rows, first, sums, registers, mut keyless, superseded, files, .. } =
         planned;
     keyless.retain(|identity| !first.contains_key(&(identity.mid, *identity)));
@@ -94,10 +99,12 @@ pub fn plan<S: StoreReader>(store: &S, batch: &Batch) -> Result<(Vec<Row>, Commi
     }));
     rows.extend(first.into_iter().map(|((_, identity), (keys, _))| Row::Keys(identity, keys)));
     rows.extend(sums.iter().map(|(room, sum)| Row::RoomChecksum(*room, *sum)));
+
     let written = registers.into_iter().filter_map(|(key, value)| Some((key, value?)));
     rows.extend(written.map(|(key, value)| Row::Register(key, value)));
     rows.extend(files.iter().map(|(message, row)| Row::File(*message, *row)));
     rows.extend(batch.disks.iter().map(|(server, log, upto)| Row::Disk(*server, *log, *upto)));
+
     for holder in &batch.slots {
         if let Some(old) = store.slot(&holder.slot)?
             && old.server != holder.server
@@ -106,6 +113,7 @@ pub fn plan<S: StoreReader>(store: &S, batch: &Batch) -> Result<(Vec<Row>, Commi
         }
         rows.push(Row::Slot(holder.clone()));
     }
+
     rows.extend(batch.disk_health.map(Row::DiskHealth));
     rows.extend(batch.time.map(Row::Time));
     let sums = sums.into_iter().collect();
@@ -178,6 +186,7 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         if self.discard_if_personal(&name, &value)? {
             return Ok(());
         }
+
         let lost = match self.register(name)? {
             Some(held) => {
                 let before = held.winner();
@@ -189,16 +198,19 @@ impl<S: StoreReader> WriteBatch<'_, S> {
             }
         };
         self.superseded.extend(lost.map(|key| (key, Some(Successor::Register(name)))));
+
         let key = entry.event.key(entry.log.origin);
         if let RegisterKey::Feature(ERASED_ACCOUNT, _, account) = name
             && lost != Some(key)
         {
             self.on_account_erased(AccountId::new(account), key);
         }
+
         if matches!(name, RegisterKey::Feature(ACTIVITY_USED, ..)) && lost != Some(key) {
             let next = self.index_older(key, None)?;
             self.superseded.extend(next.map(|_| (key, Some(Successor::Activity(next)))));
         }
+
         if let Some(account) = deleted_by(&name) {
             self.forget_activity_of(account)?;
             self.remove_personal_data(account, key)?;
@@ -218,14 +230,17 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         let found = self.store.identities(after.as_ref(), highest, SWEEP_STEP)?;
         let end = found.len() < SWEEP_STEP;
         let last = found.last().map(|(identity, _)| *identity);
+
         for (identity, keys) in found {
             let room = identity.room;
             if cutoffs.get(&room).is_none_or(|cutoff| !is_before_cutoff(identity.mid, *cutoff)) {
                 continue;
             }
+
             self.rows.push(Row::ForgetKey(identity));
             self.sweep_annotations(identity)?;
             self.forget_activity_about(identity);
+
             for key in keys {
                 let entries = self.store.events(key.event().log, key.seq, key.seq, 1)?;
                 let Some(entry) = entries.first() else { continue };
@@ -264,6 +279,7 @@ impl<S: StoreReader> WriteBatch<'_, S> {
             key,
         ));
         self.index_activity(key, event, &details, is_added)?;
+
         if let Some((message, file)) = event.identity().zip(details.file) {
             let row = FileRow { bytes: file.stored_bytes(), event: key.event() };
             self.files.insert(message, is_added.then_some(row));
@@ -346,12 +362,14 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         if self.discard_if_deleted(identity, key)? {
             return Ok(Outcome::Deleted);
         }
+
         let by_mid = (identity.mid, identity);
         let (mut keys, first) = self.held_keys(identity)?;
         let first = keys.first().copied().zip(first);
         let at = keys.partition_point(|held| *held < key || bug!(AliasByArrival));
         keys.insert(at, key);
         keys.truncate(ALIASES_MAX);
+
         let outcome = match first {
             Some((first, event)) if first <= key || bug!(AliasByArrival) => {
                 self.first.insert(by_mid, (keys, event));
@@ -363,6 +381,7 @@ impl<S: StoreReader> WriteBatch<'_, S> {
             }
             None => Outcome::New,
         };
+
         self.sum(room)?.add(entry_hash(key, &entry.event));
         self.index_details(key, &entry.event, true)?;
         self.first.insert(by_mid, (keys, entry.event.clone()));

@@ -68,6 +68,7 @@ impl Disk {
             let run = move || read(&reader, &to_read, &writing, &sender);
             thread::Builder::new().name("disk-read".into()).spawn(run)?;
         }
+
         let (searches, to_search) = mpsc::sync_channel(SEARCHES_MAX);
         let inbox = sender.clone();
         let is_writing = writing.clone();
@@ -91,6 +92,7 @@ impl Disk {
         if !matches!(query, Query::Search(_)) {
             return self.reads.send((token, query)).map_err(|_| ThreadGone);
         }
+
         match self.searches.try_send((token, query)) {
             Ok(()) => {}
             Err(TrySendError::Full(_)) => {
@@ -132,6 +134,7 @@ fn read(
             }
             Rows::Failed(error.to_string())
         });
+
         if let Rows::Scrubbed(ScrubStep { mismatch: Some(_), .. }) = &rows {
             // A write becomes visible before its commit returns, sometimes long before. If this
             // result were reported first, the new messages would be mistaken for damage.
@@ -167,16 +170,19 @@ fn write(mut store: impl Store, jobs: &Receiver<Write>, writing: &Mutex<()>, inb
             counted_from = Instant::now();
             events = 0;
         }
+
         if Instant::now() >= check_from {
             room.check(&store, inbox);
             check_from = Instant::now() + SPACE_CHECK_GAP;
         }
+
         let (token, batch) = match jobs.recv_timeout(SPACE_CHECK_INTERVAL) {
             Ok(job) => job,
             Err(RecvTimeoutError::Timeout) => continue,
             Err(RecvTimeoutError::Disconnected) => return,
         };
         events += batch.entries.len();
+
         let mut last_error = String::new();
         let mut wait = RETRY_MIN;
         loop {

@@ -37,6 +37,7 @@ impl Driver {
             });
             return;
         }
+
         let Some((old, rival)) = self.links.rival(peer) else { return self.link(ready) };
         let now = self.clock.now().time;
         let run = rival.origin;
@@ -57,6 +58,7 @@ impl Driver {
         else {
             return;
         };
+
         let reason = duplicate_message(old, &copy.peer);
         close::close(&copy.connection, DUPLICATE_DISK, &reason);
         self.log(
@@ -72,14 +74,17 @@ impl Driver {
         let Admission::Link(link, peer, old) = self.links.admit(ready, &self.sender) else {
             return;
         };
+
         if let Some(old) = old {
             self.handle(Input::LinkDown(old));
         }
+
         if self.short_lived.get(&peer.slot) != Some(&peer.origin) {
             tracing::info!(
                 peer = %peer.slot, disk = %peer.server, run = %peer.origin, link = link.0, "linked"
             );
         }
+
         self.media.add_link(link, connection);
         self.replica.set_peer_settings(peer.slot.clone(), settings);
         self.handle(Input::LinkUp(link, peer));
@@ -96,6 +101,7 @@ impl Driver {
                 let line = format!("{} refused this server: {}", peer.slot, lost.reason);
                 self.log(Severity::Error, line);
             }
+
             self.log_link_end(link, "lost", &lost.reason);
             if lost.code == Some(DUPLICATE) {
                 // The link was replaced, so log its replacement.

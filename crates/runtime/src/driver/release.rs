@@ -60,6 +60,7 @@ async fn run(mut held: mpsc::UnboundedReceiver<Held>, competing_servers: u32) {
             if woken < SLICE {
                 continue;
             }
+
             woken = 0;
             let began = Instant::now();
             tokio::task::yield_now().await;

@@ -24,6 +24,7 @@ pub(super) async fn run(files: Files) {
         if let Some(error) = error.as_ref().filter(|_| error != last_error) {
             tracing::error!("cannot delete the file of a deleted message: {error}");
         }
+
         last_error = error;
         let space = files.space();
         files.0.services.inbox.submit(move |replica, _| replica.set_file_space(space));
@@ -40,6 +41,7 @@ impl Files {
         let removed =
             self.0.services.inbox.request(|replica, _| replica.take_removed_files()).await;
         orphans.extend(removed.unwrap_or_default());
+
         let mut result = Ok(());
         for message in orphans.iter().copied().collect::<Vec<_>>() {
             match self.settle(message).await {
@@ -64,6 +66,7 @@ impl Files {
         {
             return Ok(false);
         }
+
         self.blocking(move |files| files.stored(message).delete()).await?;
         Ok(true)
     }

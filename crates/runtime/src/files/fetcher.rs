@@ -104,12 +104,14 @@ pub(super) async fn run(
         started: 0,
         is_on_demand: false,
     };
+
     let mut demanded = Vec::new();
     loop {
         ledger.mark_unchanged();
         if fetcher.schedule(demanded.drain(..).collect()).await.is_none() {
             return;
         }
+
         let retry_at = fetcher.next_retry();
         tokio::select! {
             Ok(()) = ledger.changed() => {}
@@ -140,6 +142,7 @@ impl Fetcher {
             })
             .await?;
         self.is_on_demand = is_on_demand;
+
         let now = Instant::now();
         let linked = self.gates.linked();
         self.attempts.retain(|message, attempt| match (&attempt.state, current.get(message)) {
@@ -155,6 +158,7 @@ impl Fetcher {
             (AttemptState::RetryAt(_), Some(wanted)) => *wanted == attempt.wanted,
             (AttemptState::RetryAt(at), None) => *at > now,
         });
+
         for message in demanded {
             // If no server has all of a file, each may still have the part that a reader needs.
             let members = self.files.0.services.cluster.borrow().members.clone();
@@ -162,6 +166,7 @@ impl Fetcher {
             let anywhere = WantedFile { message, sources, is_whole: false, is_remote: false };
             self.start(current.get(&message).unwrap_or(&anywhere), &linked, DEMANDED_FETCHES_MAX);
         }
+
         let new = next.iter().take(RETRIES_MAX.saturating_sub(self.attempts.len()));
         for wanted in new.chain(current.values()) {
             // An upload lasts as long as its sender takes, so it must not hold up other files.
@@ -172,6 +177,7 @@ impl Fetcher {
             };
             self.start(wanted, &linked, limit);
         }
+
         if self.tasks.is_empty() {
             self.connections.clear();
         }
@@ -199,6 +205,7 @@ impl Fetcher {
         if !last.is_none_or(is_due) || self.running().count() >= limit {
             return;
         }
+
         let failures = last.map_or(0, |last| last.failures);
         let tried =
             last.and_then(|last| wanted.sources.iter().position(|source| *source == last.source));
@@ -209,12 +216,14 @@ impl Fetcher {
         else {
             return;
         };
+
         self.started += 1;
         let is_open = |shared: &SharedConnection| {
             shared.get().is_none_or(|connection| connection.close_reason().is_none())
         };
         self.connections
             .retain(|at, connection| is_open(connection) && linked.values().any(|link| link == at));
+
         let connection = self.connections.entry(*address).or_default().clone();
         let files = self.files.clone();
         let endpoint = self.endpoint.clone();
@@ -227,6 +236,7 @@ impl Fetcher {
             };
             (message, fetched.await)
         });
+
         let wanted = wanted.clone();
         let source = source.clone();
         let state = AttemptState::Running(task);
@@ -242,6 +252,7 @@ impl Fetcher {
         if result.is_ok() && attempt.wanted.is_remote && self.is_on_demand {
             return drop(self.attempts.remove(&message));
         }
+
         let mut delay = RETRY_MIN.saturating_mul(1 << attempt.failures.min(16)).min(RETRY_MAX);
         match result {
             // The entry goes as soon as the ledger no longer wants the file.
@@ -299,6 +310,7 @@ async fn fetch(
             stream.request_part(part).await?;
             requested.push_back(part);
         }
+
         let Some(part) = requested.pop_front() else { return Ok(()) };
         let data = stream.next_part().await?;
         let bytes = data.bytes.len() as u64;

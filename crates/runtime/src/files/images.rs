@@ -21,6 +21,7 @@ impl Files {
         let Some(EventId { log, seq }) = located.await.ok_or_else(stopping)?? else {
             return Ok(None);
         };
+
         let read = self.blocking(move |files| {
             let entries =
                 files.0.services.store.with_view(|snapshot| snapshot.events(log, seq, seq, 1))?;

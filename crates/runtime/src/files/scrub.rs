@@ -32,6 +32,7 @@ impl Files {
         else {
             return Ok(ScrubStep::default());
         };
+
         let attachment = Arc::new(*attachment);
         let to = from + STEP_PARTS;
         let is_intact = file.scrub(&attachment, from..to)?;

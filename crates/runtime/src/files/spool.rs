@@ -55,6 +55,7 @@ impl Spool {
         if index == 0 {
             self.head = piece[..piece.len().min(SNIFF_BYTES)].to_vec();
         }
+
         let file = self.file.clone();
         let size = self.size;
         let written = self.files.blocking(move |files| {

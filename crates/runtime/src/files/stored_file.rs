@@ -115,6 +115,7 @@ impl StoredFile {
     ) -> io::Result<bool> {
         let mut state = lock(&self.state);
         let mut is_intact = true;
+
         // The open file may have been deleted or replaced in the folder.
         if parts.start == 0 || state.attachment.as_ref() != Some(attachment) {
             self.examine(&mut state, attachment)?;
@@ -124,6 +125,7 @@ impl StoredFile {
                 let _ = fadvise(file, 0, None, Advice::DontNeed);
             }
         }
+
         drop(state);
         for part in attachment.parts().take(parts.end).skip(parts.start) {
             is_intact &= self.read(attachment, part)?.is_some();
@@ -142,6 +144,7 @@ impl StoredFile {
         let missing = if is_trusted { BTreeSet::new() } else { find_missing(state, attachment) };
         let is_complete = missing.is_empty();
         self.missing.send_replace(missing);
+
         if is_complete {
             self.finish(state)?;
         } else {
@@ -160,6 +163,7 @@ impl StoredFile {
         if self.missing.borrow().contains(&part) {
             return Ok(None);
         }
+
         drop(state);
         let problem = match read_part(&file, attachment, part) {
             Ok(bytes) if hashes.matches(attachment, part, &bytes) => return Ok(Some(bytes)),
@@ -223,6 +227,7 @@ impl StoredFile {
         if !self.missing.borrow().contains(&part) {
             return Ok(None);
         }
+
         let is_new = state.file.is_none();
         if is_new {
             state.file = Some(Arc::new(self.context.folder.create(&self.message)?));

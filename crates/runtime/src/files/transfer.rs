@@ -82,6 +82,7 @@ impl Files {
             replica.authorize_transfer(now, &ticket, message.as_ref())
         });
         check.await.ok_or_else(stopping)??;
+
         match lookup {
             FileLookup::Live(_, attachment) => {
                 Ok(Transfer { files: self.clone(), ticket, attachment: attachment.into(), file })
@@ -157,6 +158,7 @@ impl Transfer {
         if self.attachment.part_len(part).is_none() {
             return Err(TransferRefusal::new(RefusalCode::Invalid, "the file has no such part"));
         }
+
         let started = Instant::now();
         let mut missing = self.file.missing();
         loop {
@@ -167,6 +169,7 @@ impl Transfer {
             if let Some(bytes) = read.map_err(unavailable)? {
                 return Ok(bytes);
             }
+
             let waited = started.elapsed();
             if self.ticket.bearer == Bearer::Server {
                 if waited >= PEER_WAIT {

@@ -37,6 +37,7 @@ impl Chunker {
         if self.frames.is_empty() {
             self.frames = self.queue.next().await.into();
         }
+
         let mut bytes = BytesMut::new();
         let mut cost = 0;
         while bytes.len() < CHUNK_BYTES

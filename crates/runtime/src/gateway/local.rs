@@ -134,6 +134,7 @@ impl LocalSession {
         self.last_request += 1;
         let id = RequestId(self.last_request);
         self.send(request(id)).await?;
+
         let mut items = Vec::new();
         loop {
             let item = self.next().await?;
@@ -187,6 +188,7 @@ impl LocalSession {
         if frames.is_empty() {
             return Err(Rejection::unavailable("the server closed the session; try again"));
         }
+
         for frame in frames {
             self.cost += frame.cost;
             let mut bytes = &frame.bytes[..];

@@ -25,6 +25,7 @@ pub(crate) async fn serve(sessions: Sessions, connection: Connection) {
     if permit.address.nth > FULL_WINDOW_CLIENTS {
         shrink_send_window(&connection);
     }
+
     let opened = tokio::time::timeout(OPEN_LIMIT, connection.accept_bi()).await;
     let (to, stream) = match opened {
         Ok(Ok(streams)) => streams,
@@ -35,6 +36,7 @@ pub(crate) async fn serve(sessions: Sessions, connection: Connection) {
         SessionOptions { source: sessions.native_source(Some(from)), ..SessionOptions::default() };
     let Some(session): Option<Session> = sessions.open(options).await else { return };
     tokio::spawn(write(session.clone(), FrameWriter::new(to), connection.clone()));
+
     let ended = session.read(stream, options).await;
     close::close(&connection, ended.code, &ended.reason);
     session.end().await;
@@ -50,6 +52,7 @@ async fn write(session: Session, mut to: FrameWriter, connection: Connection) {
             let _ = stream.stopped().await;
         }
     };
+
     let closed = with_own_waker(async {
         tokio::select! {
             () = session.wait_closed() => {}

@@ -204,6 +204,7 @@ impl Session {
                     }
                 },
             };
+
             let raw = match next {
                 Ok(Some(raw)) => raw,
                 Ok(None) => return SessionEnd::new(DONE, "goodbye"),
@@ -217,6 +218,7 @@ impl Session {
                             "too many large attach requests at once; try again",
                         );
                     };
+
                     first = AttachState::Long(permit);
                     from.set_max_length(ATTACH_BYTES_MAX);
                     continue;
@@ -225,6 +227,7 @@ impl Session {
                 Err(FrameError::Io(error)) => return SessionEnd::new(PROTOCOL, error.to_string()),
                 Err(error) => return SessionEnd::new(PROTOCOL, error.to_string()),
             };
+
             let bytes = raw.body.len();
             let request =
                 match Request::decode(raw.kind, &raw.body).and_then(features::validate_body) {
@@ -237,6 +240,7 @@ impl Session {
                 first = AttachState::Received;
                 from.set_max_length(REQUEST_BYTES_MAX);
             }
+
             if self.submit(request, bytes).await.is_err() {
                 return SessionEnd::new(DONE, "the server is stopping");
             }

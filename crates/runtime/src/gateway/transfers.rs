@@ -54,6 +54,7 @@ impl Transfers {
         let Some(permit) = self.acquire(connection.remote_address().ip()) else {
             return close::close(&connection, FULL, BUSY);
         };
+
         let files = self.files.clone();
         self.files.runtime().spawn(async move {
             let _permit = permit;
@@ -95,6 +96,7 @@ async fn serve(files: Files, mut stream: Responder) -> bool {
     let Ok(Ok(TransferRequest::Open(ticket))) = timeout(OPEN_LIMIT, stream.receive()).await else {
         return false;
     };
+
     let served = async { respond(&files.transfer(&ticket).await?, &mut stream).await }.await;
     let is_genuine = !matches!(served, Err(TransferRefusal { code: RefusalCode::Forbidden, .. }));
     if let Err(refusal) = served {
@@ -113,6 +115,7 @@ async fn respond(transfer: &Transfer, stream: &mut Responder) -> Result<(), Tran
         {
             return Ok(());
         }
+
         let Ok(request) = stream.receive().await else { return Ok(()) };
         response = match request {
             TransferRequest::Put(PartData { part, bytes }) => {

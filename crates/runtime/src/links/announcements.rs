@@ -84,6 +84,7 @@ impl Announcements {
         if let Err(error) = put_frame(&mut frame, topic as u8, |to| to.extend_from_slice(&body)) {
             return tracing::error!("cannot send {topic:?} to the other servers: {error}");
         }
+
         let frame = frame.freeze();
         self.0.send_if_modified(|state| {
             if state.own.insert(topic, frame.clone()).as_ref() != Some(&frame) {
@@ -125,6 +126,7 @@ impl Announcements {
         let Some(topic) = Topic::ALL.into_iter().find(|topic| *topic as u8 == frame.kind) else {
             return false;
         };
+
         self.0.send_modify(|state| {
             if let Some(link) = state.links.get_mut(&id) {
                 link.received.insert(topic, Bytes::copy_from_slice(&frame.body));

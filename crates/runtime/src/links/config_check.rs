@@ -18,6 +18,7 @@ pub(super) fn voters_differ(
     if me.1.voters == other.1.voters {
         return None;
     }
+
     let (first, second) = if me.0 < other.0 { (me, other) } else { (other, me) };
     let list = |common: &SharedConfig| {
         let names: Vec<_> = common.voters.iter().map(ServerName::as_str).collect();
@@ -65,6 +66,7 @@ impl MismatchLog {
             self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(server_name);
             return;
         }
+
         let describe = |retention: Retention| {
             format!("days = {}, messages = {}", retention.age_ms / 86_400_000, retention.messages)
         };

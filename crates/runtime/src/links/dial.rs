@@ -55,6 +55,7 @@ enum DialStep {
 pub async fn dial_all(endpoint: Endpoint, greeter: Greeter, hints: Announcements, mut rng: Rng) {
     let parallel = Arc::new(Semaphore::new(PARALLEL));
     let mut cluster = greeter.cluster.clone();
+
     // Dropping this set with the task aborts all diallers.
     let mut tasks = JoinSet::new();
     let mut running: BTreeMap<ServerAddr, AbortHandle> = BTreeMap::new();
@@ -64,6 +65,7 @@ pub async fn dial_all(endpoint: Endpoint, greeter: Greeter, hints: Announcements
             members.others().filter(|server| members.relies_on(&server.name)).cloned().collect();
         running.extract_if(.., |to, _| !others.contains(to)).for_each(|(_, task)| task.abort());
         while tasks.try_join_next().is_some() {}
+
         for to in others {
             running.entry(to.clone()).or_insert_with(|| {
                 let gate = greeter.gates.of(&to.name);
@@ -83,6 +85,7 @@ pub async fn dial_all(endpoint: Endpoint, greeter: Greeter, hints: Announcements
                 tasks.spawn(dialler.run())
             });
         }
+
         if cluster.changed().await.is_err() {
             return;
         }
@@ -116,6 +119,7 @@ impl Dialler {
         // Where the server answered last.
         let mut known = None;
         let mut began = Instant::now();
+
         // The first dial is at once.
         loop {
             let next = tokio::select! { biased;
@@ -125,6 +129,7 @@ impl Dialler {
                 }
                 () = self.redial.notified() => DialStep::Dial(DialReason::NewCertificate),
             };
+
             let reason = match next {
                 DialStep::Dial(reason) => reason,
                 DialStep::Stop => return,
@@ -141,6 +146,7 @@ impl Dialler {
                 }
             };
             began = Instant::now();
+
             match (self.dial(reason, known).await, reason) {
                 (Ok(connection), _) => {
                     known = Some(connection.remote_address());
@@ -167,12 +173,14 @@ impl Dialler {
         while tokio::time::timeout(SLOW_BACKOFF_MAX, tokio::time::sleep_until(until)).await.is_err()
             && self.is_spare()
         {}
+
         let is_long = |since: &mut Option<Instant>| {
             since.get_or_insert_with(Instant::now).elapsed() > LONG_OUTAGE
         };
         if !self.is_spare() {
             self.spare_since = None;
         }
+
         let max = if is_long(&mut self.spare_since) {
             SPARE_BACKOFF_MAX
         } else if is_long(&mut self.failing_since) || self.is_slow() {
@@ -181,6 +189,7 @@ impl Dialler {
             BACKOFF_MAX
         };
         *wait = (*wait * 2).min(max);
+
         if self.is_linked() {
             self.failing_since = None;
             self.spare_since = None;
@@ -254,12 +263,14 @@ impl Dialler {
         if needless() {
             return Err("linked meanwhile".into());
         }
+
         let (connection, identity) = match self.reach_by_name(&self.to.addr, known).await {
             Ok(reached) => reached,
             Err(error) => self.reach_otherwise(known).await.ok_or(error)?,
         };
         let was_slow = self.is_slow();
         self.is_path_long = connection.min_rtt() >= LONG_PATH;
+
         if self.is_path_long && !was_slow {
             let reason = "reconnecting with the settings for a slow link";
             close::close(&connection, close::DONE, reason);
@@ -269,6 +280,7 @@ impl Dialler {
             close::close(&connection, close::DUPLICATE, "already linked by another connection");
             return Err("linked meanwhile".into());
         }
+
         let me = self.greeter.me.server;
         let introduced = self.greeter.introduce(connection.clone(), identity, me).await;
         introduced.map_err(|error| error.to_string())?;
@@ -292,6 +304,7 @@ impl Dialler {
             let outer = Some(outer).filter(|outer| outer.addr != self.to.addr)?;
             return self.reach_by_name(&outer.addr, known).await.ok();
         }
+
         // A cache may still hold a name's previous address, while a neighbour already has a link from the new one.
         let is_name = self.to.addr.parse::<SocketAddr>().is_err();
         let neighbours = self.hints.read::<BTreeMap<ServerName, SocketAddr>>(Topic::PeerAddresses);
@@ -373,6 +386,7 @@ fn in_order(
     let is_known = |address: &SocketAddr| known == Some(canonical(*address));
     let is_near = |a: &SocketAddr| local.is_none_or(|local| can_reach(local.ip(), a.ip()));
     found.sort_by_key(|address| (!is_known(address), !is_near(address)));
+
     // A name may appear in `/etc/hosts` more than once.
     let mut seen = Vec::new();
     found.retain(|address| {

@@ -118,9 +118,11 @@ impl Greeter {
             self.inbox.send(InboxEvent::LinkReady(Box::new(ready)));
             return Ok(());
         }
+
         let gate = self.gates.of(&other.slot);
         let mut linked = gate.linked.subscribe();
         let before = *linked.borrow_and_update();
+
         // The handshake timeout bounds each wait.
         let _guard = gate.handshake_lock.lock().await;
         let now = *linked.borrow_and_update();
@@ -128,8 +130,10 @@ impl Greeter {
             close::close(&connection, DUPLICATE, "already linked by another connection");
             return Err(GreetError::Duplicate);
         }
+
         let ready = self.greet(connection.clone(), other, dialled_by, now).await?;
         self.inbox.send(InboxEvent::LinkReady(Box::new(ready)));
+
         // Hold the gate until the outcome is known, so that the next connection sees it.
         tokio::select! {
             _ = linked.wait_for(|linked| *linked != now && *linked != Linked::No) => {}
@@ -157,6 +161,7 @@ impl Greeter {
             .and_then(|done| self.compare(&other, &done.0).map(|()| done)),
             Err(cause) => Err(GreetError::NotAllowed(cause)),
         };
+
         match done {
             Ok((hello, outgoing, incoming)) => {
                 let Identity { slot: server_name, generation, server, .. } = other;
@@ -170,11 +175,13 @@ impl Greeter {
                     roster_holders,
                     ..
                 } = hello;
+
                 let retention = common.as_ref().map(|common| common.retention).unwrap_or_default();
                 let settings = Settings { retention, admits_guests };
                 let fixed = || Greeting::Fixed(common.map(|common| common.voters));
                 let greeting =
                     roster.map_or_else(fixed, |roster| Greeting::Roster(roster, roster_holders));
+
                 let peer = Peer {
                     slot: server_name,
                     generation,
@@ -183,6 +190,7 @@ impl Greeter {
                     standing: disk_health,
                     minor,
                 };
+
                 Ok(PendingLink {
                     peer,
                     greeting,
@@ -200,6 +208,7 @@ impl Greeter {
                     GreetError::Duplicate => DUPLICATE,
                     _ => PROTOCOL,
                 };
+
                 // The other side may have detected the mismatch first.
                 let lost = connection.close_reason().map(|error| CloseReason::of(&error));
                 if let Some(CloseReason { code: Some(CONFIG_MISMATCH), reason: cause }) = lost {
@@ -229,6 +238,7 @@ impl Greeter {
             self.mismatches.error(&other.slot, &reason);
             return Err(GreetError::ConfigMismatch(reason));
         }
+
         self.mismatches.compare_retention(&other.slot, self.settings.retention, theirs.retention);
         Ok(())
     }
@@ -243,11 +253,13 @@ impl Greeter {
         if linked == Linked::No {
             self.send_hello(&mut ours).await?;
         }
+
         let mut theirs = Streams::new();
         let mut coming = link::accept_classes(connection);
         while let Some(stream) = coming.next().await? {
             theirs.push(stream);
         }
+
         let control = theirs.iter_mut().find(|(class, _)| *class == Class::Control);
         let Some((_, control)) = control else { return Err(GreetError::NoHello) };
         let first = control.next().await?.ok_or(GreetError::NoHello)?;

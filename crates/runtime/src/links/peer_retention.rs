@@ -31,6 +31,7 @@ pub fn restore(
     for (server, retention) in stored.unwrap_or_default() {
         replica.set_peer_settings(server, Settings { retention, admits_guests: None });
     }
+
     async move {
         while let Some(limits) = inbox.request(|replica, _| limits(replica)).await {
             is_needed |= !limits.is_empty();

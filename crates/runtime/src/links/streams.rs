@@ -39,10 +39,12 @@ pub(super) fn start(
             }
         });
     }
+
     let mut readers = JoinSet::new();
     for (_, reader) in theirs {
         readers.spawn(read(id, reader, connection.clone(), inbox.clone(), announcements.clone()));
     }
+
     let connection = connection.clone();
     let inbox = inbox.clone();
     tokio::spawn(async move {
@@ -67,6 +69,7 @@ async fn read(
             Ok(None) => return close::close(&connection, PROTOCOL, "a stream of the link ended"),
             Err(error) => return close::close(&connection, PROTOCOL, &error.to_string()),
         };
+
         let bytes = raw.body.len();
         match Frame::decode(raw.kind, &raw.body) {
             Ok(frame) => {

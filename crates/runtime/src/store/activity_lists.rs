@@ -47,6 +47,7 @@ pub(super) fn rebuild(tables: &Tables) -> Result<(), StoreError> {
         if rows.len() < at_least {
             return Ok(());
         }
+
         let mut batch = tables.db.batch();
         for (key, value) in rows.drain(..) {
             match value {
@@ -56,10 +57,12 @@ pub(super) fn rebuild(tables: &Tables) -> Result<(), StoreError> {
         }
         tables.make_room().and_then(|()| batch.commit()).map_err(store_error)
     };
+
     for row in before.prefix(&tables.meta, [tag::LISTED]) {
         rows.push((row.key().map_err(store_error)?.to_vec(), None));
         write(&mut rows, BATCH_ROWS)?;
     }
+
     write(&mut rows, 1)?;
     for row in before.prefix(&tables.activity, [RECORD]) {
         let (key, value) = row.into_inner().map_err(store_error)?;

@@ -28,6 +28,7 @@ impl Tables {
         for table in Table::ALL {
             let keyspace = self.keyspace(table);
             let is_full = || keyspace.tree.active_memtable().size() > memtable_bytes(table);
+
             // An idle worker seals it at once, so that the writer is not delayed.
             if is_full() && self.is_worker_busy() {
                 while keyspace.sealed_memtable_count() >= SEALED_MEMTABLES {
@@ -46,6 +47,7 @@ impl Tables {
         if self.is_worker_busy() {
             return Ok(());
         }
+
         let is_large =
             |keyspace: &&Keyspace| keyspace.tree.active_memtable().size() > CALM_MEMTABLE_BYTES;
         self.keyspaces()

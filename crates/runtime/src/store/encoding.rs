@@ -89,6 +89,7 @@ impl Chunk {
     pub(super) fn push(&mut self, entry: &Entry) {
         let mut value = std::mem::take(&mut self.value);
         let bytes = size_of::<u64>() + entry.event.cost();
+
         // Most rows have one event. If there is a second, more usually follow.
         let others = if self.events == 0 { 0 } else { CHUNK_BYTES.saturating_sub(value.len()) };
         value.reserve_exact(bytes.max(others));

@@ -179,11 +179,13 @@ impl Purge<'_> {
         for table in Table::ALL {
             self.copy_table(table, &copy)?;
         }
+
         for _ in 0..CATCH_UP_ROUNDS {
             if self.catch_up(&copy)? <= BATCH_ROWS {
                 break;
             }
         }
+
         files::sync_folder(&folder.join(KEYSPACES)).map_err(write_error)?;
         files::sync_folder(&folder).map_err(write_error)?;
         Ok(copy)
@@ -197,11 +199,13 @@ impl Purge<'_> {
             let Some((last, _)) = rows.last() else { return Ok(()) };
             from = Bound::Excluded(last.clone());
             self.0.require_space(STEP_BYTES as u64)?;
+
             // This bypasses the journal, which would have to be replayed while writes are paused.
             let mut ingestion = copy.keyspace(table).start_ingestion().map_err(write_error)?;
             for (key, value) in rows {
                 ingestion.write(key, value).map_err(write_error)?;
             }
+
             ingestion.finish().map_err(write_error)?;
             if self.read(|tables| Ok(tables.changes.len()))? >= BACKLOG_ROWS {
                 self.catch_up(copy)?;
@@ -224,6 +228,7 @@ impl Purge<'_> {
         let began = Instant::now();
         let mut shared = shared.write().unwrap_or_else(PoisonError::into_inner);
         complete(shared.as_ref().ok_or_else(closed)?, copy)?;
+
         // A database finds its files by path, so both must be closed before they move.
         *shared = None;
         swap(folder).map_err(|error| PurgeError::Swap(error.to_string()))?;
@@ -294,6 +299,7 @@ fn complete(tables: &Tables, copy: Tables) -> Result<(), PurgeError> {
         Some(ms) => batch.insert(&copy.meta, tag::UNPURGED, ms.to_be_bytes()),
         None => batch.remove(&copy.meta, tag::UNPURGED),
     }
+
     batch.commit().map_err(write_error)?;
     let heads = read_heads(&copy).map_err(write_error)?;
     if heads != read_heads(tables)? {

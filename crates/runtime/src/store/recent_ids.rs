@@ -44,15 +44,18 @@ impl RecentIds {
         if ms < self.cutoff_ms || identity.mid.is_scheduled() {
             return false;
         }
+
         let hash = self.hasher.hash_one(identity);
         let in_old = self.old.hashes.contains(&hash);
         let half = if in_old { &mut self.old } else { &mut self.young };
+
         // Also on a collision: the identity is forgotten with this half, so the cutoff must cover
         // it.
         half.upto_ms = half.upto_ms.max(ms);
         if in_old || !half.hashes.insert(hash) {
             return false;
         }
+
         if self.young.hashes.len() >= HALF {
             let forgotten = mem::replace(&mut self.old, mem::take(&mut self.young));
             self.cutoff_ms = self.cutoff_ms.max(forgotten.upto_ms.saturating_add(1));

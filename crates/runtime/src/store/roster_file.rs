@@ -48,6 +48,7 @@ pub fn write(data: &Path, state: &StoredRoster) -> Result<(), FileError> {
             files::write(&path, &text, Readable::ByOwner)?;
         }
     }
+
     // An earlier attempt may have failed between renaming a copy and syncing the folder.
     files::sync_folder(data).map_err(FileError::new(data, "syncing"))
 }

@@ -96,9 +96,11 @@ impl StoreReader for SnapshotReader<'_> {
         if from > to {
             return Ok(Vec::new());
         }
+
         let mut entries: Vec<Entry> = Vec::new();
         let mut bytes = 0;
         let mut seq = from;
+
         let after = (Bound::Excluded(event_key(log, from)), Bound::Included(event_key(log, to)));
         let after = iter::once_with(|| self.at.range(&self.tables.log, after)).flatten();
         for row in self.row_of(log, from).into_iter().chain(after) {
@@ -113,10 +115,12 @@ impl StoreReader for SnapshotReader<'_> {
                         "event {seq} of log {log} is missing"
                     )));
                 }
+
                 bytes += entry.event.cost();
                 if bytes > bytes_max && !entries.is_empty() {
                     return Ok(entries);
                 }
+
                 entries.push(entry);
                 if seq == to {
                     return Ok(entries);

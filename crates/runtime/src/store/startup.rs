@@ -29,6 +29,7 @@ pub fn open_for_run(folder: &Path, run: Origin, stagger: usize) -> Result<Opened
     if let Some(reason) = needs_repair(folder) {
         repair_and_log(folder, &reason, stagger)?;
     }
+
     match open(folder, run, stagger) {
         Err(StoreError::Corrupt(reason)) => {
             note_damage(folder, &reason).map_err(|error| {
@@ -95,6 +96,7 @@ fn repair_and_log(folder: &Path, reason: &str, stagger: usize) -> Result<(), Sto
         "DAMAGED: {}: {reason}; copying the data that can be verified; the rest will be fetched from the other servers",
         folder.display()
     );
+
     let RepairSummary { kept: retained, opened, quarantined } = repair(folder, stagger)?;
     let how = if opened { "" } else { " (it could not be opened)" };
     tracing::warn!(

@@ -79,6 +79,7 @@ impl Tables {
             };
             db.keyspace(name, options).map_err(store_error)
         };
+
         let log = open("log", Table::Log)?;
         let tl = open("tl", Table::Timelines)?;
         let mid = open("mid", Table::Messages)?;

@@ -70,6 +70,7 @@ impl<'a> Writes<'a> {
         if matches!(row, Row::Event(entry) | Row::Void(entry) if entry.event.kind == VOID) {
             self.require_purge()?;
         }
+
         match row {
             Row::Event(entry) => self.append(entry),
             Row::Void(entry) => self.replace(entry)?,
@@ -108,6 +109,7 @@ impl<'a> Writes<'a> {
                     stored.map(|bytes| activity_rows::read_record(&key, &bytes)).transpose()?;
                 let records = [stored.as_ref().map(|(.., record)| record), record.as_ref()];
                 self.meta.extend(activity_lists::changes((*account, message), records));
+
                 if let Some(record) = record {
                     self.once.insert(Table::Activity, key, to_bytes(record));
                     self.once.insert(Table::Activity, link, [u8::from(record.follows())]);
@@ -157,6 +159,7 @@ impl<'a> Writes<'a> {
         {
             return chunk.push(entry);
         }
+
         let mut chunk = Chunk::default();
         chunk.push(entry);
         if let Some((first, full)) = self.last.insert(entry.log, (entry.event.seq, chunk)) {
@@ -174,6 +177,7 @@ impl<'a> Writes<'a> {
             *held = entry.clone();
             return Ok(());
         }
+
         let mut events = SnapshotReader::now(self.tables).chunk_of(log, seq)?;
         let missing = || StoreError::Corrupt(format!("event {seq} of log {log} is missing"));
         *events.iter_mut().find(is_held).ok_or_else(missing)? = entry.clone();
@@ -210,6 +214,7 @@ impl<'a> Writes<'a> {
         {
             *value = None;
         }
+
         for row in self.tables.db.snapshot().prefix(&self.tables.meta, &prefix) {
             self.meta.insert(row.key().map_err(store_error)?.to_vec(), None);
         }
@@ -224,20 +229,24 @@ impl<'a> Writes<'a> {
         for (key, keys) in mids {
             once.insert(Table::Messages, key, keys);
         }
+
         for ((log, first), events) in changed {
             let mut chunk = Chunk::default();
             events.iter().for_each(|event| chunk.push(event));
             once.insert(Table::Log, event_key(log, first), chunk.into_value());
         }
+
         for (log, (first, chunk)) in last {
             once.insert(Table::Log, event_key(log, first), chunk.into_value());
         }
+
         for (key, change) in positions {
             match change {
                 Change::Put => once.insert(Table::Timelines, key, []),
                 Change::Remove => once.remove(Table::Timelines, key),
             }
         }
+
         for (key, value) in meta {
             match value {
                 Some(value) => once.insert(Table::Meta, key, value),

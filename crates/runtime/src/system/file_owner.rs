@@ -49,6 +49,7 @@ pub fn with_owner_hint(path: &Path, error: io::Error) -> io::Error {
         return error;
     }
     let seen = nearest(path).map(|(path, found)| (path, found.uid()));
+
     // An invalid ID changes nothing and returns the thread's current file system ID.
     let me = setfsuid(Uid::from_raw(u32::MAX));
     match seen.map(|(path, owner)| (path, Uid::from_raw(owner))) {

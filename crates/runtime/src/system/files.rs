@@ -119,6 +119,7 @@ pub fn create_folder(path: &Path, who: Readable) -> Result<(), FileError> {
     let new = path.ancestors().take_while(|folder| !folder.as_os_str().is_empty());
     let new: Vec<&Path> = new.take_while(|folder| !folder.exists()).collect();
     let created = fs::DirBuilder::new().recursive(true).mode(mode).create(path);
+
     // Otherwise a power cut could lose the new folders and their contents.
     let created = created.and_then(|()| new.into_iter().try_for_each(sync_parent));
     created.map_err(FileError::new(path, "creating the folder"))
@@ -157,11 +158,13 @@ pub fn write(path: &Path, text: &str, who: Readable) -> Result<(), FileError> {
     let path = &follow_links(path).map_err(FileError::new(path, "writing"))?;
     let mut name = path.file_name().unwrap_or_default().to_owned();
     name.push(".new");
+
     let new = path.with_file_name(name);
     let mode = match who {
         Readable::ByAll => 0o644,
         Readable::ByOwner => 0o600,
     };
+
     let write = || {
         // A leftover from a crash may have other permissions.
         let _ = fs::remove_file(&new);

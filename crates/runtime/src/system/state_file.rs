@@ -39,6 +39,7 @@ impl StateFile {
         if text == self.contents {
             return;
         }
+
         let path = self.path.clone();
         let write = move || {
             let folder = path.parent().unwrap_or(&path);

@@ -36,6 +36,7 @@ pub(crate) fn append<W: Wire>(frame: &W, to: &mut Vec<u8>) -> Result<(), TooLong
     to.extend([0; LENGTH_BYTES]);
     to.push(frame.kind());
     frame.encode_body(to);
+
     let length = to.len() - start - LENGTH_BYTES;
     match (framing::length_prefix(length), to.get_mut(start..start + LENGTH_BYTES)) {
         (Some(announced), Some(head)) => {

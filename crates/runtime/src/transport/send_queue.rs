@@ -103,6 +103,7 @@ impl<F: Queued> State<F> {
         if self.is_ready {
             return self.frames.drain(..count).collect();
         }
+
         // An idle stream keeps no memory from its last burst.
         std::mem::take(&mut self.frames).into()
     }
@@ -127,12 +128,14 @@ impl<F: Queued> SendQueue<F> {
         if state.end == End::Finish {
             return Hold::Another;
         }
+
         let first = state.frames.is_empty();
         state.bytes += frame.size();
         state.frames.push_back(frame);
         if state.bytes < HOLD_BYTES {
             return if first { Hold::First } else { Hold::Another };
         }
+
         state.is_ready = true;
         drop(state);
         self.wake.notify_one();
@@ -225,6 +228,7 @@ impl SendQueue {
             if frames.is_empty() {
                 return;
             }
+
             let cost = frames.iter().map(|frame| frame.cost).sum::<usize>();
             if to.write_encoded(&mut coalesce(frames)).await.is_err() {
                 return;
@@ -239,6 +243,7 @@ fn coalesce(frames: Vec<EncodedFrame>) -> Vec<Bytes> {
     if matches!(&frames[..], [only] if only.bytes.len() >= SHARED_ALONE_BYTES) {
         return frames.into_iter().map(|frame| frame.bytes).collect();
     }
+
     let lengths = frames.iter().map(|frame| frame.bytes.len());
     let copied = lengths.filter(|length| *length < SHARED_BYTES).sum();
     let mut pieces = Vec::new();
@@ -253,6 +258,7 @@ fn coalesce(frames: Vec<EncodedFrame>) -> Vec<Bytes> {
         }
         pieces.push(bytes);
     }
+
     if !small.is_empty() {
         pieces.push(small.freeze());
     }

@@ -71,6 +71,7 @@ pub(crate) fn hand_over(dir: &Path, options: &Adopt) -> Outcome<Vec<ServerName>>
             format!("--without {name}: the cluster in that folder has no such server").into()
         );
     }
+
     let saved = Adoption::load(&layout)?;
     let is_new = saved.is_none();
     let adoption = saved.unwrap_or(plan);
@@ -82,6 +83,7 @@ pub(crate) fn hand_over(dir: &Path, options: &Adopt) -> Outcome<Vec<ServerName>>
         let name = public.as_deref().unwrap_or("none");
         return Err(format!("the public name was fixed when adopting began: {name}").into());
     }
+
     adopter.save()?;
     for (member, key) in pending {
         let view = adopter.adoption.view.clone();
@@ -130,11 +132,13 @@ impl Adopter {
                 seen.push((member, self.inspect(member)));
             }
         }
+
         // A roster may have shown that a server has been removed.
         seen.retain(|(member, _)| self.adoption.view.roster.member(member.disk).is_some());
         if seen.is_empty() && is_new {
             return Err("--without leaves out all servers".into());
         }
+
         let is_first = is_new && self.adoption.remaining.len() == founders.members.len();
         let code = Confirmation::of(&self.authority);
         let mut pending = Vec::new();
@@ -146,6 +150,7 @@ impl Adopter {
                 true => check_list(founders, &reached.inspection).map(|()| reached),
                 false => Ok(reached),
             });
+
             match checked {
                 Err(error) => problems.push(format!("{name}: {error}")),
                 Ok(answer) if answer.inspection.roster.is_some() => {}
@@ -163,6 +168,7 @@ impl Adopter {
                 Ok(_) => unconfirmed.push(name.as_str()),
             }
         }
+
         if !unconfirmed.is_empty() {
             problems.push(format!(
                 "{}: the certificate has expired, so confirm that the server is yours. Run this on \
@@ -172,6 +178,7 @@ impl Adopter {
                 code.reveal()
             ));
         }
+
         if problems.is_empty() {
             return Ok(pending);
         }
@@ -207,6 +214,7 @@ impl Adopter {
                     file.display()
                 )
             })?;
+
         let mut is_expired = has_expired(&issued);
         let recognize = |connection: &Connection| {
             let shown = certificate_of(connection).filter(|shown| has_same_key(shown, &issued));
@@ -220,6 +228,7 @@ impl Adopter {
             is_expired |= has_expired(&shown);
             Ok(())
         };
+
         let trust = Trust::for_adoption(self.authority.fingerprint());
         let trust = trust.map_err(|error| error.to_string())?;
         let address = self.adoption.view.address(member);
@@ -245,6 +254,7 @@ fn check_list(roster: &Roster, server: &Inspection) -> Result<(), String> {
     if voters != roster.voters || !has_all {
         return Err("[[servers]] in its server.toml differs from the list that `init` made".into());
     }
+
     let mut newer = server.generations.iter().filter(|(name, generation)| {
         roster.named(name).is_some_and(|member| member.generation < *generation)
     });

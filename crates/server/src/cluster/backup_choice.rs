@@ -33,6 +33,7 @@ impl ChosenBackup {
         if !from.is_dir() {
             return Self::read(from, scratch);
         }
+
         let found = candidates(from, is_for_site)?;
         for backup in choose_history(&found)? {
             match Self::read(&backup.file, scratch) {
@@ -49,6 +50,7 @@ impl ChosenBackup {
                 Err(error) => print_err(format!("warning: {error}")),
             }
         }
+
         let advice =
             if found.is_empty() { "" } else { " of the latest history; name an older file" };
         Err(format!("{} has no intact backup{advice}", from.display()).into())
@@ -64,6 +66,7 @@ impl ChosenBackup {
             other.source.cluster == summary.source.cluster
                 && other.file.file_name() != path.file_name()
         });
+
         let needed = if summary.missing_files > 0 { OTHERS_MAX } else { 0 };
         let supplements =
             neighbours.iter().take(needed).flat_map(|other| File::open(&other.file)).collect();
@@ -82,6 +85,7 @@ impl ChosenBackup {
         let Some(setup) = self.summary.setup.as_ref().filter(|setup| setup.keys.is_some()) else {
             return Ok(());
         };
+
         for other in &self.neighbours {
             if let Some(recovery) =
                 other.lineage.since(&setup.lineage).iter().find(|recovery| recovery.has_new_keys)
@@ -107,6 +111,7 @@ impl ChosenBackup {
                 restored.files - self.summary.files
             ));
         }
+
         if restored.missing_files > 0 {
             print_err(format!(
                 "warning: files that are still missing: {} of {}. They may be unfinished uploads, or in another server's backup.",
@@ -130,11 +135,13 @@ fn candidates(folder: &Path, is_for_site: bool) -> Outcome<Vec<FoundBackup>> {
         )
         .into());
     }
+
     let has_any = !found.is_empty();
     found.retain(|backup| backup.site.is_some() == is_for_site);
     if found.windows(2).any(|pair| pair[0].site != pair[1].site) {
         return Err(format!("{name} has backups of several sites; name one file").into());
     }
+
     if has_any && found.is_empty() {
         let what = if is_for_site {
             "a site; leave out --site to restore the main site"
@@ -151,6 +158,7 @@ fn choose_history(found: &[FoundBackup]) -> Outcome<Vec<&FoundBackup>> {
     if histories.len() <= 1 {
         return Ok(histories.pop().unwrap_or_default());
     }
+
     let mut list = "the folder has diverging histories:".to_owned();
     for (number, best) in (1..).zip(histories.iter().filter_map(|history| history.first())) {
         let origin = best.lineage.history().map_or_else(
@@ -166,9 +174,11 @@ fn choose_history(found: &[FoundBackup]) -> Outcome<Vec<&FoundBackup>> {
             best.file.display()
         );
     }
+
     if !io::stdin().is_terminal() {
         return Err(format!("{list}\nName one of these files with --from").into());
     }
+
     let answer = prompt(&format!("{list}\nType the number of the one to restore:"))?;
     let chosen = (1..).zip(histories).find(|(number, _)| answer.parse() == Ok(*number));
     Ok(chosen.ok_or("that is none of the numbers; nothing was changed")?.1)

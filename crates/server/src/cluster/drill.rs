@@ -24,6 +24,7 @@ const RESERVE_BYTES: u64 = 512 << 20;
 pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome {
     let mut builder = tempfile::Builder::new();
     builder.prefix("chatty-drill-").permissions(Permissions::from_mode(0o700));
+
     // A container has no temporary folder.
     let home = Home::choose(dir)?;
     let folder = builder
@@ -41,6 +42,7 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
         )
         .into());
     }
+
     let keys = check_keys(&chosen)?;
     let restored_site =
         chosen.summary.setup.as_ref().and_then(|setup| setup.site_of(chosen.summary.source.server));
@@ -48,6 +50,7 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
     let restored = chosen.restore(folder.path())?;
     let (read, messages) = backup::read_back(folder.path(), &restored)?;
     folder.close()?;
+
     print_out(format!(
         "Backup: from {}, taken on {}\nMessages: {messages}\nEvents: {}\nFiles: {}\nMissing files: {}\nKeys: {keys}",
         restored.source.slot,
@@ -56,6 +59,7 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
         read.files,
         read.missing_files
     ))?;
+
     if read.events != restored.events {
         return Err(format!(
             "the backup has {} events, but {} were restored",
@@ -76,6 +80,7 @@ fn check_keys(chosen: &ChosenBackup) -> Outcome<&'static str> {
     let Some(keys) = chosen.summary.setup.as_ref().and_then(|setup| setup.keys.as_ref()) else {
         return Ok("none, so a restore needs --new-keys, and everyone has to log in again");
     };
+
     chosen.check_keys_are_current()?;
     let authority = Authority::load(&keys.authority_certificate, keys.authority_key.reveal())?;
     if authority.cluster() != chosen.summary.source.cluster {

@@ -72,6 +72,7 @@ impl Pending {
         if files::exists(&file)? {
             return Ok(config::from_toml(&file, &files::read(&file)?)?);
         }
+
         let key = KeyPair::generate()?.serialize_pem();
         let pending = Self { proof: Secret::new(random::hex_key()?), key };
         let text = toml::to_string(&pending)?;
@@ -102,8 +103,10 @@ pub(super) fn enrol(
         let to = home.data();
         return Err(format!("move {from} to {}, and set data = \"data\"", to.display()).into());
     }
+
     data_dir::check_free(&home.data())?;
     let Previous { owner, roster, placement } = Previous::read(home)?;
+
     // A site that was restored as a cluster of its own takes its old place.
     let mut former = FormerServers::read(&home.data());
     let backed_up = former.own_disk.filter(|disk| theirs.may_be_away(*disk));
@@ -117,6 +120,7 @@ pub(super) fn enrol(
             .and_then(|placement| placement.site.clone())
             .or(former.own_site.clone()),
     };
+
     let old_address = placement.and_then(|placement| placement.address.parse::<Address>().ok());
     let (host, port) = match (&join.address, old_address.clone().filter(Address::may_be_here)) {
         (Some(address), _) => {
@@ -129,16 +133,19 @@ pub(super) fn enrol(
         ),
     };
     service::prepare(home)?;
+
     let Pending { proof, key } = Pending::load_or_create(home)?;
     let replaced = join.replace.clone().or_else(|| own.map(|member| member.name.clone()));
     let left = roster.map(|stored| stored.view).filter(|view| {
         view.roster.id.era != theirs.roster.id.era || view.roster.contradicts(&theirs.roster)
     });
+
     // The cluster that it leaves may go on, and only this server may know both.
     if let Some(view) = &left {
         former.add(view, |_| true);
         former.write(&home.data())?;
     }
+
     let request = JoinRequest {
         ticket: link.ticket.clone(),
         proof: proof.clone(),
@@ -153,10 +160,12 @@ pub(super) fn enrol(
         generation_min: left
             .map_or(0, |left| left.roster.generation.saturating_add(GENERATION_MARGIN)),
     };
+
     let request = match site {
         Some(site) => Request::JoinSite { site, request },
         None => Request::Join(request),
     };
+
     if let JoinOutcome::Admitted(mut grant) = serde_json::from_str(&call_any(link, &request)?)? {
         let member = grant.view.roster.member(enrolment::disk_of(&proof));
         let address: Address =
@@ -170,6 +179,7 @@ pub(super) fn enrol(
         grant.lineage.write(&home.data())?;
         install::install(home, &grant, &key, kept.as_ref())?;
     }
+
     FormerServers { addresses: former.addresses, ..FormerServers::default() }
         .write(&home.data())?;
     let file = Pending::file(home);
@@ -224,6 +234,7 @@ pub(super) fn call_any(link: &JoinLink, request: &Request) -> Result<String, Cal
             }
         }
     }
+
     let failures = failures.join("\n  ");
     Err(CallError::Interrupted(format!(
         "no server of the cluster answered:\n  {failures}\nIf they have moved, run `chatty-server set-address` there, and get a new link."

@@ -81,9 +81,11 @@ pub(super) fn install(home: &Home, grant: &Grant, key: &str, old: Option<&OldCon
         &sections(grant.settings.clone(), grant.view.roster.public_name.as_ref(), &address),
     );
     check_config(home, &identity.slot, &address, &text)?;
+
     let text = with_machine_keys(home, &text)
         .filter(|merged| check_config(home, &identity.slot, &address, merged).is_ok())
         .unwrap_or(text);
+
     as_owner_of(&home.dir, || {
         let data = DataDir::reassign(&home.data(), &identity)?;
         let contents = [
@@ -97,6 +99,7 @@ pub(super) fn install(home: &Home, grant: &Grant, key: &str, old: Option<&OldCon
             files::write(&home.data().join(name), text, who)?;
         }
         data.save_roster(&StoredRoster::new(authority.roster_key(), grant.view.clone()))?;
+
         // A new disk has acknowledged nothing, so it has lost nothing. A damaged database is
         // repaired when the server starts.
         if let Ok(mut database) = store::open_to_read(&data.database()) {
@@ -135,9 +138,11 @@ fn sections(settings: Settings, public_name: Option<&String>, address: &Address)
         web.insert("listen".into(), Value::Array(vec![listen.to_string().into()]));
         web.insert("address".into(), format!("https://{host}{port}").into());
     }
+
     if settings.acme_authority.is_some() {
         web.insert("acme_authority".into(), ACME_AUTHORITY.into());
     }
+
     Sections {
         top: settings.top,
         irc: settings
@@ -154,6 +159,7 @@ fn write_config(home: &Home, settings: &Settings, text: &str) -> Outcome {
     if let Some(root) = &settings.acme_authority {
         files::write(&home.dir.join(ACME_AUTHORITY), root, Readable::ByAll)?;
     }
+
     let file = home.config_file();
     if fs::read_to_string(&file).is_ok_and(|old| old != text) {
         let old = file.with_extension("toml.old");
@@ -178,6 +184,7 @@ pub(super) fn change_hosting(
     if file.insert("web".into(), web.clone()) == Some(web) {
         return Ok(());
     }
+
     check_config(home, &config.name, address, &file.to_string())?;
     as_owner_of(&home.dir, || write_config(home, &settings, &file.to_string()))
 }

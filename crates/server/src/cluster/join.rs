@@ -114,6 +114,7 @@ fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
     if config::load(&home.config_file()).is_ok_and(|config| members::has_left(&config)) {
         service::await_exit(&home.data());
     }
+
     let previous = Previous::read(&home)?;
     let config = match &link {
         Some(link) => repair(join, &home, link, &previous)?,
@@ -123,10 +124,12 @@ fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
     if previous.owner.is_some() {
         check_unforked(&config)?;
     }
+
     let given = join.client_address.as_ref().map(Address::to_string);
     if let Some(address) = given.or_else(|| previous.placement?.client_address) {
         members::set_client_address(&config, config.name.clone(), address)?;
     }
+
     members::print_web_advice(&config)?;
     warn_of_unused_options(join, &config);
     for failure in control::links(&config).map(|links| links.bind_failures).unwrap_or_default() {
@@ -166,6 +169,7 @@ fn repair(join: &Join, home: &Home, link: &JoinLink, previous: &Previous) -> Out
     if previous.owner.zip(cluster).is_some_and(|((own, _), cluster)| own != cluster) {
         return Err(OTHER_CHAT.into());
     }
+
     let running = service::running(home);
     running.iter().try_for_each(check_unforked)?;
     if let Some(config) =
@@ -189,6 +193,7 @@ fn repair(join: &Join, home: &Home, link: &JoinLink, previous: &Previous) -> Out
             confirm_leaving(&config, previous, &theirs, has_same_keys)?;
         }
     }
+
     let was_running = service::running(home).is_some();
     let pause = service::halt(home)?;
     print_err("Asking the cluster to admit this server.");
@@ -198,6 +203,7 @@ fn repair(join: &Join, home: &Home, link: &JoinLink, previous: &Previous) -> Out
         drop(pause);
         return service::start(home).and_then(|config| enrolled.map(|_| config));
     }
+
     drop(pause);
     let proof = enrolled?;
     let config = service::start(home)?;
@@ -232,6 +238,7 @@ fn is_listed(join: &Join, previous: &Previous, theirs: &ClusterView) -> bool {
     let (own, Some(member)) = (&stored.view.roster, theirs.roster.member(disk)) else {
         return false;
     };
+
     join.replace.is_none()
         && join.address.as_ref().is_none_or(|address| address.to_string() == theirs.address(member))
         && (!join.site.is_given() || join.site.site() == theirs.site(disk))
@@ -249,6 +256,7 @@ fn reconnect(home: &Home, theirs: &ClusterView) -> Outcome<Config> {
     if is_current && control::links(&config).is_ok_and(|links| is_linked(&config, &links, theirs)) {
         return Ok(config);
     }
+
     let pause = service::halt(home)?;
     DataDir::open(&config.data, &credentials::load(&config)?.identity)?
         .save_roster(&stored()?.merged(theirs))?;
@@ -287,6 +295,7 @@ fn confirm_leaving(
     let Some(((_, me), stored)) = previous.owner.zip(previous.roster.as_ref()) else {
         return Ok(());
     };
+
     let view = &stored.view;
     let own = &stored.view.roster;
     let authority = members::fingerprint(config)?;
@@ -295,6 +304,7 @@ fn confirm_leaving(
     {
         return Ok(());
     }
+
     let answers = |member: &Member| -> Option<ServerId> {
         if member.disk == me {
             return control::listen_address(config).ok().map(|_| me);
@@ -305,6 +315,7 @@ fn confirm_leaving(
         (their_own.id.era == own.id.era && their_own.member(member.disk).is_some())
             .then_some(member.disk)
     };
+
     let running: Vec<ServerId> = std::thread::scope(|scope| {
         let voters = own.members.iter().filter(|member| own.voters.contains(&member.name));
         let calls: Vec<_> = voters.map(|member| scope.spawn(|| answers(member))).collect();
@@ -313,6 +324,7 @@ fn confirm_leaving(
     if !own.has_majority(&own.voters, |disk| running.contains(&disk)) {
         return Ok(());
     }
+
     let names =
         own.members.iter().map(|member| member.name.as_str()).collect::<Vec<_>>().join(", ");
     let warning = format!(

@@ -39,6 +39,7 @@ pub(crate) fn status(file: &Path, must_be_ready: bool) -> Outcome {
         )
         .into());
     }
+
     if let Err(error) = control::listen_address(&config) {
         let ControlError::NotRunning { .. } = error else { return Err(error.into()) };
         let option = Home::of(file)?.map(|home| home.option()).unwrap_or_default();
@@ -46,9 +47,11 @@ pub(crate) fn status(file: &Path, must_be_ready: bool) -> Outcome {
             format!("{name} is not running; start it with `chatty-server start{option}`").into()
         );
     }
+
     if must_be_ready {
         control::ready(&config)?;
     }
+
     let servers =
         config.servers.iter().map(|server| server.name.as_str()).collect::<Vec<_>>().join(", ");
     let address = config.address();
@@ -63,6 +66,7 @@ pub(crate) fn status(file: &Path, must_be_ready: bool) -> Outcome {
             .collect::<Vec<_>>()
             .join(", "),
     };
+
     Ok(print_out(format!(
         "{name} is running at {address}.\nConfiguration: {file}\nServers: {servers}\nVersions: {versions}\nURL: {url}"
     ))?)
@@ -83,6 +87,7 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
     let name = &config.name;
     let members =
         roster_file::read(&config.data)?.map(|stored| Members::of(name.clone(), &stored.view));
+
     // A site without a vote endangers no majority, and its link may be down without its knowing yet.
     let site = members.clone().filter(|members| members.may_be_away(name));
     let links = || {
@@ -90,6 +95,7 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
         links.missing.retain(|missing| site.as_ref().is_none_or(|site| !site.is_remote(missing)));
         Ok::<_, ControlError>(links)
     };
+
     let (missing_before, was_away) = match links() {
         Ok(links) => (links.missing, links.is_away),
         // A server from before 0.4.0 can't say.
@@ -102,6 +108,7 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
         let names = list(&missing_before);
         return Err(format!("{name} has no link to {names}, so a restart is not safe; see `chatty health`, or add --force").into());
     }
+
     let main_site_limit = if was_away { DRAIN_LIMIT } else { limit.min(MAIN_SITE_LIMIT) };
     let (drain_limit, on_timeout) = match (site.is_some(), is_forced) {
         (true, _) => (main_site_limit, OnTimeout::Stop),
@@ -111,11 +118,13 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
     for warning in check::warnings(&config) {
         print_err(format!("{name}: {warning}"));
     }
+
     service::update_program(&home)?;
     drop(service::drain(&home, drain_limit, on_timeout, |line| {
         print_err(format!("{name}: {line}"))
     })?);
     service::start(&home)?;
+
     let began = Instant::now();
     loop {
         let mut links = links()?;
@@ -123,6 +132,7 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
         if links.versions.get(name).is_none_or(|version| version != own_version) {
             return Err(format!("{name} has restarted, but not with version {own_version}; replace the program that its service or container runs").into());
         }
+
         links.missing.retain(|missing| !missing_before.contains(missing));
         if links.missing.is_empty()
             && links.is_ready
@@ -131,6 +141,7 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
             if links.is_away {
                 print_err(format!("{name} has no link to the main site, and goes on without it."));
             }
+
             std::thread::sleep(SETTLE_TIME);
             let settled = control::links(&config)?;
             let read_only = settled.is_read_only.then(|| "is read only".to_owned());
@@ -139,6 +150,7 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
             if !failures.is_empty() {
                 return Err(format!("{name} is running, but {failures}; restart no other server until `chatty health` passes").into());
             }
+
             let advice = match missing_before.is_empty() {
                 true => "It is safe to go on.".to_owned(),
                 false => format!(
@@ -148,6 +160,7 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
             };
             return Ok(print_out(format!("{name} has restarted. {advice}"))?);
         }
+
         if began.elapsed() > limit.max(main_site_limit * 2) {
             let awaited = match links.missing.is_empty() {
                 true => "is still catching up".to_owned(),
@@ -178,6 +191,7 @@ pub(crate) fn stop(file: &Path) -> Outcome {
         service::stop()?;
         return Ok(print_out("The server is stopped. It starts again with this machine.")?);
     }
+
     let config = config::load(file)?;
     match control::drain(&config, DRAIN_LIMIT, OnTimeout::Stop, |_| {}) {
         Ok(_) | Err(ControlError::NotRunning { .. }) => {

@@ -56,9 +56,11 @@ pub(super) fn print_web_advice(config: &Config) -> Outcome {
             "Add this machine's address to the DNS name {public}, if it is not there yet."
         ));
     }
+
     let is_covered = !is_public_host(&host)
         || config.servers.len() == 1
         || public.as_ref().is_some_and(|public| host.ends_with(&format!(".{public}")));
+
     match &config.web.https {
         Some(Https::Acme(_)) if !is_public_host(&host) => print_err(format!(
             "warning: a public authority does not certify {host}, so browsers cannot fail over to {name} \
@@ -107,6 +109,7 @@ pub(crate) fn remove(running: &[Config], name: &ServerName) -> Outcome {
     let remote =
         listed.and_then(|server| server.addr.parse::<Address>().ok()).filter(Address::answers);
     let has_old_keys = FormerServers::read(&executor.data).with_old_keys.contains_key(name);
+
     let done = match execute(executor, RosterCommand::Remove { name: name.clone() }) {
         // A server that removes itself may exit before it replies.
         Err(_) if executor.name == *name && has_left(executor) => {
@@ -114,6 +117,7 @@ pub(crate) fn remove(running: &[Config], name: &ServerName) -> Outcome {
         }
         done => done?,
     };
+
     if let Some(leaver) = leaver {
         service::await_exit(&leaver.data);
         print_err(match authority::was_removed(leaver) {
@@ -140,6 +144,7 @@ fn describe_departure(name: &ServerName, address: Option<Address>) -> String {
         }
         std::thread::sleep(Duration::from_millis(100));
     }
+
     format!(
         "{name} may still have its keys. It deletes them once it reaches a member, and `chatty-server \
          status` there says whether it has. If it was stolen, run `chatty-server recover --new-keys`."
@@ -159,6 +164,7 @@ pub(crate) fn set_address(running: &[Config], name: &ServerName, address: &Addre
             .resolve()
             .is_ok_and(|addresses| addresses.iter().any(|address| found.contains(address)))
     };
+
     let mut others =
         running.iter().flat_map(|config| &config.servers).filter(|server| server.name != *name);
     if let Some(other) =
@@ -169,6 +175,7 @@ pub(crate) fn set_address(running: &[Config], name: &ServerName, address: &Addre
         )
         .into());
     }
+
     let mut done = String::new();
     for config in running {
         let command =

@@ -68,6 +68,7 @@ pub(crate) fn run(new: &New) -> Outcome {
         let cluster = ClusterId::new(random::uuid_v4()?);
         found(&home, cluster, &new.name, &new.address, new.options.public.clone(), settings)?;
     }
+
     let config = service::start(&home)?;
     if let Some(address) = &new.client_address {
         members::set_client_address(&config, config.name.clone(), address.to_string())?;
@@ -85,6 +86,7 @@ fn check_same(new: &New, config: &Config) -> Outcome {
         print_err("This machine already has that server, so its settings are unchanged.");
         return Ok(());
     }
+
     Err(format!(
         "{} already belongs to the server {} at {}. Choose another --dir, or delete that folder and \
          all its messages",
@@ -141,6 +143,7 @@ pub(super) fn user_links(config: &Config) -> Outcome<String> {
     let mut text =
         format!("\nThe cluster's URL, for terminal clients:\n  {}\n", members::url(config)?);
     members::print_web_advice(config)?;
+
     let web = &config.web;
     if let Some(address) = web.address.as_ref().filter(|_| web.https == Some(Https::Private)) {
         let plain = address.replacen("https://", "", 1);
@@ -154,6 +157,7 @@ pub(super) fn user_links(config: &Config) -> Outcome<String> {
             text += &format!("Give users this fingerprint to compare:\n  {fingerprint}\n");
         }
     }
+
     match control::has_owner(config) {
         Ok(true) => {}
         Ok(false) => text += &owner_instructions(config)?,

@@ -120,6 +120,7 @@ impl ClusterOptions {
         let Some(guests) = &self.guests else { return };
         settings.top.insert("guests".into(), guests.clone().into());
         settings.web.remove("guests");
+
         // A public listener refuses guests anyway, and its own "no" would override the cluster setting.
         if guests == "yes"
             || settings.web_port.is_none() && !settings.own_web.contains_key("trusted_proxies")

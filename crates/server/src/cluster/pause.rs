@@ -45,6 +45,7 @@ pub(super) fn claim(home: &Home, address: &Address) -> Outcome {
             rustix::process::geteuid().as_raw()
         )
     })?;
+
     if lock_within(&file, CLAIM_LIMIT) {
         file.set_len(0)?;
         // A server with a full disk must still start.
@@ -80,6 +81,7 @@ impl Pause {
         if !home.is_served {
             return stop().map(|()| Self(None));
         }
+
         let path = home.dir.join(PAUSE_FILE);
         let create = || -> io::Result<File> {
             let new = tempfile::NamedTempFile::new_in(&home.dir)?;
@@ -88,6 +90,7 @@ impl Pause {
         };
         let file = as_owner_of(&home.dir, create).map_err(FileError::new(&path, "writing"))?;
         stop().inspect_err(|_| drop(fs::remove_file(&path)))?;
+
         // It locks the folder while it sets that up.
         match lock_within(&File::open(&home.dir)?, NOTICE_LIMIT) {
             true => Ok(Self(Some(file))),

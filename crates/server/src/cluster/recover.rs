@@ -94,6 +94,7 @@ pub(crate) fn without_lost(config: &Config, recover: &Recover) -> Outcome {
         }
         None => return Err("name the servers that are permanently lost, as in --lost s2,s3".into()),
     };
+
     let names = names.split([',', ' ']).filter(|name| !name.is_empty());
     let lost = names.map(server_name).collect::<Result<Vec<ServerName>, _>>()?;
     let done = control::roster(config, RosterCommand::Recover { lost }, |line| print_err(line))?;
@@ -112,10 +113,12 @@ pub(crate) fn from_folder(configs: &[PathBuf], recover: &Recover) -> Outcome {
         let data = config.data.display();
         return Err(format!("{data} holds no data; name a backup with --from").into());
     };
+
     confirm(NEW_KEYS_EFFECT)?;
     let pause = Home::of(&config.file)?.as_ref().map(service::halt).transpose()?;
     replace_keys(&config, cluster, recover, None, || Ok(()))?;
     drop(pause);
+
     // As in DIR/servers/s1/server.toml.
     if let Some(dir) =
         config.file.ancestors().nth(3).filter(|dir| Layout::of(dir).client().exists())
@@ -144,6 +147,7 @@ pub(super) fn replace_keys(
     if !recover.no_start {
         address.resolve()?;
     }
+
     let setup = backup.and_then(|backup| Some((backup.setup.as_ref()?, backup.source.server)));
     let restored = setup.filter(|_| !recover.new_keys);
     let mut lineage = match backup {
@@ -153,6 +157,7 @@ pub(super) fn replace_keys(
     if recover.new_keys && !recover.keep_secret {
         theft::retire_secrets(&mut lineage)?;
     }
+
     let roster = roster_file::read(&config.data).ok().flatten();
     let public_name = recover.public.clone().or_else(|| roster?.view.roster.public_name.clone());
     match control::drain(config, DRAIN_LIMIT, OnTimeout::Stop, |_| {}) {
@@ -160,6 +165,7 @@ pub(super) fn replace_keys(
         Err(ControlError::NotRunning { .. }) => {}
         Err(error) => return Err(format!("stop {} first: {error}", config.name).into()),
     }
+
     if address.port != config.listen.port() {
         print_err(format!(
             "warning: {} listens on {}. Unless a router forwards port {}, change `listen` in {}.",
@@ -169,6 +175,7 @@ pub(super) fn replace_keys(
             config.file.display()
         ));
     }
+
     let keys = restored.and_then(|(setup, _)| setup.keys.as_ref());
     let old = restored.and_then(|(setup, disk)| Some((setup.view.as_ref()?, disk)));
     let proof = Some(Secret::new(random::hex_key()?)).filter(|_| recover.site);
@@ -179,6 +186,7 @@ pub(super) fn replace_keys(
         ),
         None => (Authority::generate(cluster)?, token_key_text(cluster, &random::hex_key()?)),
     };
+
     let refounding = Refounding {
         name: config.name.clone(),
         address: address.to_string(),
@@ -192,6 +200,7 @@ pub(super) fn replace_keys(
             new_disk: enrolment::disk_of(proof),
         }),
     };
+
     refounding.write(&config.file, &config.data, || {
         fill()?;
         if !recover.site {
@@ -204,6 +213,7 @@ pub(super) fn replace_keys(
                 has_new_keys: recover.new_keys,
             });
         }
+
         lineage.write(&config.data)?;
         let mut former =
             old.map(|(view, disk)| former_servers(view, disk, proof)).unwrap_or_default();
@@ -220,6 +230,7 @@ pub(super) fn replace_keys(
                 .with_old_keys
                 .extend(others.map(|server| (server.name.clone(), server.addr.clone())));
         }
+
         former.write(&config.data)?;
         let Some(keys) = keys else { return Ok(new_keys::note(&config.data)?) };
         let mut web = keys.web.iter().filter(|(name, _)| WEB_KEY_FILES.contains(&name.as_str()));
@@ -241,6 +252,7 @@ pub(super) fn former_servers(
         proof,
         ..FormerServers::default()
     };
+
     for member in &view.roster.members {
         let address = view.address(member).to_owned();
         match view.site_name(member.disk).filter(|_| view.may_be_away(member.disk)) {
@@ -269,6 +281,7 @@ fn start_server(file: &Path, recover: &Recover) -> Outcome {
             file.display()
         ))?);
     };
+
     let config = service::start(&home)?;
     control::roster(&config, RosterCommand::AwaitReady, |line| print_err(line))?;
     if recover.site {

@@ -83,17 +83,20 @@ impl Refounding {
             roster.id.era = era;
             roster.link_epoch = old.link_epoch.saturating_add(1).max(era.counter);
         }
+
         let view = resumes.map_or_else(|| ClusterView::of(roster), |resumed| resumed.view_with(me));
         as_owner_of(data, || {
             files::create_folder(data, Readable::ByOwner)?;
             let folder = DataDir::reassign(data, &identity)?;
             fill()?;
+
             // A new disk has acknowledged nothing, so it has lost nothing. A damaged database is
             // repaired when the server starts.
             if let Ok(mut database) = store::open_to_read(&folder.database()) {
                 database
                     .commit(&Batch { disk_health: Some(DiskHealth::Sound), ..Batch::default() })?;
             }
+
             folder.save_roster(&StoredRoster::new(authority.roster_key(), view))?;
             let config = config::load(file)?;
             let contents = [

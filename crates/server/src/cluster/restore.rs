@@ -117,6 +117,7 @@ fn check_same_keys(summary: &Summary, is_repeated: bool, is_for_site: bool) -> O
     if unix_ms(SystemTime::now()) < summary.taken_ms {
         return Err(format!("the backup is from {taken}, which this machine's clock has not reached; correct the clock").into());
     }
+
     let authority =
         Authority::load(&keys.authority_certificate, keys.authority_key.reveal())?.fingerprint();
     let name = &summary.source.slot;
@@ -129,10 +130,12 @@ fn check_same_keys(summary: &Summary, is_repeated: bool, is_for_site: bool) -> O
         .into());
     }
     let site_of = |name: &ServerName| setup.site_of(setup.view.as_ref()?.roster.named(name)?.disk);
+
     // A site goes on beside the main site, and is not restored with it.
     let rivals = setup.servers.iter().filter(|server| {
         site_of(&server.name) == site || !is_for_site && site_of(&server.name).is_none()
     });
+
     for server in rivals.filter(|_| !is_repeated) {
         if !matches!(
             enrolment::call(&server.addr, authority, &Request::Inspect, |_| {}),
@@ -146,11 +149,13 @@ fn check_same_keys(summary: &Summary, is_repeated: bool, is_for_site: bool) -> O
             .into());
         }
     }
+
     if is_for_site {
         return Ok(format!(
             "This server takes the place of {name}, with its data from {taken}. When it reaches the main site, the old {name} is removed."
         ));
     }
+
     let mut effect = format!(
         "This server becomes a cluster of one, as it was on {taken}. Logins, tokens and webhooks keep working.\n\
         warning: bans, revocations, password changes and deletions made since then are gone. Repeat them."
@@ -158,6 +163,7 @@ fn check_same_keys(summary: &Summary, is_repeated: bool, is_for_site: bool) -> O
     effect.extend(site.map(|site| {
         format!("\nwarning: this backup is from the site {site}. Unless the main site is lost too, add --site, or the chat splits in two.")
     }));
+
     let former =
         setup.view.iter().map(|view| recover::former_servers(view, summary.source.server, None));
     effect.extend(former.flat_map(|former| former.at_sites).map(|(name, (site, _))| {
@@ -179,6 +185,7 @@ fn server_here(chosen: &ChosenBackup, name: Option<ServerName>) -> Outcome<Optio
     if here.is_some() {
         return Ok(here);
     }
+
     if chosen.is_from_shared_folder {
         return Err(
             "this machine has none of the servers' addresses; give its address with --address"
@@ -212,6 +219,7 @@ impl NewServer {
         let words = ["recover --"].into_iter().chain(recover.options.iter().map(String::as_str));
         let NewOptions { mut options, name } = NewOptions::try_parse_from(words)?;
         let setup = summary.setup.as_ref();
+
         // In a container, the backup may be another server's.
         let variable = |name| std::env::var(name).ok().filter(|_| home.is_served);
         let given = recover.address.clone().or_else(|| super::pause::served_address(home));
@@ -224,19 +232,23 @@ impl NewServer {
                 server_here(chosen, name.clone().or_else(|| config::name_in(&home.config_file())))?
             }
         };
+
         let address = given
             .clone()
             .or_else(|| listed?.addr.parse().ok())
             .ok_or("give this machine's address with --address")?;
+
         // `serve` has the port for as long as it waits.
         if !recover.no_start && !home.is_served {
             address.check_free()?;
         }
+
         options.public = recover
             .public
             .clone()
             .or(options.public)
             .or_else(|| setup?.view.as_ref()?.roster.public_name.clone());
+
         let mut settings = setup.map(|setup| setup.settings.clone()).unwrap_or_default();
         let source = setup.and_then(|setup| {
             setup.servers.iter().find(|server| server.name == summary.source.slot)
@@ -247,10 +259,12 @@ impl NewServer {
         {
             adapt_web(&mut settings.own_web, &source, &address);
         }
+
         if options.hosting().is_some() || settings.web_port.is_none() && settings.own_web.is_empty()
         {
             settings.replace_hosting(options.settings(&address)?);
         }
+
         options.set_guests(&mut settings);
         let name =
             name.or_else(|| Some(listed?.name.clone())).map_or_else(|| server_name("s1"), Ok)?;

@@ -74,6 +74,7 @@ impl Folder {
         if enrol::pending_disk(home)?.is_some() {
             return Ok(Self::Joining);
         }
+
         if !files::exists(&file)? {
             return match data_dir::database(&data).exists() {
                 true => Err(format!(
@@ -84,6 +85,7 @@ impl Folder {
                 false => Ok(Self::Empty),
             };
         }
+
         let config = match config::load(&file) {
             // Only the data is lost.
             Err(_) if data_dir::owner(&data)?.is_none() => return Ok(Self::Joining),
@@ -94,6 +96,7 @@ impl Folder {
         else {
             return Ok(Self::Member);
         };
+
         let roster = &stored.view.roster;
         Ok(if roster.member(disk).is_none() && roster.id.era != stored.member_era {
             Self::Removed
@@ -114,12 +117,14 @@ pub(crate) fn run(serve: Serve) -> Outcome {
     if folder == Folder::Empty {
         serve.check(&home).map_err(arguments::name_variables)?;
     }
+
     let peers = serve.peers()?;
     let is_first_stage = std::env::var_os(CONTINUED).is_none();
     if is_first_stage {
         pause::claim(&home, &serve.address).map_err(|error| format!("CHATTY_DIR: {error}"))?;
         make_private(&home);
     }
+
     // Otherwise `remove` would not last.
     let is_new_instance = serve
         .instance
@@ -128,6 +133,7 @@ pub(crate) fn run(serve: Serve) -> Outcome {
     if folder == Folder::Removed && (serve.rejoin && is_first_stage || is_new_instance) {
         folder = Folder::Joining;
     }
+
     if folder == Folder::Member {
         resume(&serve, &home, peers.clone())?;
         if !pause::is_requested(&home) && Folder::of(&home, &peers.address)? == Folder::Member {
@@ -150,15 +156,18 @@ fn resume(serve: &Serve, home: &Home, mut peers: Peers) -> Outcome {
         }
         peers.is_secret_retired = lineage.is_retired(secret);
     }
+
     apply_options(serve, home, &config::load(&file)?).map_err(arguments::name_variables)?;
     if peers.list.first().is_none_or(|first| *first == peers.address) {
         let config = config::load(&file)?;
         std::thread::spawn(move || log_links(&config));
     }
+
     if let Some(id) = serve.instance.clone() {
         let config = config::load(&file)?;
         std::thread::spawn(move || record_once_linked(&config, &id));
     }
+
     match run::with_peers(&file, Some(peers)) {
         Ok(()) | Err(RunError::Excluded) => Ok(()),
         Err(RunError::Damaged(reason)) => Err(restart::restart(reason).into()),
@@ -211,6 +220,7 @@ fn apply_options(serve: &Serve, home: &Home, config: &Config) -> Outcome {
             .into());
         }
     }
+
     let view = roster_file::read(&config.data)?.map(|stored| stored.view);
     let public = view.as_ref().and_then(|view| view.roster.public_name.clone());
     let name = &config.name;
@@ -220,11 +230,13 @@ fn apply_options(serve: &Serve, home: &Home, config: &Config) -> Outcome {
             "warning: CHATTY_SITE and CHATTY_VOTER only apply to a new server; use `chatty-server set-site {name}`"
         ));
     }
+
     if serve.name.as_ref().is_some_and(|given| given != name) {
         print_err(format!(
             "warning: CHATTY_NAME only applies to a new server; this one stays {name}"
         ));
     }
+
     let allows_guests = config.guests == config::GuestPolicy::Allowed;
     let ignored = [
         ("CHATTY_PUBLIC", "public_name", options.public.is_some() && options.public != public),
@@ -239,6 +251,7 @@ fn apply_options(serve: &Serve, home: &Home, config: &Config) -> Outcome {
             "warning: {variable} only applies to a new cluster; use `chatty-server config set {key}`"
         ));
     }
+
     let applied: Option<ClusterOptions> = StateFile::open(&config.data, HOSTING_FILE).1.flatten();
     if applied != options.hosting() {
         let hosting =
@@ -262,6 +275,7 @@ fn apply_keys(serve: &Serve, home: &Home, config: &Config) -> Outcome {
         ("irc", "listen", serve.irc.as_ref()),
         ("backup", "command", serve.backup_command.as_ref()),
     ];
+
     let changed: Vec<_> = all
         .into_iter()
         .filter(|(section, key, wanted)| {
@@ -273,6 +287,7 @@ fn apply_keys(serve: &Serve, home: &Home, config: &Config) -> Outcome {
     if changed.is_empty() {
         return Ok(());
     }
+
     install::change_keys(home, config, &serve.address, &changed)?;
     let given: Vec<_> =
         all.iter().filter(|(.., value)| value.is_some()).map(|(section, ..)| section).collect();
@@ -290,6 +305,7 @@ fn log_links(config: &Config) {
     if let Err(error) = store_initial_settings(config) {
         tracing::warn!("cannot store the new chat's settings: {error}");
     }
+
     match new::user_links(config) {
         Ok(links) => logging::announce(links),
         Err(error) => tracing::warn!("cannot show the links: {error}"),

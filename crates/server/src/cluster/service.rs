@@ -44,11 +44,13 @@ pub(super) fn prepare(home: &Home) -> Outcome {
             // A server that cannot start is restarted every second, and would see half of its files.
             stop()?;
         }
+
         if User::from_name(NAME)?.is_none() {
             let options =
                 ["--system", "--user-group", "--shell", "/usr/sbin/nologin", "--home-dir"];
             run("useradd", &[&options[..], &[SERVICE_HOME, NAME]].concat())?;
         }
+
         let user = User::from_name(NAME)?.ok_or("the user chatty could not be created")?;
         chown(&home.dir, Some(user.uid.as_raw()), Some(user.gid.as_raw()))
             .map_err(FileError::new(&home.dir, "changing the owner"))?;
@@ -75,6 +77,7 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
     if let Some(config) = running(home) {
         return Ok(config);
     }
+
     let config = config::load(&home.config_file())?;
     let log = home.dir.join("log");
     let (mut child, where_to_look) = match (home.is_served, home.is_service) {
@@ -82,6 +85,7 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
         (false, true) => (start_service().map(|()| None)?, format!("journalctl -u {NAME}")),
         (false, false) => (Some(spawn(home, &log)?), log.display().to_string()),
     };
+
     let name = &config.name;
     let began = Instant::now();
     while control::listen_address(&config).is_err() {
@@ -97,6 +101,7 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
         }
         std::thread::sleep(Duration::from_millis(20));
     }
+
     warn_of_quick_build();
     print_err(match home.is_service {
         false if home.is_served => format!("Started {name}."),

@@ -50,9 +50,11 @@ pub(super) fn print_checklist(config: &Config, keeps_secret: bool) -> Outcome {
     {
         steps.push(HOW_TO_REPLACE_SECRET.to_owned());
     }
+
     for name in FormerServers::read(&config.data).with_old_keys.keys() {
         steps.push(format!("Run `chatty-server join` on {name}. If it is stolen or gone, run `chatty-server remove {name}` here."));
     }
+
     let listed = control::settings(config, SettingsCommand::List).ok();
     let rows: Option<Vec<SettingRow>> = listed.and_then(|text| serde_json::from_str(&text).ok());
     for (key, step) in STEPS {
@@ -66,9 +68,11 @@ pub(super) fn print_checklist(config: &Config, keeps_secret: bool) -> Outcome {
             Some(_) => {}
         }
     }
+
     if config.web.https.is_some() {
         steps.push("Revoke the web app's old certificate, or remove its old private root from all devices.".into());
     }
+
     steps.push(
         "Replace the tokens of apps, and create API tokens, webhooks and invitations again.".into(),
     );

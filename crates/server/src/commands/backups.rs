@@ -18,6 +18,7 @@ pub(super) fn backup(config: &Path, out: &Path, with_keys: bool) -> Outcome {
             "warning: this backup has the keys, so it is worth the whole cluster. Keep it secret, or encrypt it.",
         );
     }
+
     if summary.missing_files > 0 {
         print_err(format!(
             "warning: files that are incomplete or damaged on this server are not in the backup ({} of {}). They \
@@ -26,6 +27,7 @@ pub(super) fn backup(config: &Path, out: &Path, with_keys: bool) -> Outcome {
             summary.files + summary.missing_files
         ));
     }
+
     let summary =
         format!("{}: {}, {} bytes", out.name().display(), summary.contents(), summary.bytes);
     if out.is_standard_output() {
@@ -58,6 +60,7 @@ pub(super) fn verify(file: &Path) -> Outcome {
             summary.missing_files
         ));
     }
+
     let keys = if summary.has_keys() { "with" } else { "without" };
     Ok(print_out(format!(
         "The backup is intact: {} from {}, taken on {}, {keys} the keys.",

@@ -453,6 +453,7 @@ fn parse() -> Cli {
         Cli::try_parse_from(std::env::args_os().chain(flags))
             .map_err(|error| arguments::name_variables(error.into()))
     });
+
     parsed.unwrap_or_else(|error| {
         print_err(format!(
             "chatty-server: {}",
@@ -467,6 +468,7 @@ pub fn main() -> ExitCode {
     let Err(error) = execute(parse().command) else { return ExitCode::SUCCESS };
     let line = logging::json_line("ERROR", &error.to_string());
     print_err(line.unwrap_or_else(|| format!("chatty-server: {error}")));
+
     match error.downcast_ref() {
         Some(RunError::Excluded) => ExitCode::from(EXCLUDED),
         Some(RunError::Check(check::CheckError::Config(_)))
@@ -566,10 +568,12 @@ fn init(args: Init) -> CommandResult {
         summary += &format!("{} at {}: {}\n", server.name, server.addr, config.display());
     }
     let printed = print_out(summary + &cluster.url());
+
     // This goes to standard error, because scripts expect the URL as the last line of standard
     // output.
     let program = std::env::args_os().next().unwrap_or_else(|| "chatty-server".into());
     print_err(format!("\n{}", init::next_steps(&cluster, Path::new(&program))));
+
     // The link is secret, and piped standard output may be stored somewhere.
     cluster.print_owner_link(&mut std::io::stderr());
     // Report a write error only now, because the link is printed just once.
@@ -600,6 +604,7 @@ fn check(config: &Path) -> CommandResult {
             days => format!("is valid for {days} more days"),
         };
     print_out(format!("{}: good; its certificate {validity}", config.name))?;
+
     let keys = config::FileKeys::read(&config);
     for line in [
         keys.overridden(&stored_settings::read(&config)),
@@ -610,6 +615,7 @@ fn check(config: &Path) -> CommandResult {
     {
         print_out(format!("{}: {line}", config.name))?;
     }
+
     for web_problem in check::web_problems(&config) {
         print_out(format!("{}: web app: {web_problem}", config.name))?;
     }

@@ -81,6 +81,7 @@ impl SetupOptions {
             (EMAIL_SECURITY, self.security),
             (EMAIL_CA, read_file(self.ca_file, read_certificates)?),
         ];
+
         let changes =
             values.map(|(setting, value)| SettingChange { key: setting.key.into(), value });
         let password = read_file(self.password_file, |file| read_secret(file, "password"))?;

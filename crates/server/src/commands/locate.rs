@@ -36,6 +36,7 @@ impl OneServer {
         if let Some(file) = self.config.or(self.dir.map(|dir| dir.join("server.toml"))) {
             return Ok(file);
         }
+
         let found: Vec<PathBuf> =
             home::usual_folders().iter().flat_map(|dir| home::configs_in(dir)).collect();
         match <[PathBuf; 1]>::try_from(found) {

@@ -90,10 +90,12 @@ fn change(target: Target, mut value: Option<String>) -> Outcome {
             if is_email { "`chatty-server email setup`".into() } else { setting.kind.expected() };
         return Err(format!("{}: use {command}", setting.key).into());
     }
+
     let unitless = value.as_ref().filter(|_| matches!(setting.kind, Kind::Size(_)));
     if let Some(warning) = unitless.and_then(|value| size_warning(setting.key, value)) {
         print_err(format!("warning: {warning}"));
     }
+
     let change = SettingChange {
         key: target.key,
         value: value.map(|value| setting.parse(&value)).transpose()?,

@@ -99,6 +99,7 @@ impl SetupOptions {
             (SSO_CA, read_file(self.ca_file, read_certificates)?),
         ];
         values.retain(|(_, value)| value.is_some());
+
         let list = |items: Vec<String>| {
             let escaped: Vec<_> = items.iter().map(|item| item.replace(',', "\\,")).collect();
             (!escaped.is_empty()).then(|| escaped.join(","))
@@ -111,6 +112,7 @@ impl SetupOptions {
         if admission.iter().any(|(_, value)| value.is_some()) {
             values.extend(admission);
         }
+
         let changes = values
             .into_iter()
             .map(|(setting, value)| SettingChange { key: setting.key.into(), value });
@@ -134,6 +136,7 @@ pub(super) fn read_secret(file: &Path, what: &str) -> Outcome<Secret> {
     if is_stdin && io::stdin().is_terminal() {
         print_err(format!("Paste the {what}, and press Enter:"));
     }
+
     let input: Box<dyn Read> =
         if is_stdin { Box::new(io::stdin()) } else { Box::new(File::open(file)?) };
     let mut line = String::new();
@@ -154,6 +157,7 @@ pub(super) fn read_certificates(file: &Path) -> Outcome<String> {
         encoded.push(STANDARD.encode(&certificate));
         RootCertStore::empty().add(certificate)?;
     }
+
     Ok(SSO_CA
         .kind
         .normalize(&encoded.join(","))

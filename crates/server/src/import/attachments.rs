@@ -26,6 +26,7 @@ impl CheckedFile {
         if file.size > FILE_BYTES_MAX {
             return Err("files can't be larger than 8 GiB".into());
         }
+
         let mut hashes = Vec::new();
         let mut head = Vec::new();
         let hash = |index, piece: Vec<u8>| {
@@ -39,6 +40,7 @@ impl CheckedFile {
         read.map_err(|error| error.to_string())?;
         let hashes = PieceHashes::from_iter(hashes);
         let mut attachment = Attachment::new(&file.name, file.size, &head, &hashes);
+
         // The first bytes don't tell a voice message from a video.
         if let Some(media_type) = &file.media_type {
             let sniffed = std::mem::replace(&mut attachment.media_type, media_type.clone());
@@ -46,10 +48,12 @@ impl CheckedFile {
                 attachment.media_type = sniffed;
             }
         }
+
         let found = blake3::Hash::from_bytes(attachment.hash).to_hex();
         if file.hash.as_ref().is_some_and(|hash| !hash.eq_ignore_ascii_case(&found)) {
             return Err(format!("{path} doesn't match its hash"));
         }
+
         let size = file.width.zip(file.height).filter(|(width, height)| *width > 0 && *height > 0);
         attachment.dimensions = size.map(|(width, height)| Dimensions { width, height });
         let mut thumbnail = file.thumbnail.as_ref().and_then(|path| {
@@ -64,6 +68,7 @@ impl CheckedFile {
             attachment.dimensions = preview.dimensions.or(attachment.dimensions);
             thumbnail = preview.thumbnail;
         }
+
         attachment.thumbnail = thumbnail.as_deref().and_then(Thumbnail::of);
         let thumbnail = thumbnail.filter(|_| attachment.thumbnail.is_some());
         Ok(Self { attachment, path: path.to_owned(), hashes, thumbnail })

@@ -109,14 +109,17 @@ fn open(
             "--source is only for Mattermost, because other exports name their source".into()
         );
     }
+
     if args.downloads.download_files && format != Format::Slack {
         return Err(
             "--download-files is only for Slack, because other exports contain their files".into(),
         );
     }
+
     let downloader = Downloader::new(&args.downloads, &args.path)?;
     let mut limits = Limits::default();
     limits.expanded_bytes = args.max_expanded.unwrap_or(limits.expanded_bytes);
+
     let options = Options {
         limits,
         selection: Selection {
@@ -128,6 +131,7 @@ fn open(
         temporary_folder: Some(config.data.clone()).filter(|folder| folder.is_dir()),
         download_cache: downloader.as_ref().map(|downloader| downloader.folder.clone()),
     };
+
     let read = || {
         bar.set_message("Reading the export");
         Archive::open_with(&args.path, format, &options).map_err(|error| match error {
@@ -135,6 +139,7 @@ fn open(
             _ => error.to_string(),
         })
     };
+
     let archive = read()?;
     let mut missing = Tally::default();
     let downloads = &archive.catalog().downloads;
@@ -171,6 +176,7 @@ fn import(
                       back deleted messages; import it into a new cluster, or restore a backup instead";
         return Err(reason.into());
     }
+
     let mut run = ImportRun {
         archive: &archive,
         server: Connection::new(stream, bar),
@@ -181,6 +187,7 @@ fn import(
         source: &archive.catalog().source,
         rooms: RoomLimits::default(),
     };
+
     run.summary.notes.merge(&not_downloaded);
     run.execute().map_err(|cause| match args.dry_run {
         true => cause.to_string(),
@@ -210,6 +217,7 @@ impl<'a> ImportRun<'a> {
         let source = catalog.source.clone();
         let is_dry_run = self.is_dry_run;
         self.server.call(&Request::Begin { version: VERSION, source, is_dry_run })?;
+
         let existing = self.choose_source()?;
         let source = self.source;
         let is_repair = self.is_repair;
@@ -218,6 +226,7 @@ impl<'a> ImportRun<'a> {
         users::send(archive, &mut self.server, &mut self.summary)?;
         let mut rooms: Vec<_> = catalog.rooms.values().collect();
         rooms.sort_by_key(|room| convert_kind(room.kind));
+
         // Version 0.2.0 created these too, without marking them as direct.
         let empty = catalog.empty_direct_rooms.iter();
         rooms.extend(empty.filter(|room| existing.contains(&RoomId::imported(source, &room.id))));
@@ -226,6 +235,7 @@ impl<'a> ImportRun<'a> {
         server.call(&Request::Sync)?;
         StateSender { server, summary }.set_up_rooms(archive, source)?;
         StateSender { server, summary }.add_emoji(archive)?;
+
         let pins =
             MessageSender::new(archive, server, summary, mem::take(rooms)).send_all(source)?;
         server.call(&Request::Sync)?;
@@ -249,6 +259,7 @@ impl<'a> ImportRun<'a> {
                     _ => return Err(unexpected()),
                 }
             }
+
             if existing.len() > most.len() {
                 self.source = source.as_str();
                 most = existing;
@@ -263,6 +274,7 @@ impl<'a> ImportRun<'a> {
             ImportedRoom::new(room.id.clone(), convert_kind(room.kind), room.name.clone());
         new.topic = room.topic.clone();
         new.owner = room.owner.clone();
+
         let members = room.members.iter().filter_map(|id| catalog.users.get(id));
         new.members = members.map(users::without_profile).collect();
         let is_closed = self.archive.is_in_closed_team(&room.id);
@@ -270,6 +282,7 @@ impl<'a> ImportRun<'a> {
             new.kind = ImportedRoomKind::Public;
         }
         let mut response = self.server.call(&Request::Room(new.clone()))?;
+
         // An earlier import has made it public, and that decision stays.
         let is_skipped = |response: &Response| {
             matches!(response, Response::Room { outcome: RoomOutcome::Skipped(_), .. })
@@ -278,6 +291,7 @@ impl<'a> ImportRun<'a> {
             new.kind = ImportedRoomKind::Public;
             response = self.server.call(&Request::Room(new.clone()))?;
         }
+
         let Response::Room { outcome, capacity } = response else { return Err(unexpected()) };
         let note = match (is_closed, new.kind, &outcome) {
             (true, ImportedRoomKind::Private, RoomOutcome::Created(_)) => Some(
@@ -290,6 +304,7 @@ impl<'a> ImportRun<'a> {
             }
             _ => None,
         };
+
         note.into_iter().for_each(|note| self.summary.notes.add(note, || room.name.clone()));
         if is_closed && new.kind == ImportedRoomKind::Public {
             self.summary.kept_public.insert(&room.id);
@@ -297,6 +312,7 @@ impl<'a> ImportRun<'a> {
         if let RoomOutcome::Skipped(reason) = &outcome {
             self.rooms.skipped.insert(&room.id, reason.clone());
         }
+
         self.rooms
             .capacities
             .extend(capacity.map(|capacity| (RoomId::imported(self.source, &room.id), capacity)));

@@ -42,6 +42,7 @@ pub(super) fn notes(
                 }
             }
         }
+
         let vote = |voter: &String| {
             let note = MessageNote::Vote(choices.remove(voter)?, 0);
             Some(ImportedNote {
@@ -53,6 +54,7 @@ pub(super) fn notes(
         notes.extend(votes.iter().flatten().filter_map(vote).take(REACTIONS_MAX));
         notes.extend(closed.then(|| by_author(MessageNote::Close)));
     }
+
     if let Some(page) = &additions.preview
         && message.text.contains(&page.link)
     {
@@ -103,6 +105,7 @@ pub(super) fn mark(
             }
         }
     };
+
     if kind == Kind::Call && form == Kind::Call {
         let text = call::announcement(links.web_address(), message.identity.room);
         let ended = call::Ending::split(&message.text).map(|(_, ending)| ending.added_to(&text));

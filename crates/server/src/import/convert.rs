@@ -114,11 +114,13 @@ impl Converted {
             self.name_file(record);
             return Ok(());
         };
+
         let file =
             CheckedFile::read(archive, record, path).inspect_err(|_| self.name_file(record))?;
         if record.thumbnail.is_some() && file.attachment.thumbnail.is_none() {
             self.losses.push("a thumbnail is missing or too large, so it is left out");
         }
+
         self.message.extras.file = Some(Box::new(file.attachment.clone()));
         self.file = Some(file);
         Ok(())

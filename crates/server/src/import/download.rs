@@ -56,6 +56,7 @@ impl Downloader {
         if !args.download_files {
             return Ok(None);
         }
+
         let token = match &args.slack_token_file {
             Some(path) => Some(read_token(path)?),
             None => std::env::var(TOKEN_VARIABLE).ok().filter(|token| !token.is_empty()),
@@ -104,6 +105,7 @@ async fn download_all(
     if let Err(fs::TryLockError::WouldBlock) = lock.try_lock() {
         return Err(io::Error::other("another import is downloading there"));
     }
+
     let results = stream::iter(downloads).map(|(key, download)| async move {
         (download, client.save(download, &folder.join(key)).await)
     });
@@ -112,6 +114,7 @@ async fn download_all(
     let mut list = String::new();
     let list_path = folder.join(FAILURES_FILE);
     bar.set_message("Downloading files");
+
     while let Some((index, (download, result))) = results.next().await {
         bar.set_message(format!("Downloading files: {}/{}", index + 1, downloads.len()));
         let error = match result {

@@ -124,6 +124,7 @@ impl Links {
             else {
                 continue;
             };
+
             let target = format!("#message/{room}/{account}/{mid}");
             let link = if before.ends_with("](") {
                 target

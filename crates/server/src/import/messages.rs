@@ -65,6 +65,7 @@ impl<'a, 'run> MessageSender<'a, 'run> {
         let Response::WebAddress(web_address) = self.server.call(&Request::WebAddress)? else {
             return Err(unexpected());
         };
+
         let mut links = Links::find(archive, web_address)?;
         let mut batch = Vec::new();
         let mut bytes = 0;
@@ -72,16 +73,19 @@ impl<'a, 'run> MessageSender<'a, 'run> {
         while let Some(next) = records.next_with_additions() {
             let (record, additions) = next.map_err(|error| io::Error::other(error.to_string()))?;
             self.server.bar.inc(1);
+
             // The parts of a message share a batch, so that none is taken for a later addition.
             if bytes >= BATCH_BYTES && record.part_of.is_none() {
                 self.send_batch(mem::take(&mut batch))?;
                 bytes = 0;
             }
+
             let mut converted = converter.convert(&record, &additions);
             if let Some(reason) = self.rooms.skipped.get(record.room.as_str()) {
                 self.summary.skipped.add(reason, || converted.location);
                 continue;
             }
+
             if let Some(file) = &record.file
                 && let Err(error) = converted.attach(archive, file)
             {
@@ -92,6 +96,7 @@ impl<'a, 'run> MessageSender<'a, 'run> {
                 }
                 self.summary.notes.add("file left out: it is missing or damaged", example);
             }
+
             threads.link(self.server, &record, &mut converted)?;
             links.observe(&record, converted.message.identity);
             links.rewrite(&mut converted.message.text);
@@ -125,6 +130,7 @@ impl<'a, 'run> MessageSender<'a, 'run> {
                 None => {}
             }
         }
+
         if let Some(((carrier, outcome), file)) = report.file.zip(file) {
             if self.summary.is_dry_run {
                 self.summary.files += u64::from(outcome == ImportOutcome::Added);
@@ -132,6 +138,7 @@ impl<'a, 'run> MessageSender<'a, 'run> {
                 self.uploads.push((carrier, file));
             }
         }
+
         // A deleted message keeps its place, so that the same ones fit the limit in every run.
         if is_pinned && (report.outcome.is_stored() || report.outcome == ImportOutcome::Deleted) {
             self.pins.entry(room).or_default().push((message.identity, location));

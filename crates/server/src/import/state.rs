@@ -38,6 +38,7 @@ impl StateSender<'_, '_> {
             if matches!(outcome, RoomOutcome::Skipped(_)) {
                 continue;
             }
+
             let id = RoomId::imported(source, &room.id);
             let can_be_default = room.kind == record::RoomKind::Public && !room.archived;
             let flags = [
@@ -98,6 +99,7 @@ impl StateSender<'_, '_> {
         let Response::State(outcomes) = self.server.call(&request)? else {
             return Err(unexpected());
         };
+
         for ((state, label), outcome) in all.iter().zip(outcomes) {
             match (state, outcome) {
                 (_, StateOutcome::Present) => {}

@@ -73,6 +73,7 @@ impl<'a> Summary<'a> {
             ImportOutcome::Present => self.present += 1,
             outcome => return self.skipped.add(skip_reason(outcome), || example(outcome)),
         }
+
         if let Some((_, outcome)) = report.file.as_ref().filter(|(_, outcome)| !outcome.is_stored())
         {
             let reason = match outcome {
@@ -81,6 +82,7 @@ impl<'a> Summary<'a> {
             };
             self.notes.add(&format!("file left out: {reason}"), || example(outcome));
         }
+
         self.repaired += u64::from(report.is_repaired);
         for difference in &report.unrepaired {
             self.notes.add(unrepaired_note(*difference), || location.to_owned());
@@ -108,6 +110,7 @@ impl<'a> Summary<'a> {
                 json!({ "reason": reason, "count": count, "example": example })
             }).collect::<Vec<_>>()
         };
+
         let rooms = self.rooms.iter().map(|(room, outcome)| {
             let (status, name, reason) = match outcome {
                 RoomOutcome::Created(name) => ("created", Some(name), None),
@@ -119,6 +122,7 @@ impl<'a> Summary<'a> {
                 "status": status, "name": name, "reason": reason,
             })
         });
+
         json!({
             "dry_run": self.is_dry_run,
             "source": self.source,
@@ -145,6 +149,7 @@ impl<'a> Summary<'a> {
         let is_new = |(_, outcome): &&(_, RoomOutcome)| matches!(outcome, RoomOutcome::Created(_));
         let new = self.rooms.iter().filter(is_new).count();
         writeln!(f, "Rooms: {} ({new} new)", self.rooms.len())?;
+
         for (room, outcome) in &self.rooms {
             let original = printable(if room.name.is_empty() { &room.id } else { &room.name });
             match outcome {
@@ -210,6 +215,7 @@ impl fmt::Display for Summary<'_> {
             0 => writeln!(f, "Messages: {}", catalog.entries)?,
             more => writeln!(f, "Messages: {}, and {more} more from splitting", catalog.entries)?,
         }
+
         let verb = if self.is_dry_run { "to import" } else { "imported" };
         writeln!(f, "{:>7} {verb}", self.imported)?;
         writeln!(f, "{:>7} already present", self.present)?;
@@ -219,6 +225,7 @@ impl fmt::Display for Summary<'_> {
             let verb = if self.is_dry_run { "to repair" } else { "repaired" };
             writeln!(f, "Messages {verb}: {}", self.repaired)?;
         }
+
         let counts = [
             ("Files", self.files),
             ("Pins", self.pins),
@@ -228,10 +235,12 @@ impl fmt::Display for Summary<'_> {
         for (label, count) in counts.into_iter().filter(|(_, count)| *count > 0) {
             writeln!(f, "{label} {verb}: {count}")?;
         }
+
         if catalog.notes.total() + self.notes.total() > 0 {
             writeln!(f, "Notes:")?;
             write_tallies(f, [&catalog.notes, &self.notes])?;
         }
+
         if self.over_retention > 0 {
             let count = self.over_retention;
             writeln!(
@@ -239,6 +248,7 @@ impl fmt::Display for Summary<'_> {
                 "Retention limits the number of messages, and will delete the oldest {count}."
             )?;
         }
+
         f.write_str(if self.is_dry_run {
             "This was a dry run, so nothing has changed."
         } else {

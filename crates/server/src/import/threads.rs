@@ -52,6 +52,7 @@ impl<'a> Threads<'a> {
                 message.part_of.iter_mut().for_each(|first| first.account = former);
             }
         }
+
         if let Some(root) = record.thread.as_ref().or(record.reply_to.as_ref()) {
             let thread = self.find(server, &record.room, root)?.unwrap_or_else(|| {
                 converted
@@ -65,6 +66,7 @@ impl<'a> Threads<'a> {
             message.extras.reply = Some(reply);
             message.is_thread_only = record.thread_only;
         }
+
         if self.archive.is_replied_to(&record.room, &record.id) {
             let reply = Reply::to(message.identity.into(), message.extras.reply);
             self.parents.insert(hash(&record.room, &record.id), reply);
@@ -95,6 +97,7 @@ impl<'a> Threads<'a> {
         if let Some(stored) = self.find_stored(server, key)? {
             return Ok(Some(Reply::to(stored, None)));
         }
+
         let later = self
             .archive
             .read_parent(room, id)
@@ -131,6 +134,7 @@ impl<'a> Threads<'a> {
             else {
                 return Err(unexpected());
             };
+
             let messages = messages.into_iter().filter(|message| rooms.contains(&message.room));
             stored.extend(messages.map(MessageRef::from));
             after = next;

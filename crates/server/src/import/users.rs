@@ -29,22 +29,26 @@ pub(super) fn send(
             Ok(photo) => user.photo = photo,
             Err(reason) => note(&format!("photo left out: {reason}")),
         }
+
         if user.has_invalid_field() {
             note(
                 "full name, title, time zone or email address left out: it is invalid or too long",
             );
         }
+
         let has_profile = user != without_profile(record);
         user.is_external = archive.is_guest(&record.id);
         let Response::User { is_new, stores_profile } = server.call(&Request::User(user))? else {
             return Err(unexpected());
         };
+
         if has_profile && !stores_profile {
             note("profile left out: upgrade all servers and import again");
         }
         summary.new_users += u64::from(is_new);
         is_upgraded &= stores_profile;
     }
+
     for room in archive.catalog().rooms.values() {
         if room.kind == record::RoomKind::Direct && !is_upgraded {
             let loss = "direct conversation shown as a room: upgrade all servers and import again";

@@ -54,6 +54,7 @@ pub(crate) fn remove(dir: Option<&Path>, name: &ServerName) -> Outcome {
     if cluster.servers.len() == 1 {
         return Err(format!("{name} is the only server; add another one first").into());
     }
+
     let mut cluster = adopted(dir)?;
     if refresh(&mut cluster, |_| {})?.roster.named(name).is_some() {
         members::remove(&linked(&cluster)?, name)?;
@@ -61,6 +62,7 @@ pub(crate) fn remove(dir: Option<&Path>, name: &ServerName) -> Outcome {
         print_out(format!("{name} has been removed."))?;
     }
     refresh(&mut cluster, |listed| listed.retain(|server| server.name != *name))?;
+
     // A paused server has not heard of its removal, and `down` would no longer find it.
     if let Some(process) = Process::of(&cluster.layout.server(name).config()) {
         process.signal(name.as_str(), Signal::TERM)?;
@@ -126,15 +128,18 @@ fn refresh(cluster: &mut Cluster, edit: impl FnOnce(&mut Vec<ServerAddr>)) -> Ou
                 adoption.learn(&stored.view);
             }
         }
+
         if adoption != saved {
             adoption.save(&layout)?;
         }
+
         *cluster = init::open(dir)?;
         let mut listed = cluster.servers.clone();
         edit(&mut listed);
         listed.retain(|server| {
             adoption.view.roster.named(&server.name).is_some() || is_empty(&layout, &server.name)
         });
+
         for member in adoption.view.servers() {
             match listed.iter_mut().find(|server| server.name == member.name) {
                 Some(server) => *server = member,
@@ -182,6 +187,7 @@ fn linked(cluster: &Cluster) -> Outcome<Vec<Config>> {
     if running.servers.is_empty() {
         return Err("this needs a majority of the servers, but none is running; start them".into());
     }
+
     start(&running, "the running servers are linked to each other", status::all_ready)?;
     running.servers.iter().map(|server| Ok(config::load(&file(server))?)).collect()
 }
@@ -195,6 +201,7 @@ pub(super) fn join_empty(cluster: &mut Cluster, server: &ServerAddr) -> Outcome 
         // Another command was faster.
         return Ok(());
     }
+
     let roster = refresh(cluster, |_| {})?.roster;
     let is_wiped = |member: &&Member| is_empty(&layout, &member.name);
     let wiped: Vec<&Member> = roster.members.iter().filter(is_wiped).collect();

@@ -32,6 +32,7 @@ pub(super) fn lead_with_owner_link(cluster: &Cluster) -> bool {
             Ok(true) | Err(_) => return false,
         }
     }
+
     let is_printed = cluster.print_new_owner_link(&mut std::io::stderr());
     print_err(if is_printed {
         "The `Open:` address below doesn't make you the owner.\n"
@@ -69,12 +70,14 @@ pub(super) fn next_steps(cluster: &Cluster, dir: Option<&Path>) -> String {
     if let Some(page) = web_address(cluster) {
         text += &format!("Open: {page}\n");
     }
+
     let irc = irc_addresses(cluster);
     if !irc.is_empty() {
         text += &format!("IRC:  {}\n", irc.join(" "));
     }
     let program = std::env::args_os().next().map_or("chatty-server".into(), PathBuf::from);
     let folder = quoted(cluster.layout.dir());
+
     // Without a folder, both programs use the same defaults, but `chatty` checks its environment
     // first.
     let is_named = dir.is_some() || std::env::var_os("CHATTY_CLUSTER").is_some();

@@ -115,6 +115,7 @@ fn config_of(line: &[u8]) -> Option<&Path> {
     if words.next()? != b"run" {
         return None;
     }
+
     let mut words = words.skip_while(|word| !word.starts_with(b"--config"));
     let file = match words.next()?.strip_prefix(b"--config=") {
         Some(file) => file,

@@ -126,9 +126,11 @@ fn find_or_start(layout: &Layout, name: &ServerName) -> Result<State, UpError> {
         }
         return Ok(State::Found(process));
     }
+
     let config = config::load(&file)?;
     wait_for_release(&config);
     adopt_stopped(layout, &config)?;
+
     let log = home.dir.join(LOG);
     let opened = as_owner_of(&home.dir, || open_log(&log));
     let (out, log_from) = opened.map_err(FileError::new(&log, "opening"))?;
@@ -175,6 +177,7 @@ fn finish_wipe(layout: &Layout, name: &ServerName) -> Result<(), UpError> {
     if !wiped.exists() {
         return Ok(());
     }
+
     let dir = layout.dir();
     as_owner_of(dir, || -> Result<(), UpError> {
         let _guard = lock_file(dir, File::open(dir))?;

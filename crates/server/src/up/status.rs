@@ -72,11 +72,13 @@ async fn query_concurrently(cluster: &Cluster) -> Result<Vec<Option<ServerStatus
             answer.ok().flatten()
         }));
     }
+
     let mut seen = Vec::new();
     for answer in requests {
         seen.push(answer.await.ok().flatten());
     }
     endpoint.close("");
+
     // Servers that miss the close will time out.
     let _ = endpoint.wait_idle(CLOSE_LIMIT).await;
     Ok(seen)
@@ -90,6 +92,7 @@ async fn query(endpoint: &Endpoint, trust: &Trust, addr: &str) -> Option<ServerS
     let request = Request::Status(Plain { request: RequestId(1) });
     let mut body = Vec::new();
     request.encode_body(&mut body);
+
     loop {
         writer.push(request.kind(), |to| to.put_slice(&body)).ok()?;
         writer.flush().await.ok()?;

@@ -28,6 +28,7 @@ pub(super) fn back_up<T: FnMut(Vec<u8>) -> bool>(
     if !to.put(&Record::File { message, attachment: attachment.clone() }) {
         return Ok(false);
     }
+
     let file = folder.open_verified(&message, &attachment);
     Ok(file.and_then(|file| copy_parts(&file, &attachment, to)).unwrap_or_else(|error| {
         if error.kind() != ErrorKind::NotFound {

@@ -60,6 +60,7 @@ impl Destination {
             }
             _ => return Ok(Self { path: files::follow_links(name)?, kind: Kind::RegularFile }),
         };
+
         if matches!(&kind, Kind::StandardOutput(to) | Kind::Stream(to) if to.is_terminal()) {
             return refuse("it is a terminal; redirect the backup to a file or a pipe");
         }
@@ -89,6 +90,7 @@ impl Destination {
         ];
         let is_needed =
             needed.iter().any(|path| path.canonicalize().is_ok_and(|path| out.starts_with(path)));
+
         // Earlier backups may be in the data folder.
         if is_needed && read_head(out).is_none() {
             let reason = "it is one of the server's own files; name another";
@@ -135,6 +137,7 @@ fn replace(
             renamed.map_err(FileError::new(out, "renaming"))?;
             Ok(summary)
         });
+
     if created.is_err() {
         // An incomplete backup is useless.
         let _ = fs::remove_file(&part);

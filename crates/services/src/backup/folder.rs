@@ -49,6 +49,7 @@ pub fn histories(backups: &[FoundBackup]) -> Vec<Vec<&FoundBackup>> {
             None => histories.push(vec![backup]),
         }
     }
+
     for history in &mut histories {
         // A server that is cut off goes on saving new backups of old data.
         let linked = history
@@ -81,6 +82,7 @@ pub(super) fn read_head(file: PathBuf) -> Option<FoundBackup> {
         .read_exact(&mut magic)
         .ok()
         .filter(|()| magic == *MAGIC || OLDER_MAGIC.contains(&&magic))?;
+
     let mut next = || {
         let mut length = [0; 4];
         let mut bytes = Vec::new();
@@ -89,6 +91,7 @@ pub(super) fn read_head(file: PathBuf) -> Option<FoundBackup> {
         (&mut opened).take(length.into()).read_to_end(&mut bytes).ok()?;
         postcard::from_bytes::<Record>(&bytes).ok()
     };
+
     let Record::Head { source, taken_ms, .. } = next()? else { return None };
     let setup = match next() {
         Some(Record::Setup(text)) => serde_json::from_str::<Setup>(&text).ok(),

@@ -144,6 +144,7 @@ pub(super) fn lost_files(new: &Path, earlier: &Path) -> Result<Vec<String>, Back
         Ok(())
     })?;
     let mut lost = Vec::new();
+
     // A damaged backup still has what precedes the damage.
     _ = scan(earlier, open(earlier)?, |content| {
         if let Content::FilePart(part) = content
@@ -177,6 +178,7 @@ fn scan_records<R: Read>(
     };
     let mut servers: BTreeSet<ServerId> = holders.iter().map(|(_, server, _)| *server).collect();
     servers.insert(source.server);
+
     let mut heads: BTreeMap<Log, ChainVerifier> = BTreeMap::new();
     let mut setup = None;
     let mut count = 0_u64;
@@ -191,6 +193,7 @@ fn scan_records<R: Read>(
                 if events.is_empty() || base != walk.next {
                     return Err(from.damaged("part of a log is missing"));
                 }
+
                 for event in events {
                     let Some(entry) = walk.follow(log, event) else {
                         return Err(from.damaged("an event is missing"));
@@ -200,9 +203,11 @@ fn scan_records<R: Read>(
                     }
                     entries.push(entry);
                 }
+
                 if walk.chain != chain {
                     return Err(from.damaged("events do not match their hash chain"));
                 }
+
                 count += entries.len() as u64;
                 take(Content::Events(entries))?;
             }
@@ -223,6 +228,7 @@ fn scan_records<R: Read>(
                 if !from.is_at_end()? {
                     return Err(from.damaged("unexpected data after the end"));
                 }
+
                 let logs = heads.len();
                 let bytes = from.at;
                 return Ok(Summary {
@@ -268,10 +274,12 @@ fn scan_file<R: Read>(
             Some(_) => return Err(from.damaged("part of an attachment is missing")),
             None => return Err(from.truncated()),
         }
+
         let mut bytes = vec![0; attachment.part_len(part).unwrap_or(0)];
         if from.fill(&mut bytes)? != bytes.len() {
             return Err(from.truncated());
         }
+
         if part == Part::Hashes {
             hashes = PieceHashes::verified(attachment, &bytes);
         }
@@ -312,14 +320,17 @@ impl<R: Read> RecordReader<R> {
             4 => {}
             _ => return Err(self.truncated()),
         }
+
         let length = u32::from_be_bytes(length);
         if length > RECORD_BYTES_MAX {
             return Err(self.damaged("a record is too long"));
         }
+
         let mut body = vec![0; length as usize];
         if self.fill(&mut body)? != body.len() {
             return Err(self.truncated());
         }
+
         match postcard::take_from_bytes(&body) {
             Ok((record, [])) => Ok(Some(record)),
             _ => Err(self.damaged("a record does not parse")),
@@ -336,6 +347,7 @@ impl<R: Read> RecordReader<R> {
                 Err(error) => return Err(FileError::new(&self.file, "reading")(error).into()),
             }
         }
+
         self.hasher.update(to.get(..filled).unwrap_or_default());
         self.at += filled as u64;
         Ok(filled)

@@ -49,6 +49,7 @@ pub(crate) async fn run(config: Config, status: watch::Sender<BackupStatus>) {
     let (mut state_file, mut copied) = StateFile::open::<Job>(&config.data, STATE_FILE);
     let mut attempted: Option<(Job, BackupCommand, Instant)> = None;
     let mut running: Option<Running> = None;
+
     // The environment may name another destination than before the restart.
     let mut has_copied_since_start = false;
     loop {
@@ -62,11 +63,13 @@ pub(crate) async fn run(config: Config, status: watch::Sender<BackupStatus>) {
                 state_file.save(&copied).await;
             }
         }
+
         let BackupStatus { interval, last_complete, .. } = status.borrow().clone();
         let age = copied.as_ref().map(|job| unix_ms(SystemTime::now()).abs_diff(job.saved_ms));
         status.send_modify(|status| {
             status.has_recent_copy = age.is_some_and(|ms| Duration::from_millis(ms) < 2 * interval)
         });
+
         let Some(saved) = last_complete else { continue };
         let command = match BackupCommand::read(&config.file) {
             Ok(Some(command)) => command,
@@ -81,6 +84,7 @@ pub(crate) async fn run(config: Config, status: watch::Sender<BackupStatus>) {
                 continue;
             }
         };
+
         let job = Job {
             file: saved.file,
             saved_ms: saved.taken_ms,
@@ -93,10 +97,12 @@ pub(crate) async fn run(config: Config, status: watch::Sender<BackupStatus>) {
         copied.take_if(|last| {
             last.command_hash != job.command_hash || last.program_modified != job.program_modified
         });
+
         if has_copied_since_start && copied.as_ref() == Some(&job) {
             status.send_modify(|status| status.has_copy_failed = false);
             continue;
         }
+
         let must_wait = attempted.as_ref().is_some_and(|(last, with, at)| {
             *with == command
                 && (running.is_some() || (*last == job && at.elapsed() < RETRY_INTERVAL))
@@ -104,6 +110,7 @@ pub(crate) async fn run(config: Config, status: watch::Sender<BackupStatus>) {
         if must_wait {
             continue;
         }
+
         drop(running.take());
         attempted = Some((job.clone(), command.clone(), Instant::now()));
         let start =
@@ -144,6 +151,7 @@ impl Running {
                 "its input is missing or damaged, and will be replaced ({error})"
             ))
         })?;
+
         let input = File::open(backup)?;
         let length = input.metadata()?.len();
         let (mut errors, error_writer) = io::pipe()?;
@@ -159,6 +167,7 @@ impl Running {
             .map_err(|error| {
                 io::Error::other(command.problem().unwrap_or_else(|| format!("{program}: {error}")))
             })?;
+
         let (tail, output) = watch::channel(Vec::new());
         std::thread::spawn(move || {
             let mut buffer = [0; OUTPUT_BYTES_MAX];
@@ -169,6 +178,7 @@ impl Running {
                 });
             }
         });
+
         Ok(Self {
             child,
             input,

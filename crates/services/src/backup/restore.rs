@@ -52,6 +52,7 @@ pub fn restore(
         let cluster = init::cluster_id(dir)?;
         check_cluster(&summary, cluster)?;
         check_folder(config, dir, cluster)?;
+
         let issued = init::reissue(dir, config.name.as_str())?;
         let held = credentials::load(config).map_err(CheckError::from)?;
         if held.identity != issued {
@@ -102,9 +103,11 @@ pub fn write_database(
     let broken = |source| BackupError::Store { data: data.to_owned(), source };
     let mark = data.join(HIGH_WATER_MARK);
     files::remove(&mark).map_err(FileError::new(&mark, "removing"))?;
+
     // Build the database under a temporary name, so that it appears atomically and last.
     let new = data.join(UNFINISHED);
     files::remove_folder(&new).map_err(FileError::new(&new, "removing"))?;
+
     let mut store = as_owner_of(&new, || FjallStore::open(&new)).map_err(broken)?;
     let server_names = summary.holders.iter().map(|(server_name, server, generation)| NameHolder {
         slot: server_name.clone(),
@@ -114,12 +117,14 @@ pub fn write_database(
     });
     let holders = Batch { slots: server_names.collect(), ..Batch::default() };
     store.commit(&holders).map_err(broken)?;
+
     let folder = FileFolder::in_data_folder(data);
     let write = |part: &FilePart<'_>| {
         attachments::restore(&folder, part).map_err(|error| {
             BackupError::from(FileError::new(&data.join(folder::NAME), "writing")(error))
         })
     };
+
     let mut missing = BTreeMap::new();
     let mut again = scan(from, opened, |content| match content {
         Content::Events(entries) => {
@@ -131,11 +136,13 @@ pub fn write_database(
             Ok(())
         }
     })?;
+
     for other in others {
         if missing.is_empty() {
             break;
         }
         let mut written = Ok(());
+
         // Each part is verified by itself, so a damaged backup still gives what precedes the damage.
         _ = scan(from, other, |content| {
             if let Content::FilePart(part) = content
@@ -153,6 +160,7 @@ pub fn write_database(
         });
         written?;
     }
+
     drop(store);
     fs::rename(&new, data_dir::database(data)).map_err(FileError::new(&new, "renaming"))?;
     files::sync_folder(data).map_err(FileError::new(data, "writing"))?;
@@ -174,6 +182,7 @@ pub fn read_back(data: &Path, restored: &Summary) -> Result<(Summary, u64), Back
         vector: Arc::new(loaded.logs.iter().map(|log| (log.log, log.upto)).collect()),
         holders: loaded.slots,
     };
+
     let folder = FileFolder::in_data_folder(data);
     let summary = super::Destination::open(Path::new("/dev/null"))?.save(|to| {
         super::produce(
@@ -221,9 +230,11 @@ fn check_empty(data: &Path) -> Result<(), BackupError> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
         Err(error) => return Err(FileError::new(data, "reading")(error).into()),
     };
+
     for entry in entries {
         let name = entry.map_err(FileError::new(data, "reading"))?.file_name();
         let name = name.to_string_lossy();
+
         // The identity file does not imply data: an interrupted restore leaves only that.
         let harmless = [
             "lock",
@@ -237,6 +248,7 @@ fn check_empty(data: &Path) -> Result<(), BackupError> {
             // mkfs creates this on a dedicated volume.
             "lost+found",
         ];
+
         if !harmless.contains(&name.as_ref()) {
             return Err(BackupError::NotEmpty { data: data.to_owned(), what: name.into_owned() });
         }

@@ -67,6 +67,7 @@ pub(crate) async fn run(
             return status.send_modify(|status| status.is_overdue = true);
         }
     };
+
     let mut followed = None;
     let mut check_at = Instant::now();
     loop {
@@ -74,6 +75,7 @@ pub(crate) async fn run(
         if new_keys::is_pending(&config.data) {
             continue;
         }
+
         let source = source.clone();
         let lineage = lineage.clone();
         let read =
@@ -82,11 +84,13 @@ pub(crate) async fn run(
         if state == ServerState::CatchingUp || (schedule == followed && Instant::now() < check_at) {
             continue;
         }
+
         followed.clone_from(&schedule);
         let Some(schedule) = schedule else {
             status.send_replace(BackupStatus::default());
             continue;
         };
+
         let is_done = schedule.supervise(config.clone(), inbox.clone(), &status).await;
         status.send_modify(|status| status.is_overdue = !is_done);
         check_at = Instant::now() + if is_done { CHECK_INTERVAL } else { RETRY_INTERVAL };
@@ -127,6 +131,7 @@ impl Schedule {
             self.follow(&config, &inbox, &shared)
                 .inspect_err(|error| tracing::error!("the scheduled backup failed: {error}"))
         });
+
         // A network drive can hang for ever.
         let done = match timeout(limit, &mut work).await {
             Ok(done) => done,
@@ -151,6 +156,7 @@ impl Schedule {
             status.send_replace(BackupStatus { has_old_keys: true, ..BackupStatus::default() });
             return Ok(());
         }
+
         let verified = status.borrow().last_complete.clone();
         let is_intact = |saved: &Saved| {
             Some(saved) == verified.as_ref()
@@ -162,6 +168,7 @@ impl Schedule {
         } else {
             Ok(())
         };
+
         let last_complete = self.latest_complete()?.filter(is_intact);
         let own = self.series.own()?;
         status.send_modify(|status| {
@@ -247,6 +254,7 @@ impl Schedule {
             coverage.is_none_or(|coverage| summary.missing_files > coverage.unavailable_files)
                 || self.has_lost_files(&partial)?
         };
+
         let new = self.series.path(now_ms, is_partial, self.with_keys);
         fs::rename(&partial, &new)
             .and_then(|()| files::sync_parent(&new))

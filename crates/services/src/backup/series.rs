@@ -29,6 +29,7 @@ impl Saved {
         if !is_backup || time.replace(|c: char| c.is_ascii_digit(), "0") != TIME_PATTERN {
             return None;
         }
+
         let taken = jiff::Timestamp::strptime("%Y-%m-%d-%H%M%S%z", format!("{time}+0000")).ok()?;
         let taken_ms = taken.as_millisecond().try_into().ok()?;
         let modified_ms = unix_ms(file.metadata().ok()?.modified().ok()?);

@@ -95,6 +95,7 @@ impl Setup {
         let servers = view.as_ref().map_or_else(|| config.servers.clone(), ClusterView::servers);
         let mut settings =
             Settings::of(config).map_err(|error| BackupError::Unfinished(error.to_string()))?;
+
         // A restored server is alone, so a stricter value in this file would erase what the cluster kept.
         let retention =
             peer_retention::in_effect(&config.data, &config.name, config.retention, &servers);
@@ -108,6 +109,7 @@ impl Setup {
                     .map(|limit| (key.to_owned(), limit.into())),
             );
         }
+
         Ok(Self {
             settings,
             lineage: Lineage::read(&config.data)?,
@@ -127,6 +129,7 @@ impl Keys {
         for name in WEB_KEY_FILES.into_iter().filter(|name| config.data.join(name).exists()) {
             web.insert(name.to_owned(), Secret::new(files::read(&config.data.join(name))?));
         }
+
         Ok(Self {
             authority_certificate: files::read(&config.authority)?,
             authority_key: Secret::new(files::read(&authority::key_file(&config.data))?),

@@ -34,6 +34,7 @@ impl BackupCommand {
         if read.is_err_and(|error| error.kind() == ErrorKind::NotFound) {
             return Some(format!("{program} does not exist"));
         }
+
         let line = start.split(|byte| *byte == b'\n').next()?;
         let is_from_windows = line.starts_with("\u{feff}#!".as_bytes())
             || line.starts_with(b"#!") && line.ends_with(b"\r");

@@ -38,6 +38,7 @@ pub(super) fn irc(
             .find_map(|key| given.take(key))
             .map_or(Ok(None), |(at, _)| Err(at.error(reason)));
     };
+
     let mut listen = Vec::new();
     for (text, at) in addresses {
         let Some(address) = text.parse::<SocketAddr>().ok().filter(|address| address.port() != 0)
@@ -55,12 +56,14 @@ pub(super) fn irc(
         }
         listen.push(address);
     }
+
     // The web app's listeners serve IRC too.
     let is_open = web.guests == GuestPolicy::Allowed
         && !web.is_public()
         && listen.iter().all(|address| address.ip().is_loopback());
     let default = if is_open { GuestPolicy::Allowed } else { GuestPolicy::Refused };
     let guests = web::guests(&mut given, default)?;
+
     let server_name = match given.optional_text("server_name", "irc.example.org")? {
         None => format!("{name}.chatty"),
         // Clients tell a server from a user by the dot.
@@ -71,6 +74,7 @@ pub(super) fn irc(
             )));
         }
     };
+
     let network = match given.optional_text("network", "Example")? {
         None => "chatty".to_owned(),
         Some((text, _)) if is_name(&text) => text,

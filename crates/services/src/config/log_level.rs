@@ -56,9 +56,11 @@ pub(super) fn filter(text: &str) -> Result<String, String> {
             return Err(wrong(word));
         }
     }
+
     if filter.is_empty() {
         return Err(wrong(text));
     }
+
     if !has_level {
         filter.insert(0, "error".to_owned());
     }

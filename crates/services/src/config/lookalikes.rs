@@ -27,6 +27,7 @@ fn code(line: &str) -> String {
         if mark == "#" {
             return code;
         }
+
         // An unterminated string may have been closed with a typographic quote.
         let Some((_, behind)) = inside.split_once(mark) else { return code + inside };
         rest = behind;

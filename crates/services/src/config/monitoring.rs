@@ -43,6 +43,7 @@ pub(super) fn monitoring(top: &mut Section<'_>) -> Result<Monitoring, ConfigErro
             at.error(format!("{text:?} is not address:port, as in \"127.0.0.1:9740\""))
         })
     });
+
     let allow = match given.texts("allow", "\"10.0.0.9\"")? {
         None => PRIVATE.iter().filter_map(|text| network(text)).collect(),
         Some(texts) => {

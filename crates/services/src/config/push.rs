@@ -30,6 +30,7 @@ pub(super) fn push(top: &mut Section<'_>) -> Result<Push, ConfigError> {
             ))
         })
     });
+
     let hosts = given.texts("extra_hosts", "\"push.example.org\"")?.unwrap_or_default();
     let hosts = hosts.into_iter().map(|(text, at)| {
         Authority::parse(&text).ok_or_else(|| {

@@ -89,6 +89,7 @@ impl<'a> Section<'a> {
         let DeValue::Array(list) = value else {
             return Err(at.error(format!("write each of them as a section: [[{name}]]")));
         };
+
         let section = |value: toml::Spanned<DeValue<'a>>| {
             let line = source.line(value.span().start);
             match value.into_inner() {
@@ -168,6 +169,7 @@ impl<'a> Section<'a> {
             DeValue::Array(list) => list,
             other => return Err(no_text(&at, &other)),
         };
+
         let source = self.source;
         let key = self.path(key);
         let text = |value: toml::Spanned<DeValue<'a>>| {
@@ -202,6 +204,7 @@ impl<'a> Section<'a> {
             DeValue::String(text) => parse_number(key, text),
             _ => None,
         };
+
         let fits = given.filter(|number| *number >= least).and_then(|n| T::try_from(n).ok());
         fits.ok_or_else(|| {
             let range = match size_of::<T>() {

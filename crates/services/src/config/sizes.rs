@@ -22,6 +22,7 @@ pub(super) fn size(
         DeValue::Integer(digits) => u64::from_str_radix(digits.as_str(), digits.radix()).ok(),
         _ => None,
     };
+
     let given = describe_value(&value);
     match bytes {
         Some(bytes) if bytes <= most => Ok(bytes),

@@ -73,18 +73,21 @@ fn render(name: &ServerName, listen: SocketAddr, keys: &str, sections: &Sections
         attach_lag,
         ..
     } = Limits::default();
+
     let [session_queue, live_queue, unsaved] =
         [session_queue_bytes, live_queue_bytes, unsaved_bytes].map(|bytes| bytes / 1024);
     let [file_size, account_files_size, cluster_files_size] =
         [file_bytes, account_file_bytes, cluster_file_bytes].map(format_size);
     let watchdog = WATCHDOG.as_secs();
     let settled = Timing::default().settled.as_secs();
+
     // The defaults of the `[web]` section for this address.
     let (page, page_guests) = if listen.ip().is_loopback() {
         (format!("\"{listen}\""), "yes")
     } else {
         (String::new(), "no")
     };
+
     format!(
         r#"# Configuration of a chatty server. Check changes with: chatty-server check --config FILE
 # Relative paths are relative to this file's folder. Commented-out keys show their defaults.

@@ -125,6 +125,7 @@ pub(super) fn web(
             given.into_iter().map(address).collect::<Result<_, _>>()?
         }
     };
+
     let address = match given.optional_text("address", "https://chat.example.org")? {
         None => listed.iter().find(|server| server.is_me).and_then(|own| own.page.clone()),
         Some((text, at)) => Some(page(&text).map_err(|what| at.error(what))?),
@@ -135,12 +136,14 @@ pub(super) fn web(
     for (text, at) in given.texts("trusted_proxies", "\"127.0.0.1\"")?.unwrap_or_default() {
         trusted_proxies.add(&text).map_err(|what| at.error(what))?;
     }
+
     if let Some((text, at)) = given.optional_text("direct_address", "https://s1.example.org")? {
         if trusted_proxies.is_empty() {
             return Err(at.error("it has no effect without trusted_proxies; add that or remove it"));
         }
         trusted_proxies.direct_address = Some(page(&text).map_err(|what| at.error(what))?);
     }
+
     let here = listen.iter().find(|address| address.ip().is_loopback());
     let own_page = address.clone().or_else(|| here.map(|address| format!("http://{address}")));
     let served = own_page.filter(|_| !listen.is_empty());
@@ -175,6 +178,7 @@ fn https(
             }
         },
     };
+
     for key in ["acme_directory", "acme_authority", "acme_email"] {
         if let Some((at, _)) = section.take(key) {
             return Err(
@@ -195,6 +199,7 @@ fn acme(section: &mut Section<'_>) -> Result<Acme, ConfigError> {
             return Err(at.error(format!("{url:?} is not an HTTPS URL such as {LETS_ENCRYPT:?}")));
         }
     };
+
     let authority = section.optional_text("acme_authority", "acme-root.pem")?;
     let email = match section.optional_text("acme_email", "admin@example.org")? {
         Some((email, at)) if !email.contains('@') => {
@@ -212,6 +217,7 @@ fn certificate(section: &mut Section<'_>) -> Result<Option<Certificate>, ConfigE
         let (key, _) = section.text("key", "privkey.pem")?;
         return Ok(Some(Certificate { chain: folder.join(chain), key: folder.join(key) }));
     }
+
     match section.optional_text("key", "privkey.pem")? {
         None => Ok(None),
         Some((_, at)) => Err(at.error(
@@ -255,6 +261,7 @@ pub fn page(text: &str) -> Result<String, String> {
     let Some((scheme, rest)) = lower.split_once("://") else {
         return wrong("does not begin with https://");
     };
+
     let authority = rest.strip_suffix('/').unwrap_or(rest);
     let (host, port) = match authority.rsplit_once(':') {
         Some((host, port)) if !port.ends_with(']') => (host, Some(port)),
@@ -270,6 +277,7 @@ pub fn page(text: &str) -> Result<String, String> {
     if !(is_six || is_name) || !port.is_none_or(is_number) {
         return wrong("must contain only a host and an optional port");
     }
+
     let usual = match scheme {
         "https" => "443",
         "http" if is_loopback(host) => "80",

@@ -69,6 +69,7 @@ impl PendingCommand {
         if line.is_empty() {
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
         }
+
         match serde_json::from_str(&line).map_err(io::Error::from)? {
             Reply::Error(reason) => Err(ControlError::Refused(reason)),
             reply => Ok(reply),
@@ -105,6 +106,7 @@ pub fn drain(
     let command = Command::Drain { limit_ms, otherwise: on_timeout };
     let what = PendingCommand::send(&config.data, &command)?.finish(report)?;
     let until = Instant::now() + EXIT_LIMIT;
+
     // The lock is released when the process exits.
     while let Err(DataDirError::InUse { .. }) = data_dir::check_free(&config.data) {
         if Instant::now() >= until {

@@ -52,6 +52,7 @@ impl Socket {
         files::remove(&new)?;
         let listener = StdListener::bind(&new)?;
         listener.set_nonblocking(true)?;
+
         // Rename it into place only once it is private. That also replaces a stale socket.
         fs::set_permissions(&new, fs::Permissions::from_mode(0o600))?;
         fs::rename(&new, folder.path.join(NAME))?;

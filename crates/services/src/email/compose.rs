@@ -60,6 +60,7 @@ pub(super) fn message(email: &Email, from: &Address) -> Result<Message, SmtpErro
         ];
         (text(subject, name), blocks)
     };
+
     let (subject, blocks) = match &email.content {
         EmailContent::Confirmation { name, secret } => with_button(
             ["mail-confirm-subject", "mail-confirm-body", "mail-confirm-button", "mail-unexpected"],
@@ -92,6 +93,7 @@ pub(super) fn message(email: &Email, from: &Address) -> Result<Message, SmtpErro
             builder = builder
                 .raw_header(header("List-Unsubscribe", one_click))
                 .raw_header(header("List-Unsubscribe-Post", "List-Unsubscribe=One-Click".into()));
+
             let mut blocks: Vec<_> =
                 messages.iter().map(|message| missed(texts, web, message)).collect();
             let more = texts.get("mail-missed-more", &[("count", &unlisted.to_string())]);

@@ -209,6 +209,7 @@ impl Smtp {
         if !host.contains(':') {
             server.port = port;
         }
+
         let login = match (values.get(EMAIL_USER), values.get(EMAIL_PASSWORD)) {
             (None, _) => None,
             _ if security == Security::None => {
@@ -224,6 +225,7 @@ impl Smtp {
                 Some(Credentials::new(user.into(), password.reveal().into()))
             }
         };
+
         let from = values.get(EMAIL_FROM).and_then(|address| address.parse().ok());
         let roots = values.get(EMAIL_CA).into_iter().flat_map(|all| all.split(','));
         Ok(Self {
@@ -278,6 +280,7 @@ impl Smtp {
             connection.command(Data).await.map_err(SmtpError::Content)
         })
         .await?;
+
         let reply = timeout(CONFIRMATION_LIMIT, connection.message(&message.formatted())).await;
         reply.or(Err(SmtpError::Unconfirmed))?.map(drop).map_err(|error| {
             if error.status().is_some() {
@@ -314,6 +317,7 @@ impl Smtp {
         {
             return Err(SmtpError::PublicWithoutTls);
         }
+
         let stream = http_client::connect(addresses).await.map_err(SmtpError::Connection)?;
         let greeting: &[u8] = match self.security {
             Security::None => return self.greet(stream).await,
@@ -328,10 +332,12 @@ impl Smtp {
                 if !plain.can_starttls() {
                     return Err(SmtpError::NoStartTls);
                 }
+
                 plain.command(Starttls).await.map_err(SmtpError::of_connection)?;
                 b"220 ready\r\n"
             }
         };
+
         let tls = Tls::with_extra_roots(self.extra_roots.iter().cloned().map(Into::into).collect());
         let stream =
             tls.handshake(&self.server.host, stream).await.map_err(SmtpError::of_handshake)?;

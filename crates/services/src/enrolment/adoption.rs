@@ -156,10 +156,12 @@ pub(super) async fn adopt(
         store_authority(&config, &authority, view).map_err(|error| error.to_string())
     });
     let stored = stored.await.map_err(|panic| format!("internal error: {panic}"))??;
+
     if let Err(error) = reloader.reload_now().await {
         // The web app's certificate is reloaded too, and may have a problem of its own.
         tracing::warn!("{error}");
     }
+
     follow(inbox, caller, move |replica, now| {
         replica.adopt(now, stored.clone());
         match replica.membership().saved() {
@@ -169,6 +171,7 @@ pub(super) async fn adopt(
     })
     .await?;
     tracing::info!("adopted: this server now holds the authority's key");
+
     // The code protects nothing that is not in this folder now.
     let _ = files::remove(&Confirmation::file(&reloader.config()));
     Ok(String::new())
@@ -190,6 +193,7 @@ pub fn store_authority(
     if !member.is_some_and(|member| member.name == me.slot && member.generation == me.generation) {
         return Err(format!("this identity of {} is not in the server list", me.slot).into());
     }
+
     let certificate = authority.renew_server(me, &own.credentials.cert_pem, NO_EXPIRY)?;
     // The key comes second, because it makes the server use the certificate.
     files::write(&authority::certificate_file(&config.data), &certificate, Readable::ByAll)?;

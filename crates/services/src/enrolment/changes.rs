@@ -93,6 +93,7 @@ fn audit(replica: &mut Replica, now: Now, change: &RosterChange) {
             .and_then(|stored| stored.view.roster.member_with_key(*disk));
         member.map(|member| member.name.to_string()).unwrap_or_default()
     };
+
     let (action, detail) = match change {
         RosterChange::Add(candidate) => (AuditAction::ServerAdded, name(&candidate.disk)),
         RosterChange::Remove(disk) => (AuditAction::ServerRemovalStarted, name(disk)),
@@ -127,10 +128,12 @@ pub(crate) async fn follow(
                 *what = format!("{what}. {} {}", problem.summary, problem.action);
             }
         }
+
         if progress != last {
             last = progress;
             changed_at = Instant::now();
         }
+
         match &last {
             Progress::Done => return Ok(()),
             Progress::Refused(reason) if changed_at.elapsed() >= REFUSAL_WAIT => {

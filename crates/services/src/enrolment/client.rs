@@ -60,6 +60,7 @@ pub fn call_checked(
             Err(error) => Err(CallError::Refused(error)),
         };
         endpoint.close("done");
+
         // Otherwise the server waits for a timeout, which does no harm.
         let _ = endpoint.wait_idle(Duration::from_millis(100)).await;
         outcome
@@ -76,6 +77,7 @@ pub(super) async fn exchange(
         .await
         .map_err(interrupted)?;
     send.finish().map_err(interrupted)?;
+
     let mut replies = BufReader::new(receive);
     loop {
         let mut line = String::new();

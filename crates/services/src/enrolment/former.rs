@@ -99,15 +99,18 @@ impl Comparer {
                 if !is_resuming {
                     former.forget_members(&stored.view);
                 }
+
                 if former != saved {
                     former
                         .write(&self.config.data)
                         .unwrap_or_else(|error| tracing::warn!("{error}"));
                 }
+
                 if former != known {
                     known = former;
                     changed_at = Instant::now();
                 }
+
                 if changed_at.elapsed() < EARLY_PERIOD
                     || asked_at.is_none_or(|at: Instant| at.elapsed() >= LATE_INTERVAL)
                 {
@@ -169,16 +172,19 @@ impl Comparer {
         else {
             return Ok(false);
         };
+
         // Its certificate must stay valid.
         if old.name != me.name || roster.generation >= me.generation {
             return Ok(false);
         }
+
         let now_ms =
             self.inbox.request(|replica, now| replica.time_ms(now)).await.ok_or(STOPPING)?;
         let id = random::bits64()?;
         let epoch = roster.link_epoch;
         let ticket =
             JoinTicket { id, epoch, expires_ms: now_ms.saturating_add(VALID_MS), places: 1 };
+
         let (host, port) = own.address(me).rsplit_once(':').ok_or("it has no address")?;
         let request = JoinRequest {
             ticket: Secret::of(&ticket.seal(&stored.key)),
@@ -194,6 +200,7 @@ impl Comparer {
             previous_data: None,
             generation_min: me.generation,
         };
+
         let (_endpoint, connection) = self.dial(address).await?;
         exchange(&connection, &Request::Join(request), |_| {}).await?;
         Ok(true)

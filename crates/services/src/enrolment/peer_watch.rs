@@ -44,6 +44,7 @@ impl PeerWatch {
             expires_ms: now_ms + TICKET_MS,
             places: 1,
         };
+
         Ok(PeerState::Member(MemberState {
             authority: self.authority.clone(),
             disk: self.disk,
@@ -88,14 +89,17 @@ impl PeerWatch {
         if let Some(address) = &self.peers.client_address {
             self.set_address(client_key(self.disk), address.clone()).await;
         }
+
         if self.peers.is_secret_retired {
             problem.send_replace(Some(PeerProblem::RetiredSecret));
             return;
         }
+
         let mut reported = BTreeSet::new();
         while let Ok(stored) = stored_roster(&self.inbox).await {
             let view = &stored.view;
             let missing = self.missing.borrow().clone();
+
             // Another site may be away for months, or behind a metered link.
             let linked: Vec<_> = view
                 .roster
@@ -107,6 +111,7 @@ impl PeerWatch {
                 })
                 .map(|member| view.address(member).to_owned())
                 .collect();
+
             let mut strangers = BTreeSet::new();
             let unlinked = self.peers.list.iter().filter(|peer| !linked.contains(peer));
             let unlinked: Vec<_> = unlinked.map(String::as_str).collect();
@@ -118,11 +123,13 @@ impl PeerWatch {
                     self.set_address(peer.disk, peer.address).await;
                 }
             }
+
             for address in strangers.difference(&reported) {
                 tracing::error!(
                     "{address} has the same secret, but belongs to a second cluster; both keep their data. See `chatty health`"
                 );
             }
+
             problem.send_replace((!strangers.is_empty()).then_some(PeerProblem::SecondCluster));
             reported = strangers;
             tokio::time::sleep(ASK_INTERVAL).await;

@@ -53,6 +53,7 @@ impl Relay {
             reason: error.to_string(),
             retry_ms: 0,
         };
+
         // The caller may be gone.
         let _ = caller.write_all(&encode(&Item::Refused(refused)).unwrap_or_default()).await;
     }
@@ -78,6 +79,7 @@ impl Relay {
         if !self.admit() {
             return Err("too many queries have crossed its link; try again in a minute".into());
         }
+
         let connection = self
             .endpoint
             .dial_server(address, &Trust::pinned(authority)?.quiet(), DIAL_LIMIT)
@@ -89,6 +91,7 @@ impl Relay {
             Query::Verify => Request::Verify(plain),
         };
         requests.write_all(&encode(&request).unwrap_or_default()).await?;
+
         let stopped = caller.stopped();
         tokio::select! {
             copied = tokio::io::copy(&mut items, caller) => Ok(copied.map(drop)?),

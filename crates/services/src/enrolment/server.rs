@@ -83,6 +83,7 @@ impl Enrolments {
         let Ok(_permit) = self.callers.try_acquire() else {
             return close::close(&connection, FULL, "too many requests; try again");
         };
+
         let connection = &connection;
         let this = &self;
         respond(connection, |request, mut caller| async move {
@@ -181,6 +182,7 @@ impl Enrolments {
             }
             _ => {}
         }
+
         if let Some(name) =
             request.name.clone().filter(|name| request.must_exist && roster.named(name).is_none())
         {
@@ -194,12 +196,14 @@ impl Enrolments {
                 return Err(reason);
             }
         }
+
         if site.is_some() {
             self.inbox
                 .request(|replica, _| replica.check_sites_supported())
                 .await
                 .ok_or(STOPPING)??;
         }
+
         let seen = SocketAddr::new(from.ip().to_canonical(), request.port);
         let old =
             request.name.as_ref().filter(|_| request.replace).or(request.previous_name.as_ref());
@@ -213,9 +217,11 @@ impl Enrolments {
         if !is_address(&addr) || addr.len() > ADDRESS_BYTES_MAX {
             return Err(format!("{addr:?} is not HOST:PORT"));
         }
+
         // A server that returns keeps its name, unless another one has taken it.
         let unused = request.previous_name.clone().filter(|name| roster.named(name).is_none());
         let mut name = request.name.clone().or(unused);
+
         // Unless it is named, only a member that ran in the same folder at the same address is replaced.
         let is_replaced = request.replace || old_addr == Some(&addr);
         let site = site.or_else(|| stored.view.site(old.filter(|_| is_replaced)?.disk));
@@ -224,18 +230,21 @@ impl Enrolments {
             let has_its_disk = request.previous_data.is_some_and(|(_, disk)| disk == old.disk);
             ticket.epoch = self.make_room(old, has_its_disk, ticket, caller).await?;
         }
+
         let generation = request.generation_min;
         self.inbox
             .request(move |replica, _| {
                 replica.membership_mut().reserve_generation(disk, generation)
             })
             .await;
+
         let candidate = Candidate { name, disk, addr, ticket };
         apply(&self.inbox, RosterChange::Add(candidate), caller).await?;
         if site.is_some() {
             apply(&self.inbox, RosterChange::SetSite(disk, site), caller).await?;
         }
         let mut former = FormerServers::read(&self.config.data);
+
         // It may have returned at another address.
         if request
             .previous_name
@@ -244,6 +253,7 @@ impl Enrolments {
         {
             former.write(&self.config.data).map_err(|error| error.to_string())?;
         }
+
         let view = stored_roster(&self.inbox).await?.view.clone();
         let grant = self.grant(&authority, view, disk, &request.public_key);
         encode(&JoinOutcome::Admitted(grant.map_err(|error| error.to_string())?))
@@ -264,6 +274,7 @@ impl Enrolments {
             roster.map_or(Ok(()), |roster| ticket.check(roster, replica.time_ms(now)))
         });
         is_valid.await.ok_or(STOPPING)??;
+
         // A server that has just died stays linked for a moment.
         let is_at_site = stored_roster(&self.inbox).await?.view.site(disk).is_some();
         let limit = if is_at_site { SITE_DEATH_WAIT } else { DEATH_WAIT };
@@ -272,6 +283,7 @@ impl Enrolments {
                 "{name} is running; stop it, or run `chatty-server remove {name}`"
             ));
         }
+
         let what = Reply::Progress(format!("removing the old {}", old.name));
         what.send(caller).await.map_err(|error| error.to_string())?;
         let era = stored_roster(&self.inbox).await?.view.roster.id.era.counter;
@@ -302,6 +314,7 @@ impl Enrolments {
         let server_name = member.name.clone();
         let generation = member.generation;
         tracing::info!(name = %server_name, address = view.address(member), "admitted a server");
+
         let identity =
             Identity { cluster: authority.cluster(), slot: server_name, generation, server: disk };
         let settings = Settings::of(&self.config)?;
@@ -341,6 +354,7 @@ where
         let (send, mut receive) = connection.accept_bi().await.ok()?;
         Some((send, receive.read_to_end(REQUEST_BYTES).await.ok()?))
     };
+
     if let Ok(Some((caller, request))) =
         timeout(patience(connection.min_rtt(), CALLER_LIMIT), read).await
     {
@@ -351,6 +365,7 @@ where
             }
         };
         let reply = outcome.map_or_else(Reply::Error, Reply::Done);
+
         // The caller closes the connection once it has the reply.
         let finish = async { (reply.send(&mut caller).await, connection.closed().await) };
         let _ = timeout(patience(connection.min_rtt(), CALLER_LIMIT), finish).await;

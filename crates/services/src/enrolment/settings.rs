@@ -107,9 +107,11 @@ impl Settings {
             authority.map(|file| files::read(&config.file.with_file_name("").join(file)));
         let web_port = config.web.listen.first().map(SocketAddr::port);
         top.retain(|key, _| key == "guests");
+
         let mut own_web = web.clone();
         own_web.retain(|key, _| key != "guests" && config.web.https.is_none());
         web.retain(|key, _| SHARED_WEB_KEYS.contains(&key));
+
         Ok(Self {
             web_port: web_port.filter(|_| web.contains_key("https")),
             is_forwarded: matches!(config.web.https, Some(Https::Acme(_)))

@@ -106,11 +106,13 @@ impl IrcGateway {
                 Err(error) => return tracing::error!("cannot serve an IRC client: {error}"),
             };
             gateway.connections.inc();
+
             let source = ClientSource {
                 guests: gateway.sessions.guest_policy(|rules| rules.irc),
                 from: (!peer.is_proxy).then_some(peer.address),
             };
             let mut host = IrcHost::new(transport, peer, &gateway.sessions, source, random_key);
+
             let settings = Arc::new(Settings {
                 server_name: gateway.config.server_name.clone(),
                 network: gateway.config.network.clone(),

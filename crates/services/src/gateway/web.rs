@@ -179,6 +179,7 @@ impl WebGateway {
             announcements,
             files,
         } = services;
+
         let authority = CertificateDer::from_pem_slice(credentials.authority_pem.as_bytes()).ok();
         let authority = authority.map(|authority| Fingerprint::of(&authority));
         let dashboard =
@@ -188,6 +189,7 @@ impl WebGateway {
             SiteUpdater::new(config.clone(), disk, authority, cluster.clone(), inbox.clone());
         let site = updater.watch();
         tasks.spawn(updater.run(announcements.clone()));
+
         let certificates = Certificates::new(config.web.certificate.clone(), credentials);
         for scope in [Scope::Main, Scope::Direct, Scope::Previous] {
             let https = authority.and_then(|authority| {
@@ -208,6 +210,7 @@ impl WebGateway {
                 tasks.spawn(https.run());
             }
         }
+
         let sites = site.clone();
         let sso =
             SingleSignOn::new(credentials.token_key.clone(), cluster, inbox.clone(), move || {
@@ -215,6 +218,7 @@ impl WebGateway {
                 [&site.pages[..], site.previous.as_slice()].concat()
             });
         tasks.spawn(probe::run(sso.clone(), monitor.is_sso_failing.clone()));
+
         Self(Arc::new(Inner {
             name: config.name.clone(),
             web: config.web.clone(),
@@ -263,6 +267,7 @@ impl WebGateway {
             // An HTTP connection has two descriptors.
             file_limit::raise(sessions.saturating_add(2 * HTTP_CONNECTIONS_MAX));
         }
+
         if let Some(irc) = &self.0.irc {
             irc.start_listening(&self.0.certificates, &self.0.monitor.bind_failures, tasks);
         }
@@ -296,6 +301,7 @@ impl WebGateway {
         if is_proxy {
             self.0.monitor.proxy.send_replace(ProxyState::Trusted);
         }
+
         let Ok(visit) = self.0.http_connections.clone().try_acquire_owned() else { return };
         let here = self.0.http_addresses.acquire(from);
         if here.is_none() && !is_proxy {
@@ -304,6 +310,7 @@ impl WebGateway {
         let Ok(local) = stream.local_addr() else { return };
         let by = Instant::now() + HELLO_LIMIT;
         let mut first = [0];
+
         // Silently drop a connection that closes or sends nothing in time.
         let Ok(Ok(1..)) = timeout_at(by, stream.peek(&mut first)).await else { return };
         if first == [chatty_media::Media::TCP_FIRST_BYTE] {
@@ -315,6 +322,7 @@ impl WebGateway {
                 if from.is_loopback() || is_proxy { Exposure::Local } else { Exposure::Plaintext };
             return self.serve_http(stream, socket, Caller { from, local, exposure }, by).await;
         }
+
         match timeout_at(by, self.0.certificates.accept(stream)).await {
             Ok(Ok(TlsClient::Browser(stream))) => {
                 let caller = Caller { from, local, exposure: Exposure::Encrypted };

@@ -61,6 +61,7 @@ pub(crate) fn delete_keys(config: &Config) -> Result<(), FileError> {
         let key = RosterKey::derive(&[]);
         roster_file::write(&config.data, &StoredRoster { key, ..stored })?;
     }
+
     let entries = fs::read_dir(&config.data).map_err(FileError::new(&config.data, "reading"))?;
     let others = entries.flatten().map(|entry| entry.path());
     let others = others.filter(|file| file.extension().is_some_and(|ending| ending == "key"));

@@ -126,12 +126,14 @@ impl CertificateReloader {
         if state.current == files {
             return Ok(format!("certificate unchanged: {}", describe_validity(state.validity)));
         }
+
         if let Err(error) =
             self.endpoint.reload(&credentials.credentials, &credentials.authority_pem)
         {
             let file = self.config.certificate.display();
             return Err(format!("{file}: {error}; the server keeps its current certificate"));
         }
+
         self.web.set_cluster_certificate(&credentials);
         state.current = files;
         state.validity = credentials.validity;
@@ -157,6 +159,7 @@ impl CertificateReloader {
             if let Some(alert) = alarm.check(began.elapsed(), Alert::of(validity, now)) {
                 alert.log(&self.config.name, validity.remaining(now));
             }
+
             if let Some(page) = self.web.validity() {
                 let left = page.remaining(now);
                 let whole = page.remaining(page.not_before());
@@ -165,10 +168,12 @@ impl CertificateReloader {
                     alert.log_for_web(left);
                 }
             }
+
             tokio::time::sleep(POLL_INTERVAL).await;
             let error = self.reload_now().await.err().unwrap_or_default();
             times = if error == failed { times.saturating_add(1) } else { 1 };
             failed = error;
+
             // Files that are replaced one after the other match again by the next check, so only
             // warn the second time.
             if !failed.is_empty() && times == 2 {

@@ -107,14 +107,17 @@ pub fn load(config: &Config) -> Result<ServerCredentials, LoadCredentialsError> 
         let name = config.name.clone();
         return Err(LoadCredentialsError::OtherServerName { file, of, name });
     }
+
     let text = files::read(&config.token_key)?;
     let (token_key_of, token_key) = parse_token_key(&text)
         .ok_or_else(|| LoadCredentialsError::TokenKey { file: config.token_key.clone() })?;
+
     // Not derived from the server's own key, which changes when its data is lost. Even then, the
     // new process must be able to reset the old one's connections.
     let material = format!("{text}\n{}", identity.slot);
     let reset_secret =
         blake3::derive_key("chatty 1 stateless reset of a slot", material.as_bytes());
+
     // The key comes last; older files lack the line before it.
     let key_text = text.split_whitespace().next_back().unwrap_or_default();
     let live_secret = blake3::derive_key("chatty 1 links to the live page", key_text.as_bytes());

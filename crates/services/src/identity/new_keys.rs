@@ -27,11 +27,13 @@ pub(crate) async fn record(data: PathBuf, inbox: InboxSender) {
     let Some(replaced_ms) = files::read(&file).ok().and_then(|text| text.parse().ok()) else {
         return;
     };
+
     while inbox.request(move |replica, now| replica.record_new_keys(now, replaced_ms)).await
         != Some(true)
     {
         tokio::time::sleep(RETRY_INTERVAL).await;
     }
+
     if let Err(error) = files::remove(&file) {
         tracing::warn!("cannot delete {}: {error}", file.display());
     }

@@ -120,6 +120,7 @@ impl ImportService {
                     return Response::Failed(error.to_string()).send(session.stream).await;
                 }
             }
+
             if is_last {
                 return Ok(());
             }
@@ -181,6 +182,7 @@ impl Session<'_> {
             let result = self.service.inbox.request(move |replica, now| {
                 step(replica, now, &mut state.lock().unwrap_or_else(PoisonError::into_inner))
             });
+
             let obstacle = match result.await {
                 Some(Ok(done)) => return Ok(done),
                 Some(Err(obstacle)) => obstacle,
@@ -191,6 +193,7 @@ impl Session<'_> {
             } else if had_quorum_at.elapsed() >= QUORUM_LIMIT {
                 return Err(io::Error::other("a majority of the servers must be running"));
             }
+
             let awaited = match obstacle {
                 Obstacle::Blocked(ImportBlocked::Refused(reason)) => {
                     return Err(io::Error::other(reason));
@@ -202,6 +205,7 @@ impl Session<'_> {
                 Obstacle::Blocked(_) => "this server to catch up".into(),
                 Obstacle::Other(what) => what,
             };
+
             if reported_at.elapsed() >= REPORT_INTERVAL {
                 reported_at = Instant::now();
                 Response::Waiting(awaited).send(self.stream).await?;
@@ -323,6 +327,7 @@ impl Session<'_> {
             self.pending.insert(scope, pending + usize::from(outcome == StateOutcome::Added));
             outcomes.push(outcome);
         }
+
         if !self.is_dry_run() && outcomes.contains(&StateOutcome::Added) {
             for (state, outcome) in all.into_iter().zip(&outcomes) {
                 if *outcome == StateOutcome::Added {
@@ -345,6 +350,7 @@ impl Session<'_> {
             self.sync().await?;
             self.has_threads = true;
         }
+
         let store = self.service.store.clone();
         let is_repair = self.is_repair;
         let plans = spawn_blocking(move || {
@@ -355,6 +361,7 @@ impl Session<'_> {
                     .collect()
             })
         });
+
         let plans: Vec<MessagePlan> = plans.await?.map_err(io::Error::other)?;
         self.retry(move |replica, now, state| {
             Ok(Response::Messages(replica.import_messages(now, state.log.as_mut(), &plans)?))
@@ -370,6 +377,7 @@ impl Session<'_> {
             return Ok(());
         }
         let write = async move { unless_deleted(upload.store(part, bytes).await).map(drop) };
+
         // The other parts are checked against the hashes.
         if part == Part::Hashes {
             return write.await;
@@ -396,10 +404,12 @@ impl Session<'_> {
             is_durable.then_some(()).ok_or(ImportBlocked::Disk.into())
         })
         .await?;
+
         // An earlier import may have stored the message without this file.
         if !self.retry(move |replica, _, _| Ok(replica.files().is_live(&message))).await? {
             return Ok(Response::Needed(false));
         }
+
         let upload = unless_deleted(self.service.files.open_for_import(message).await)?;
         self.upload = upload.filter(|upload| {
             let stored = upload.attachment();
@@ -409,6 +419,7 @@ impl Session<'_> {
         if self.upload.is_none() {
             return Ok(Response::Needed(false));
         }
+
         self.retry(move |replica, now, state| {
             state.files.push_back(message);
             let stored = replica.file_state(now, &message);
@@ -421,6 +432,7 @@ impl Session<'_> {
         if self.is_dry_run() {
             return Ok(());
         }
+
         self.wait_for_writes(0).await?;
         self.sync().await?;
         self.retry(|replica, now, ImportState { files, .. }| {

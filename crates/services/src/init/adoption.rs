@@ -33,6 +33,7 @@ impl Adoption {
         for server_name in &record.slots {
             let server = layout.server(&server_name.name);
             let newest = identity(&record, server_name);
+
             // After a `reissue` that was undone, the data here belongs to an earlier identity.
             let held = files::read(&server.cert()).ok().and_then(|pem| identity_of(&pem).ok());
             let held = held.filter(|(held, _)| key_pair::matches_data(&server, held, &newest));
@@ -48,6 +49,7 @@ impl Adoption {
                     .clone(),
             });
         }
+
         let remaining = members.iter().map(|member| member.disk).collect();
         let generation =
             record.slots.iter().map(|server_name| server_name.generation).max().unwrap_or(0);

@@ -36,6 +36,7 @@ pub(super) fn repair(
         issue(layout, authority, newest)?;
         return Ok(None);
     }
+
     let cert = files::read(&server.cert())?;
     let (held, ends) = identity_of(&cert)
         .map_err(|source| InitError::Certificate { file: server.cert(), source })?;
@@ -46,6 +47,7 @@ pub(super) fn repair(
         }
         return Ok(None);
     }
+
     let aside = issue(layout, authority, wanted)?;
     Ok(aside.map(|aside| {
         format!(
@@ -113,6 +115,7 @@ pub(super) fn restore_copy(layout: &Layout, name: &ServerName) -> Result<bool, I
     if files::exists(&server.cert())? {
         return Ok(true);
     }
+
     // Also without a copy: the operator is told to put the certificate there.
     files::create_folder(&server.dir, Readable::ByOwner)?;
     if !files::exists(&copy)? {
@@ -189,6 +192,7 @@ fn keep_previous(server: &ServerLayout, new: &Identity) -> Result<Option<PathBuf
     if former.server == new.server || !is_same_server_name(&former, new) {
         return Ok(None);
     }
+
     let (aside, aside_key) = server.previous_pair(former.generation);
     if !aside.exists() {
         // After an interrupted call, this key may be the new one. The previous key is then already

@@ -23,6 +23,7 @@ pub fn next_steps(cluster: &Cluster, program: &Path) -> String {
         }
         text + "and start it there:\n  chatty-server run --config FOLDER/server.toml\n"
     };
+
     let client = quoted(&program.with_file_name("chatty"));
     text.push_str(&format!(
         "Then start chatting:\n  {client} --cluster {}",

@@ -39,6 +39,7 @@ impl ClusterSpec {
                 );
                 return Err(InitError::InvalidRequest(what));
             }
+
             let addr = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)).to_string();
             let server = |n| RawServer { name: format!("s{}", n + 1), addr: addr(base + n) };
             (0..count).map(server).collect::<Vec<_>>()
@@ -66,12 +67,14 @@ impl ClusterSpec {
             let requested = self.servers()?;
             return if requested == held { Ok(()) } else { differs(describe(&requested)) };
         }
+
         if let Some(count) = self.count
             && usize::from(count) != held.len()
         {
             let servers = if count == 1 { "server" } else { "servers" };
             return differs(format!("{count} {servers}"));
         }
+
         let Some(base_port) = self.base_port else { return Ok(()) };
         let count = u16::try_from(held.len()).ok();
         let requested = Self { count, ..self.clone() }.servers()?;
@@ -102,6 +105,7 @@ impl Setup {
             template +=
                 &format!("\n[irc]\nlisten = [\"{}\"]\n", SocketAddr::new(listen.ip(), port));
         }
+
         let Some(guests) = self.guests else { return template };
         let line = guests_line(guests);
         [GuestPolicy::Allowed, GuestPolicy::Refused].into_iter().fold(template, |text, default| {

@@ -91,6 +91,7 @@ impl ClientFile {
         if !files::exists(&file)? {
             return Ok(None);
         }
+
         let raw: RawClient = config::from_toml(&file, &files::read(&file)?)?;
         let wrong = |key: &str, what: String| ConfigError::Value {
             file: file.clone(),

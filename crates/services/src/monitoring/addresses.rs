@@ -44,6 +44,7 @@ pub(super) async fn probe_peers(inbox: &InboxSender, unanswered: &watch::Sender<
             });
             done.send(servers)
         });
+
         let silent = result.await.unwrap_or_default();
         let repeated = silent.iter().filter(|server| before.contains(*server));
         unanswered.send_replace(repeated.map(|server| server.name.clone()).collect());

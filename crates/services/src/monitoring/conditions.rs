@@ -133,12 +133,14 @@ impl Search<'_> {
                 ),
                 None => String::new(),
             };
+
             let action = format!(
                 "Run `chatty-server start` on the other servers, or repair the network.{moved} If most of them are \
                  permanently gone, run {first}`chatty-server recover`."
             );
             self.add(Code::NoQuorum, summary, action).grace = LINK_GRACE;
         }
+
         let members = server.peers.iter().filter(|peer| peer.stage != Stage::Joining);
         for peer in members.filter(|peer| peer.link == LinkState::Down && peer.is_link_expected) {
             let name = &peer.name;
@@ -158,6 +160,7 @@ impl Search<'_> {
                 }
                 continue;
             }
+
             let lost = match server.roster {
                 Some(_) => format!(
                     " If it has moved, run `chatty-server set-address {name} HOST`. If it has lost its data, run \
@@ -169,6 +172,7 @@ impl Search<'_> {
                 "Run `chatty-server start` on {name}, or check its log and its network.{lost} If it is permanently gone, \
                  run {first}`chatty-server remove {name}`."
             );
+
             let caveat = if server.has_quorum {
                 ""
             } else {
@@ -189,6 +193,7 @@ impl Search<'_> {
             self.add(Code::DiskFull, summary, make_space);
             return;
         }
+
         if let Some(disk) = host.disk {
             let limit = disk.reserve.saturating_add(DISK_MARGIN.min(disk.size / 10));
             if disk.free < limit {
@@ -196,6 +201,7 @@ impl Search<'_> {
                 self.add(Code::DiskNearlyFull, summary, make_space);
             }
         }
+
         if server.is_disk_failing || server.write_pending > WRITE_LIMIT {
             let action = format!(
                 "Read the log of {me} and of its kernel. If the disk is broken, replace it: {}",
@@ -210,6 +216,7 @@ impl Search<'_> {
         let me = self.me;
         let files = server.files;
         let limit = server.file_bytes_limit;
+
         if let Some(disk) = host.disk.filter(|_| files.files > 0 && !server.is_disk_full) {
             let reserve = reserve_for_files(disk.reserve);
             if disk.free.saturating_sub(reserve) < PIECE_BYTES as u64 {
@@ -221,6 +228,7 @@ impl Search<'_> {
                 self.add(Code::NoSpaceForFiles, summary, action);
             }
         }
+
         if files.to_fetch > 0 {
             let summary = format!("{me} lacks files that other servers have.");
             let action = format!(
@@ -229,6 +237,7 @@ impl Search<'_> {
             );
             self.add(Code::FilesBehind, summary, action).grace = TRANSFER_GRACE;
         }
+
         let is_near = |used: u64, limit: u64| used > limit - limit / 10;
         let count_limit = host.files_limit;
         if is_near(files.files as u64, count_limit as u64) {
@@ -350,6 +359,7 @@ impl Search<'_> {
                 self.add(Code::DiskRolledBack, summary, action);
             }
         }
+
         if server.has_forks {
             let summary = format!(
                 "{me} has seen two versions of one log: a running server was probably cloned."
@@ -379,6 +389,7 @@ impl Search<'_> {
                 ("is behind the time that the cluster has reached", format!("{correct} {reset}"))
             }),
         };
+
         if let Some((what, action)) = wrong {
             let summary = format!("The clock of {me} {what}.");
             self.add(Code::ClockWrong, summary, action).grace = LINK_GRACE;
@@ -430,6 +441,7 @@ impl Search<'_> {
             let verb = if ends_ms < now_ms { "expired" } else { "expires" };
             format!("{verb} on {}", utc_minute(ends_ms))
         };
+
         if let Some(ends_ms) = self.server.certificate_ends_ms
             && ends_ms.saturating_sub(now_ms) < RENEWAL_MS
         {
@@ -440,6 +452,7 @@ impl Search<'_> {
         }
         let web = &host.web_certificate;
         let validity = web.validity.map(|(begins, ends)| (unix_ms(begins), unix_ms(ends)));
+
         // ACME clients renew when a third of the lifetime is left.
         if let Some((begins_ms, ends_ms)) = validity
             && ends_ms.saturating_sub(now_ms) <= ends_ms.saturating_sub(begins_ms) / 5
@@ -449,6 +462,7 @@ impl Search<'_> {
                           The server loads a new certificate by itself.";
             self.add(Code::WebCertificateExpiring, summary, action);
         }
+
         if web.has_order_failed {
             let summary = format!("{me} fails to get a certificate for the web app.");
             let action = "The servers' logs have the reason. Check that the public name resolves to the servers, \
@@ -480,6 +494,7 @@ impl Search<'_> {
                 action,
             );
         }
+
         for Rival { name, should_join, .. } in &host.rivals {
             let (guest, member) = if *should_join { (name, me) } else { (me, name) };
             let (own, other) = if name == me { ("this ", "the other ") } else { ("", "") };
@@ -493,6 +508,7 @@ impl Search<'_> {
             );
             self.add(Code::RosterConflict, summary, action).about(guest).grace = LINK_GRACE;
         }
+
         for (name, (site, _)) in &host.left_at_sites {
             let summary = format!(
                 "{name} at the site {site} is not in the restored cluster, and goes on by itself."
@@ -503,6 +519,7 @@ impl Search<'_> {
             );
             self.add(Code::SiteLeftOut, summary, action).about(name);
         }
+
         for peer in
             server.peers.iter().filter(|peer| peer.stage == Stage::Joining && peer.is_link_expected)
         {
@@ -515,6 +532,7 @@ impl Search<'_> {
             let summary = format!("{name} has not finished joining the cluster.");
             self.add(Code::JoinStuck, summary, action).about(name).grace = grace;
         }
+
         let is_open = server.roster.as_ref().is_some_and(|roster| roster.next_voters.is_some());
         if is_open || server.peers.iter().any(|peer| peer.stage == Stage::Leaving) {
             let summary = format!("A change of the cluster's servers does not finish on {me}.");
@@ -540,6 +558,7 @@ impl Search<'_> {
             (false, true) => "`guests`",
             (true, true) => "`[retention]` and `guests`",
         };
+
         let summary = format!("{me} differs from other servers in {what}.");
         let action = "Set it once for all servers with `chatty-server config set`.";
         self.add(Code::SettingsDiffer, summary, action);
@@ -553,6 +572,7 @@ impl Search<'_> {
                 && peer.stage != Stage::Joining
                 && peer.minor.is_some_and(|minor| minor < SERVER_MINOR)
         });
+
         for name in server.is_outdated.then_some(me).into_iter().chain(older.map(|peer| &peer.name))
         {
             let summary =

@@ -115,6 +115,7 @@ pub(super) fn scarce_resources(data: &Path) -> Vec<&'static str> {
     }) {
         scarce.push("the inodes of its data volume");
     }
+
     // Since Linux 6.2 the size is the number of entries, which saves listing them.
     let open = match std::fs::metadata(OPEN_FILES).map(|folder| folder.len()) {
         Ok(0) => std::fs::read_dir(OPEN_FILES).map(|entries| entries.count() as u64),

@@ -31,10 +31,12 @@ impl Memory {
                 "{name} at {address} is in a separate cluster of this chat; see `chatty health`"
             );
         }
+
         // One may have joined since it was met.
         let generation = self.generation.replace(roster.generation).unwrap_or(roster.generation);
         let entry = |rival: Rival| (rival.name.clone(), (rival, server.uptime, generation));
         self.rivals.extend(met.into_iter().map(entry));
+
         self.rivals.retain(|_, (rival, met_at, generation)| {
             let has_joined = roster.members.iter().any(|member| {
                 member.generation > *generation

@@ -99,6 +99,7 @@ impl Metrics {
         self.gauges("state", &help, "state", states);
         let help = "Whether neither this server nor a linked one reports a problem";
         self.gauge("healthy", help, scrape.is_healthy.into());
+
         let count =
             |code: &str| problems.iter().filter(|problem| problem.code == code).count() as f64;
         let counts = |is_warning| {
@@ -172,6 +173,7 @@ impl Metrics {
             calls,
         } = measured.clone();
         self.gauge("sessions", "Connected clients", scrape.sessions as u64);
+
         let help = "Open IRC connections, including those that have not registered";
         self.0.register("irc_connections", help, irc_connections);
         self.0.register(
@@ -179,6 +181,7 @@ impl Metrics {
             "Browsers that are connected for a call",
             calls.connections,
         );
+
         self.0.register(
             "call_failures",
             "Connections for a call that got no packet through",
@@ -189,6 +192,7 @@ impl Metrics {
             "Packets of media sent to browsers and servers",
             calls.forwarded,
         );
+
         self.0.register(
             "call_packets_dropped",
             "Packets of media dropped because of overload",
@@ -202,6 +206,7 @@ impl Metrics {
         self.gauge("stored_messages", "Messages on this server's disk", scrape.messages);
         self.0.register("messages_accepted", "Messages that clients sent here", accepted);
         self.0.register("messages_written", "Messages from any server written here", written);
+
         let help = "Events that peers hold and this disk lacks, except imported ones";
         self.gauge("lag_events", help, scrape.server.lag);
         let help = "Events of this server that are not on a quorum's disks";
@@ -232,6 +237,7 @@ impl Metrics {
             let help = "Free space below which messages are rejected";
             self.gauge("disk_reserve_bytes", help, disk.reserve);
         }
+
         let saved_ms = host.backups.last_complete.as_ref().map_or(0, |saved| saved.taken_ms);
         let help =
             "Age of this server's last complete scheduled backup. Without one, it counts from 1970";
@@ -241,6 +247,7 @@ impl Metrics {
                         searched. Absent if the index is off";
             self.gauge("search_index_lag_events", help, lag);
         }
+
         let web_ms = host.web_certificate.validity.map(|(_, ends)| unix_ms(ends));
         let ends = [("cluster", server.certificate_ends_ms), ("web", web_ms)].into_iter();
         let ends = ends.filter_map(|(name, ms)| Some((name, (ms? / 1000) as f64)));

@@ -28,6 +28,7 @@ pub(super) async fn confirm_date(inbox: &InboxSender) -> Result<String, String> 
     };
     let date = utc_minute(date_ms);
     tracing::info!("the operator confirmed the date {date}");
+
     let saved = async {
         while inbox.request(|replica, _| replica.saved_date_ms()).await.ok_or(STOPPING)? < date_ms {
             tokio::time::sleep(POLL_INTERVAL).await;

@@ -35,6 +35,7 @@ pub(super) async fn drain(
     let began = Instant::now();
     tracing::info!("draining");
     inbox.send(InboxEvent::Request(ReplicaRequest::Drain));
+
     let mut draining = Draining(Some(inbox));
     let mut last_error = String::new();
     loop {
@@ -46,6 +47,7 @@ pub(super) async fn drain(
             inbox.send(InboxEvent::Stop);
             return link.reply(&Reply::Done(describe_done(&state))).await;
         }
+
         let left = describe_pending(&state);
         if began.elapsed() >= limit {
             let what = format!("not drained in {} s: {left}", limit.as_secs_f64());
@@ -55,17 +57,20 @@ pub(super) async fn drain(
                 inbox.send(InboxEvent::Stop);
                 return link.reply(&Reply::Done(what)).await;
             }
+
             drop(draining);
             let reason = format!(
                 "{what}; the server keeps running and accepts clients again (--force stops it anyway)"
             );
             return link.reply(&Reply::Error(reason)).await;
         }
+
         if left != last_error {
             link.reply(&Reply::Progress(left.clone())).await?;
             tracing::info!("draining: {left}");
             last_error = left;
         }
+
         tokio::select! {
             () = tokio::time::sleep(POLL_INTERVAL) => {}
             () = link.closed() => return Ok(()),
@@ -100,10 +105,12 @@ fn describe_pending(state: &DrainStatus) -> String {
         1 => parts.push("1 client is still connected".to_owned()),
         sessions => parts.push(format!("{sessions} clients are still connected")),
     }
+
     let kinds = [
         ("event", &state.missing, state.not_replicated),
         ("file", &state.missing_files, state.files_not_replicated),
     ];
+
     for (kind, missing, not_replicated) in kinds {
         let are = |count: u64| match count {
             1 => format!("1 {kind} is"),
@@ -112,6 +119,7 @@ fn describe_pending(state: &DrainStatus) -> String {
         for (server_name, count) in missing {
             parts.push(format!("{} not on the disk of {server_name} yet", are(*count)));
         }
+
         if not_replicated > 0 {
             let away = describe_unreachable(state);
             parts.push(format!(

@@ -26,6 +26,7 @@ pub(super) async fn execute(
         (replica.settings().stored.clone(), replica.web_address().map(str::to_owned))
     });
     let (old, web_address) = read.await.ok_or(STOPPING)?;
+
     let key = &context.mailer.token_key;
     let mut new = SettingValues::default();
     let mut notes = Vec::new();
@@ -34,6 +35,7 @@ pub(super) async fn execute(
             if !to.contains('@') {
                 return Err(format!("{to:?} is not an email address"));
             }
+
             let id = random::bits128().map_err(|error| error.to_string())?;
             let attempt = async {
                 let smtp = Smtp::read(&old, key)?;
@@ -52,6 +54,7 @@ pub(super) async fn execute(
                 let setting = Setting::named(&key)?;
                 new.set(setting, value.map(|value| setting.parse(&value)).transpose()?);
             }
+
             new.set(
                 EMAIL_PASSWORD,
                 password.map(|password| EMAIL_PASSWORD.encrypt(key, &password)),
@@ -62,11 +65,13 @@ pub(super) async fn execute(
                 Err(error) if is_forced => notes.push(format!("warning: {error}")),
                 Err(error) => return Err(unchanged(error)),
             }
+
             notes.push(format!(
                 "Saved for all servers. Links in emails lead to {web_address}.\nTry it with `chatty-server email test ADDRESS`."
             ));
         }
     }
+
     let changed = CONNECTION.into_iter().filter(|setting| new.get(*setting) != old.get(*setting));
     notes.extend(
         store(

@@ -50,9 +50,11 @@ pub(super) async fn execute(
             let expires_ms = now_ms.saturating_add(VALID_MS);
             let ticket =
                 Secret::of(&JoinTicket { id, epoch, expires_ms, places }.seal(&stored.key));
+
             // This server is running, so it comes first.
             let mut servers = view.servers();
             let members = Members::of(config.name.clone(), view);
+
             // A machine outside a container network reaches only these.
             let outer = members.for_clients().iter().filter(|server| !servers.contains(server));
             servers.append(&mut outer.cloned().collect());
@@ -147,11 +149,13 @@ async fn remove(
             summary(view)
         ));
     }
+
     let is_known = inbox
         .request(move |replica, _| replica.broadcast().holders().any(|old| old.slot == wanted));
     if is_known.await == Some(true) && view.roster.named(&name).is_none() {
         return Ok(format!("{name} has already been removed. {}", summary(view)));
     }
+
     let leaver = member(view, &name)?;
     let has_web_app = !context.reloader.config().web.listen.is_empty();
     let mut warnings = warnings(view, leaver, has_web_app);
@@ -161,6 +165,7 @@ async fn remove(
         }
         warnings.push(format!("the backups of {name} may have the cluster's keys. Delete them, or run `chatty-server recover --new-keys`."));
     }
+
     for warning in warnings {
         let warning = Reply::Progress(format!("warning: {warning}"));
         warning.send(caller).await.map_err(|error| error.to_string())?;
@@ -182,12 +187,14 @@ async fn recover(
     let counter = view.roster.id.era.counter;
     let named = lost.len();
     lost.retain(|name| view.roster.named(name).is_some() || !known.contains(name));
+
     // If all of them are gone already, this repeats a recovery, which may not have finished.
     let era = if named > 0 && lost.is_empty() { counter.saturating_sub(1) } else { counter };
     let disks = lost.iter().map(|name| member(view, name).map(|found| found.disk));
     let change = RosterChange::Recover { era, lost: disks.collect::<Result<_, _>>()? };
     let data = &context.reloader.config().data;
     let applied = apply(inbox, change, caller).await;
+
     // The new era may have begun even if this failed. Members are forgotten again.
     let mut former = FormerServers::read(data);
     former.add(view, |name| lost.contains(name));
@@ -208,6 +215,7 @@ fn warnings(view: &ClusterView, leaver: &Member, has_web_app: bool) -> Vec<Strin
     }
     let name = &leaver.name;
     let address = view.address(leaver);
+
     // Members are in the order in which they joined, and later ones have higher generations.
     let is_last_founder = members.first() == Some(leaver)
         && members.iter().skip(1).all(|member| member.generation > 0);
@@ -227,6 +235,7 @@ fn readiness(replica: &Replica) -> Progress {
     let broadcast = replica.broadcast();
     let lag = broadcast.lag_with_imports();
     let has_links = broadcast.links_announced() > 0;
+
     // The caller goes on with the roster on disk.
     let is_changing = replica.membership().saved().is_some_and(|stored| {
         stored.view.roster.next_voters.is_some()
@@ -265,11 +274,13 @@ pub(super) fn link_summary(replica: &mut Replica, now: Now) -> LinkSummary {
     let mut versions: BTreeMap<_, _> =
         server.peers.iter().map(|peer| (peer.name.clone(), version(peer))).collect();
     versions.insert(server.name.clone(), env!("CARGO_PKG_VERSION").into());
+
     let (up, down): (Vec<_>, Vec<_>) =
         server.peers.iter().partition(|peer| peer.link == LinkState::Up);
     let needed = down.into_iter().filter(|peer| {
         peer.stage == Stage::Full && (members.counts(&peer.name) || !members.is_remote(&peer.name))
     });
+
     LinkSummary {
         is_ready: server.state != ServerState::CatchingUp,
         linked: up.into_iter().map(|peer| peer.name.clone()).collect(),

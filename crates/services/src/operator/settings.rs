@@ -32,6 +32,7 @@ pub(super) async fn execute(
 ) -> Result<String, String> {
     let mut values =
         context.inbox.request(|replica, _| replica.settings().clone()).await.ok_or(STOPPING)?;
+
     // Servers need this one before they have any data, so it is in the roster.
     values.stored.set(
         PUBLIC_NAME,
@@ -43,6 +44,7 @@ pub(super) async fn execute(
     let (SettingsCommand::Preview(change) | SettingsCommand::Change(change)) = &command else {
         return list(&values, context);
     };
+
     let SettingChange { key, value } = change;
     let setting = Setting::named(key)?;
     let value = value.as_deref().map(|value| setting.parse(value)).transpose()?;
@@ -54,6 +56,7 @@ pub(super) async fn execute(
         }
         return preview(setting, value, context).await;
     }
+
     let mut notes = vec![match (
         &value,
         values.configured.get(setting).filter(|configured| !configured.is_empty()),
@@ -64,6 +67,7 @@ pub(super) async fn execute(
         ),
         (None, None) => format!("{key} is unset."),
     }];
+
     match (setting, value.as_deref()) {
         (PUBLIC_NAME, _) => {
             notes.extend(rename(value, &values, context, caller).await?);
@@ -92,6 +96,7 @@ pub(super) async fn execute(
         }
         _ => {}
     }
+
     let server =
         context.inbox.request(|replica, now| replica.observe(now)).await.ok_or(STOPPING)?;
     for peer in
@@ -155,6 +160,7 @@ pub(super) async fn store(
         })
     });
     let Some(event) = last_event.await.ok_or(STOPPING)?? else { return Ok(None) };
+
     while began.elapsed() < SPREAD_LIMIT
         && !inbox
             .request(move |replica, _| replica.is_on_linked_disks(event))
@@ -163,6 +169,7 @@ pub(super) async fn store(
     {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
+
     let levels = inbox.request(move |replica, _| {
         (
             replica.durable().covers(event),
@@ -202,6 +209,7 @@ async fn rename(
             _ => {}
         }
     }
+
     if let Some(old) = old.filter(|old| name.as_deref() != Some(old)) {
         let drop_it = "`chatty-server config unset previous_name`";
         if let Some(previous) =
@@ -211,12 +219,14 @@ async fn rename(
                 "public_name: the previous name {previous} is still in use; drop it first with {drop_it}"
             ));
         }
+
         if context.inbox.request(|replica, now| replica.observe(now).has_quorum).await != Some(true)
         {
             return Err(
                 "public_name: changing it needs a majority of the servers; start the others".into(),
             );
         }
+
         store(vec![(PREVIOUS_NAME, Some(old.to_owned()))], context).await?;
         notes.push(format!("{old} keeps working until you run {drop_it}."));
     }

@@ -28,8 +28,10 @@ fn fields(html: &str) -> BTreeMap<String, String> {
     let mut attribute = Vec::new();
     let mut key = None;
     let mut content = None;
+
     // An image has a title of its own.
     let mut is_in_svg = false;
+
     // The default emitter would queue an error for each invalid character, at a hundred times its size.
     let mut emitter = CallbackEmitter::new(|event: CallbackEvent<'_>, _: Span<()>| {
         match event {
@@ -62,6 +64,7 @@ fn fields(html: &str) -> BTreeMap<String, String> {
         }
         None::<()>
     });
+
     emitter.naively_switch_states(true);
     Tokenizer::new_with_emitter(html, emitter).for_each(drop);
     fields
@@ -95,6 +98,7 @@ pub(super) fn preview(
         let charset = fields.get("charset").and_then(|label| Encoding::for_label(label.as_bytes()));
         charset.or_else(|| encoding_in(fields.get("content-type")?)).map(Encoding::output_encoding)
     };
+
     // The limit may have cut a character.
     let is_utf8 = str::from_utf8(bytes).map_or_else(|error| error.error_len().is_none(), |_| true);
     let encoding = encoding_in(content_type).or_else(declared).unwrap_or(if is_utf8 {
@@ -102,6 +106,7 @@ pub(super) fn preview(
     } else {
         WINDOWS_1252
     });
+
     let fields = fields(&encoding.decode(bytes).0);
     let first = |keys: &[&str], max| {
         keys.iter().find_map(|key| fields.get(*key)).map(|text| line(text, max))

@@ -80,6 +80,7 @@ impl PurgeCommand {
         let mut watch = self.board.watch();
         let request = Request { id, server: server.clone(), step };
         self.board.update(|status| status.request = Some(request));
+
         loop {
             let status = self.board.servers().remove(server);
             match status.ok_or("the link to it was lost; try again when it is back")? {

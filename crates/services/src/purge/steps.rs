@@ -44,10 +44,12 @@ impl LocalPurge {
             replica.servers_behind(&events).is_empty()
         })
         .await?;
+
         let behind = self.request(move |replica, _| replica.servers_behind(&held)).await?;
         if behind.is_empty() {
             return Ok(String::new());
         }
+
         Err(format!(
             "{} may not have received all deletions yet; try again after catch-up",
             list(&behind)
@@ -68,6 +70,7 @@ impl LocalPurge {
             search.purge().map_err(PurgeError::Delete)?;
             copy.finish()
         };
+
         let PurgeSummary { bytes, pause } = self.on_disk(rewrite).await?;
         let done = format!(
             "purged in {:.1} s; the database has {:.1} MiB, and writes paused for {} ms",
@@ -75,6 +78,7 @@ impl LocalPurge {
             bytes as f64 / f64::from(1 << 20),
             pause.as_millis()
         );
+
         let mut problems = Vec::new();
         if !is_all_erased {
             problems.push(
@@ -83,9 +87,11 @@ impl LocalPurge {
                     .to_owned(),
             );
         }
+
         if let Err(error) = deleted {
             problems.push(format!("The attachment of a deleted message remains, because {error}"));
         }
+
         for damaged in self.on_disk(|store| Ok(store.unrecovered())).await? {
             problems.push(format!(
                 "{} may still hold deleted text. It was kept because it may also hold messages that no server has; \
@@ -112,6 +118,7 @@ impl LocalPurge {
             replica.durable().covers_all(&events) && !can_wait
         })
         .await?;
+
         let start = move |replica: &mut Replica, now| {
             replica.erase_now(now);
             replica.durable().covers_all(&held) && replica.broadcast().not_replicated(&held) == 0
@@ -121,6 +128,7 @@ impl LocalPurge {
         if is_replicated {
             return Ok(true);
         }
+
         let has_cutoffs = self.request(|replica, _| replica.has_pending_cutoffs()).await?;
         Ok(!has_cutoffs && !self.on_disk(|store| Ok(store.has_queued_deletions()?)).await?)
     }

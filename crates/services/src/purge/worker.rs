@@ -69,6 +69,7 @@ impl Worker {
         if let Err(error) = &outcome {
             tracing::warn!("purge requested on {from}: {error}");
         }
+
         let linked = self.board.servers();
         self.board.update(|status| {
             status.responses.retain(|server, _| linked.contains_key(server));

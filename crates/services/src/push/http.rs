@@ -50,6 +50,7 @@ impl Client {
                 "it has no public address; list it in push.extra_hosts to allow that",
             ));
         }
+
         let stream = connect(allowed).await.map_err(failed)?;
         let tls = if to.is_listed { &self.listed } else { &self.public };
         let stream = tls.handshake(host, stream).await.map_err(failed)?;

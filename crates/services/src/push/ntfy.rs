@@ -26,6 +26,7 @@ fn body(push: &Push, ntfy: &Ntfy, topic: &str, allows_text: bool) -> Value {
     } else {
         texts.get("ntfy-hidden-page", &[])
     };
+
     let mut body = json!({
         "topic": topic, "title": title, "message": message, "priority": HIGHEST_PRIORITY, "tags": ["rotating_light"],
     });

@@ -27,6 +27,7 @@ pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
         return serde_json::json!({ "test": push.text }).to_string().into_bytes();
     }
     let Identity { room, account, mid } = push.message;
+
     // The open app uses the same title and tag, so that one notification replaces the other.
     let (title, tag) = match &push.room {
         Some(name) => (format!("{} in {name}", push.author), format!("#{room}")),
@@ -37,6 +38,7 @@ pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
     let mut payload = serde_json::json!({
         "title": title, "body": body, "tag": tag, "link": link, "time_ms": push.time_ms,
     });
+
     // The service worker translates the fixed words.
     if let Some(room) = &push.room {
         let args = serde_json::json!({ "author": coded(&push.author_label), "room": room });
@@ -44,15 +46,18 @@ pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
     } else if push.author_label.code().is_some() {
         payload["title_text"] = coded(&push.author_label);
     }
+
     if !includes_text {
         payload["body_text"] = serde_json::json!({ "code": "push-hidden-text" });
     } else if push.summary.code().is_some() {
         payload["body_text"] = coded(&push.summary);
     }
+
     if push.is_call {
         payload["body_text"] = serde_json::json!({ "code": "push-call" });
         payload["call"] = true.into();
     }
+
     if let Some(occasion) = push.occasion {
         let (code, english) = if occasion == Occasion::Reminder {
             ("push-reminder", "Reminder")
@@ -66,6 +71,7 @@ pub(super) fn json(push: &Push, includes_text: bool) -> Vec<u8> {
             payload["link"] = "/?saved=scheduled".into();
         }
     }
+
     if let Some(round) = push.urgent_round {
         payload["urgent"] = true.into();
         payload["round"] = round.into();

@@ -53,6 +53,7 @@ impl Vapid {
             )
             .ok()
         };
+
         let key = (0..=u8::MAX).find_map(derive);
         let key =
             key.ok_or_else(|| io::Error::other("cannot derive the key for push notifications"))?;
@@ -75,6 +76,7 @@ impl Vapid {
         if let Some(header) = headers.get(&(period, to.clone())) {
             return Ok(header.clone());
         }
+
         let expires = (period + 2) * PERIOD.as_secs();
         let claims = json!({ "aud": format!("https://{to}"), "exp": expires, "sub": self.contact });
         let parts = [json!({ "typ": "JWT", "alg": "ES256" }), claims];

@@ -9,6 +9,7 @@ use crate::logging;
 pub(crate) async fn reload_all(reloader: &CertificateReloader) -> Result<String, String> {
     let certificate = reloader.reload_now().await;
     let running = reloader.config();
+
     // Reading the file blocks.
     let read = tokio::task::spawn_blocking(move || log_level(&running)).await;
     let level = read.unwrap_or_else(|panic| Err(format!("internal error: {panic}")));

@@ -29,6 +29,7 @@ pub fn restart(damage: String) -> RunError {
             WINDOW.as_secs() / 60
         ));
     }
+
     tracing::warn!("restarting to repair the database");
     logging::flush();
     let error = Command::new(program(std::env::current_exe()))

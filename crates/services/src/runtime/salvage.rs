@@ -25,6 +25,7 @@ pub(crate) async fn run(
     {
         return;
     }
+
     // Reading files blocks.
     let salvaging = tokio::task::spawn_blocking(move || {
         for aside in store::unrecovered(&folder) {
@@ -41,6 +42,7 @@ pub(crate) async fn run(
             }
         }
     });
+
     // It ends by itself when the server stops.
     let _ = salvaging.await;
 }

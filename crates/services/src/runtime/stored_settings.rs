@@ -36,6 +36,7 @@ pub(crate) async fn follow(config: Config, mut cluster: ClusterWatch) {
                 new.shown(*setting).unwrap_or("unset")
             );
         }
+
         let logged = keys.overridden(&old);
         keys.overridden(&new)
             .iter()

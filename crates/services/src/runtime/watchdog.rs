@@ -49,6 +49,7 @@ impl StallDetector {
             self.stalled = Duration::ZERO;
             return None;
         }
+
         // A longer gap is not the loop's fault, so count one normal period.
         self.stalled += if gap > self.gap_max { period(self.limit) } else { gap };
         (self.stalled >= self.limit).then_some(self.stalled)
@@ -112,10 +113,12 @@ fn stall_report(still: Duration, doing: &str) -> String {
          process. Threads (name, state, CPU ticks, kernel wait channel):\n",
         still.as_secs_f64()
     );
+
     let tasks = std::fs::read_dir("/proc/self/task");
     for task in tasks.into_iter().flatten().flatten().take(THREADS) {
         let file = |name| std::fs::read_to_string(task.path().join(name)).unwrap_or_default();
         let stat = file("stat");
+
         // The fields after the name, which is in parentheses and may contain spaces.
         let fields: Vec<&str> =
             stat.rsplit_once(") ").map_or("", |(_, rest)| rest).split(' ').collect();
@@ -129,6 +132,7 @@ fn stall_report(still: Duration, doing: &str) -> String {
             field(12),
             file("wchan").trim()
         );
+
         // For root only.
         for line in file("stack").lines() {
             let _ = writeln!(report, "    {line}");

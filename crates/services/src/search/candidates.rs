@@ -83,6 +83,7 @@ impl Snapshot {
         if query.within.ahead_of(&self.cursor.vector()) > UNINDEXED_MAX {
             return Ok(None);
         }
+
         let mut follower = Follower::new(store.clone(), self.cursor.clone());
         let mut candidates = Candidates::default();
         let mut bytes = 0;
@@ -91,6 +92,7 @@ impl Snapshot {
             if entries.is_empty() {
                 return Ok(Some(candidates));
             }
+
             bytes += entries.iter().map(|entry| entry.event.cost()).sum::<usize>();
             store.with_view(|view| {
                 let mut messages = CurrentMessages::new(view);
@@ -113,6 +115,7 @@ impl Snapshot {
         let weight = self.index_query(query).weight(scoring)?;
         let segments = self.searcher.segment_readers().iter().map(KeyColumns::of);
         let mut segments = segments.collect::<Result<Vec<_>, _>>()?;
+
         // Newest first, so that a common word needs only the first segments.
         segments.sort_by_key(|columns| Reverse(columns.hlc.max_value()));
         let wanted = query.keys.start.hlc..=query.keys.end.hlc;
@@ -122,10 +125,12 @@ impl Snapshot {
             if oldest > *wanted.end() || newest < *wanted.start() || !found.has_room_for(newest) {
                 continue;
             }
+
             let mut documents = Vec::new();
             weight.for_each_no_score(columns.segment, &mut |some| {
                 documents.extend_from_slice(some)
             })?;
+
             for document in documents.into_iter().rev() {
                 let hlc = Hlc::from_bits(columns.hlc.first(document).unwrap_or_default());
                 if !wanted.contains(&hlc)
@@ -134,6 +139,7 @@ impl Snapshot {
                 {
                     continue;
                 }
+
                 let key = columns.key(document, hlc).ok_or(NO_KEY)?;
                 if query.keys.contains(&key) {
                     found.insert(key);
@@ -153,6 +159,7 @@ impl Snapshot {
             let authors = query.authors.iter().map(|author| fields.author_term(*author));
             all.push(Box::new(TermSetQuery::new(authors)));
         }
+
         let mut left = TOKENS_MAX;
         for phrase in query.pattern.phrases() {
             let terms = phrase.whole_tokens().take(left).map(|token| fields.token_term(token));
@@ -163,6 +170,7 @@ impl Snapshot {
             } else {
                 all.extend(terms.pop().map(term_query));
             }
+
             if let Some(prefix) = phrase.prefix().filter(|_| left > 0) {
                 left -= 1;
                 all.push(fields.prefix_query(prefix));

@@ -59,6 +59,7 @@ pub(super) fn open(folder: &Path, store: &FjallReader) -> Result<(Index, Cursor)
         if !cursor.is_valid_in(store)? || !seen.is_valid_in(store)? {
             return Err(IndexError::Invalid("it does not match the database"));
         }
+
         for segment in index.searchable_segments()? {
             SegmentReader::open(&segment)?;
         }

@@ -124,6 +124,7 @@ impl Indexer {
             }
             return std::future::pending().await;
         }
+
         let mut logged = String::new();
         loop {
             match self.update().await {
@@ -137,6 +138,7 @@ impl Indexer {
                         tracing::warn!("cannot update the search index, will retry: {error}");
                         logged = error;
                     }
+
                     // If a rebuild fails, release the space of the index that it was to replace.
                     let committed = self.committed();
                     self.snapshot.send_modify(|used| {
@@ -183,6 +185,7 @@ impl Indexer {
             // The database is closed.
             return std::future::pending().await;
         }
+
         let since = Instant::now();
         while self.durable.borrow().ahead_of(&indexed) < BATCH_EVENTS
             && since.elapsed() < BATCH_DELAY
@@ -212,6 +215,7 @@ impl Indexer {
             };
             let options = IndexWriterOptions::builder().num_merge_threads(1).build();
             let mut writer: IndexWriter = index.writer_with_options(options)?;
+
             // A merge in the background could write to the folder after a purge.
             writer.set_merge_policy(Box::new(NoMergePolicy));
             let cursor = self.add_events(&writer, cursor, &target).await?;
@@ -262,6 +266,7 @@ impl Indexer {
         for message in &lines {
             writer.add_document(self.fields.document(message))?;
         }
+
         // These can hide so many messages that searches would check nothing else.
         for register in entries.iter().filter_map(|entry| write_of(entry.log, &entry.event)) {
             match register {

@@ -41,6 +41,7 @@ impl Admission {
         {
             return Ok(());
         }
+
         let mut reasons: Vec<String> = Vec::new();
         if !self.groups.is_empty() {
             reasons.push(match claims.get(&self.groups_claim) {
@@ -54,6 +55,7 @@ impl Admission {
                 None => format!("the provider sent no `{}` claim", self.groups_claim),
             });
         }
+
         if !self.domains.is_empty() {
             reasons.push(match domain {
                 Some(domain) => format!("the domain {domain} is not admitted"),

@@ -53,9 +53,11 @@ impl HttpClient {
             response = self.fetch(&next, None).await?;
             at = next;
         }
+
         if response.status() != StatusCode::OK {
             return Err(unusable(format!("responds with {}", response.status())));
         }
+
         serde_json::from_slice(response.body())
             .map_err(|error| unusable(format!("is not the expected document ({error})")))
     }
@@ -121,6 +123,7 @@ impl HttpClient {
         if url.scheme() == "http" {
             return Ok(exchange(stream, request, read).await??);
         }
+
         let stream = self.0.handshake(host, stream).await.map_err(|error| {
             match self.0.has_extra_roots() {
                 true => format!("{error}; its certificate must be the one in `--ca-file`, or be signed by that and name {host}"),

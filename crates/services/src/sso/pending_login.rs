@@ -69,6 +69,7 @@ impl PendingLogin {
                 InvalidState.error("the response has the state of another login; start again")
             );
         }
+
         // RFC 9207.
         if field("iss").is_some_and(|issuer| issuer != self.issuer) {
             return Err(InvalidToken.error("the response comes from another issuer"));
@@ -80,6 +81,7 @@ impl PendingLogin {
                 .unwrap_or_default();
             return Err(kind.error(format!("the provider refused the login with {error}{details}")));
         }
+
         field("code")
             .map(AuthorizationCode::new)
             .ok_or_else(|| Refused.error("the provider sent no code"))

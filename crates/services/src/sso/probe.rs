@@ -87,6 +87,7 @@ async fn repeat(
             }
             (Err(_), _) => {}
         }
+
         let rejection = sso.check_last_login().await.err();
         let probe = Probe {
             values: values.clone(),
@@ -100,10 +101,12 @@ async fn repeat(
             (true, None) if is_on => tracing::info!("single sign-on works again"),
             _ => {}
         }
+
         if is_on {
             let works = error.is_none();
             sso.inbox.submit(move |replica, now| replica.provider_checked(now, works));
         }
+
         // Only demands from now on count: the earlier ones get this result.
         let demanded = sso.demand.notified();
         sso.last_probe.send_replace(Some(probe));

@@ -70,11 +70,13 @@ impl Provider {
                 "this issuer stands for many Entra tenants; replace `common` or `organizations` with your tenant ID",
             ));
         }
+
         if announced != issuer {
             return Err(Misconfigured.error(format!(
                 "the provider's issuer is {announced:?}, not {issuer:?}; they must match exactly"
             )));
         }
+
         secure_url(metadata.authorization_endpoint().as_str())?;
         let provider = Self { settings, metadata, refuses_groups_scope: false };
         provider.signing_keys().await?;
@@ -132,6 +134,7 @@ impl Provider {
             .set_redirect_uri(Cow::Borrowed(&login.redirect))
             .set_pkce_challenge(PkceCodeChallenge::from_code_verifier_sha256(&login.verifier))
             .add_scopes(self.scopes().into_iter().map(Scope::new));
+
         if is_silent {
             request = request.add_prompt(CoreAuthPrompt::None);
         }
@@ -218,6 +221,7 @@ impl Provider {
             if !back.is_some_and(|url| url.query_pairs().any(is_refusal)) {
                 return Ok(());
             }
+
             if std::mem::replace(&mut self.refuses_groups_scope, true) {
                 return Err(Misconfigured.error(format!(
                     "the provider refuses the scopes `openid {}`; allow them for this client, or change `sso.scopes`",
@@ -289,6 +293,7 @@ impl Provider {
         if info["sub"] != subject {
             return Err(InvalidToken.error("Invalid subject: it differs from the ID token's"));
         }
+
         if info["email_verified"] == "true" {
             info["email_verified"] = true.into();
         }

@@ -45,6 +45,7 @@ impl SsoSettings {
         else {
             return Err(incomplete("single sign-on is not set up", "--issuer and --client-id"));
         };
+
         secure_url(issuer)?;
         let client_secret = values.get(SSO_CLIENT_SECRET).map(|stored| {
             SSO_CLIENT_SECRET.decrypt(key, stored).ok_or_else(|| {
@@ -54,6 +55,7 @@ impl SsoSettings {
                 )
             })
         });
+
         let admission = Admission {
             is_open: values.switch(SSO_EVERYONE) == Some(true),
             groups: list(SSO_GROUPS),
@@ -68,6 +70,7 @@ impl SsoSettings {
         if admission.is_google && admission.uses_groups() {
             return Err(incomplete("Google sends no groups", "--domain, and without groups"));
         }
+
         let roots =
             list(SSO_CA).into_iter().filter_map(|root| Some(STANDARD.decode(root).ok()?.into()));
         Ok(Self {

@@ -27,6 +27,7 @@ impl Throttle {
         if self.attempts.len() >= ADDRESSES_MAX {
             return false;
         }
+
         let attempts = self.attempts.entry(network(from)).or_default();
         let is_allowed = *attempts < ATTEMPTS_MAX;
         *attempts += u32::from(is_allowed);

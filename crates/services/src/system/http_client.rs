@@ -142,6 +142,7 @@ pub async fn exchange<F: Future>(
         .handshake(TokioIo::new(stream))
         .await?;
     let exchange = async { Ok(read(sender.send_request(request).await?).await) };
+
     // The exchange reports the connection's errors, and may finish after the connection has.
     let drive = async {
         _ = connection.await;

@@ -15,6 +15,7 @@ fn budget_under(root: &Path) -> u64 {
         Some(kib.parse::<u64>().ok()? * 1024 / 2)
     });
     let groups = read("proc/self/cgroup".as_ref());
+
     let mut limits: Vec<_> = half_machine.into_iter().collect();
     for (controllers, group) in
         groups.lines().filter_map(|line| line.split_once(':')?.1.split_once(":/"))
@@ -24,6 +25,7 @@ fn budget_under(root: &Path) -> u64 {
             "memory" => ("sys/fs/cgroup/memory", "memory.limit_in_bytes"),
             _ => continue,
         };
+
         // A container sees its own group at the top, whatever its name.
         let files =
             Path::new(group).ancestors().map(|ancestor| Path::new(mount).join(ancestor).join(file));

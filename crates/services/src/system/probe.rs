@@ -22,6 +22,7 @@ pub fn answers(address: SocketAddr) -> bool {
         let socket = UdpSocket::bind((local, 0))?;
         socket.connect(address)?;
         socket.set_read_timeout(Some(ANSWER_LIMIT))?;
+
         let mut packet = HEADER.to_vec();
         packet.resize(PACKET_BYTES, 0);
         io::Result::Ok(

@@ -48,6 +48,7 @@ pub(crate) fn priority_prefix(line: &[u8]) -> &'static str {
     if !*IS_JOURNAL {
         return "";
     }
+
     let priority = |word: &[u8]| PRIORITIES.iter().find(|(level, _)| level.as_bytes() == word);
     line.split(|byte| b" \"".contains(byte)).find_map(priority).map_or("", |(_, prefix)| prefix)
 }

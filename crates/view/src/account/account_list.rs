@@ -88,6 +88,7 @@ impl AccountLoader {
         if self.ticket != Some(ticket) {
             return;
         }
+
         let list = &mut state.accounts;
         match result {
             LoadResult::Unsupported(_) if !self.is_census => {
@@ -117,6 +118,7 @@ impl AccountLoader {
         };
         self.loaded.extend(page.accounts.into_iter().map(user));
         self.request.after = page.next;
+
         let has_more = self.request.after.is_some() && self.loaded.len() < LISTED_MAX;
         if has_more && self.loaded.len() < self.wanted {
             self.send(list, session);

@@ -198,6 +198,7 @@ fn describe_user(user: &UserSummary) -> String {
         Role::Moderator => format!(" ({})", tr!("view-role-inviter", "inviter")),
         Role::Member => String::new(),
     };
+
     let suspended = if user.suspended.is_some() {
         format!(", {}", tr!("view-suspended", "suspended"))
     } else {

@@ -86,6 +86,7 @@ impl AuditLoader {
             self.empty_pages += 1;
             return self.send(log, session);
         }
+
         log.entries
             .extend(page.entries.into_iter().map(|entry| AuditItem::new(entry, session.me())));
         log.entries.drain(..log.entries.len().saturating_sub(ENTRIES_MAX));

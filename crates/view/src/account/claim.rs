@@ -37,6 +37,7 @@ impl IdentityClaim {
         let Some(offer) = self.received.take() else {
             return tr!("view-invitation-accepted", "Invitation accepted.");
         };
+
         let name = offer.label();
         self.offered = Some((secret, offer));
         tr!(

@@ -57,6 +57,7 @@ impl Account {
         };
         let found = rooms.iter().find(is_match).map(|summary| summary.id);
         let count = rooms.len();
+
         let last = rooms.last().map(|summary| summary.id);
         match (action, found, last) {
             (ClusterRoomAction::Appoint(person, _), Some(room), _) => {
@@ -99,6 +100,7 @@ impl Account {
                 "/appoint NICK ROOM makes a member a moderator. /delete ROOM deletes a room."
             );
         }
+
         conversations.show_note(
             conv,
             EntryKind::Info,

@@ -43,6 +43,7 @@ impl Account {
             self.state.status = RequestStatus::Failed(reason);
             return;
         }
+
         self.state.status = RequestStatus::Pending;
         let origin = (conversations.active_id(), composer.draft(conversations).to_owned());
         let purpose = RequestPurpose::CreateRoom(NewRoom { name: name.clone(), origin });
@@ -116,6 +117,7 @@ fn check_new_name(name: &str, conversations: &Conversations) -> Result<(), Strin
             ));
         }
     }
+
     // A server takes its founder's request for an existing room as a retry, and reports success.
     let known = conversations.get(&conversations.room_named(name));
     if known.is_some_and(|known| known.listed_at.is_some()) {

@@ -41,6 +41,7 @@ impl Account {
                 invitations: details.invitations.iter().map(|(id, _)| id.to_string()).collect(),
                 is_external: external.contains_key(&id),
             };
+
             let at = all.partition_point(|other| other.id < id);
             let has_room = all.len() < IDENTITIES_MAX;
             match all.get_mut(at) {
@@ -50,6 +51,7 @@ impl Account {
             }
             page_end = (at + 1).is_multiple_of(LIST_ENTRIES_MAX).then_some(id);
         }
+
         if let Some(last) = page_end {
             load(last, session);
         }

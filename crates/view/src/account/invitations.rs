@@ -70,6 +70,7 @@ impl Account {
             "Share one of these invitation links. They expire in a week:\n{links}",
             links = links.join("\n")
         );
+
         if let Some(created) = &self.state.created_invitation {
             if !created.admits_newcomers {
                 text.push('\n');
@@ -78,6 +79,7 @@ impl Account {
                     "Where guests are not allowed, they need an account already."
                 );
             }
+
             text.push('\n');
             text += &tr!(
                 "view-invitation-revoke-hint",
@@ -127,6 +129,7 @@ impl Account {
             session.request_feature(conv, done, &SetChatName { name });
             return;
         }
+
         let text = match &self.state.chat.name {
             Some(name) => tr!("view-chat-name", "This chat is called {name}.", name),
             None => tr!(

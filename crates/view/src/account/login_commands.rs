@@ -82,6 +82,7 @@ impl LoginStep {
             );
             return conversations.show_in_active(EntryKind::Error, text, session);
         };
+
         let Some(code) = code else { return ask_for_code(composer, conversations, session) };
         let request = LoginWithCode::new(login.clone(), code, None);
         match composer.log_in(login.name.clone(), &request, conversations, session) {

@@ -113,6 +113,7 @@ impl Account {
         if let AccountCommand::Delete(own @ Deletion { nick: None, .. }) = &command {
             return deletion::delete(active, own, None, conversations, session);
         }
+
         if let AccountCommand::Unsuspend(name)
         | AccountCommand::Delete(Deletion { nick: Some(name), .. }) = &command
         {
@@ -123,6 +124,7 @@ impl Account {
                 &request,
             );
         }
+
         match command.target_nick().map(|nick| format!("@{nick}")) {
             Some(room) => session.request(
                 active,
@@ -223,6 +225,7 @@ impl Account {
                 list = all
             )
         };
+
         for reset in &self.state.resets {
             let at = Arg::Time(reset.at_ms);
             let by = &reset.by;
@@ -314,6 +317,7 @@ impl Account {
         };
         self.state.password_change = next;
         conversations.show_note(conv, EntryKind::Info, text, session);
+
         if composer.draft(conversations).is_empty() {
             // Prefill the command, so that the next input is not sent as a message.
             composer.set_draft("/password ".to_owned(), conversations, session);
@@ -376,6 +380,7 @@ fn show_whois(
             reason = given.as_str();
         }
     }
+
     let reason = if reason.is_empty() {
         String::new()
     } else {

@@ -57,6 +57,7 @@ pub(super) fn parts(
                 .map(|(_, text)| text.clone()),
         }
     };
+
     let mut block = |block: &Block| match block {
         Block::Header(text) => AppBlock::Header(text.clone()),
         Block::Section { text, fields, accessory } => AppBlock::Section {
@@ -72,6 +73,7 @@ pub(super) fn parts(
         }
         Block::Unsupported(kind) => AppBlock::Unsupported(kind.clone()),
     };
+
     let parts = layout.parts.iter().map(|part| AppPart {
         bar: part.bar.map(|colour| format!("#{colour:06x}")),
         blocks: part.blocks.iter().map(&mut block).collect(),
@@ -111,6 +113,7 @@ pub(super) fn targets(entry: &RawEntry) -> Vec<Target> {
         is_primary: false,
         is_dangerous: false,
     };
+
     let mut all = Vec::new();
     if entry.layout.is_none() {
         all.extend(entry.buttons.iter().enumerate().map(|(index, button)| Target {
@@ -119,6 +122,7 @@ pub(super) fn targets(entry: &RawEntry) -> Vec<Target> {
             ..target(index, &button.label, &button.question)
         }));
     }
+
     let controls =
         entry.layout.iter().filter(|_| is_of_app(entry)).flat_map(|layout| layout.controls());
     for (index, control) in controls.enumerate().filter(|(_, control)| control.is_reported) {
@@ -139,6 +143,7 @@ pub(super) fn targets(entry: &RawEntry) -> Vec<Target> {
             _ => {}
         }
     }
+
     all.sort_by_key(|target| target.choice.is_some());
     all.truncate(usize::from(u8::MAX));
     let words: Vec<_> = all.iter().map(|target| target.words.to_lowercase()).collect();
@@ -164,6 +169,7 @@ fn control_text(control: &Control, index: usize, targets: &[Target]) -> String {
     if labels.len() > LISTED_MAX {
         labels[LISTED_MAX] = "…".into();
     }
+
     let links = control.choices.iter().filter(|choice| !choice.url.is_empty());
     labels.extend(links.map(|choice| format!("{}: {}", choice.label, choice.url)));
     match (labels.join(" "), control.kind) {
@@ -197,6 +203,7 @@ pub(super) fn text(layout: &Layout, targets: &[Target], names: &MentionMatcher) 
         let signs = part.bar.and_then(sign).into_iter().map(Some).chain(std::iter::repeat(None));
         part.blocks.iter().zip(signs)
     });
+
     for (block, sign) in signed {
         let mut line = match block {
             Block::Header(text) => vec![TextSpan::Bold(vec![TextSpan::Text(plain(text))])],
@@ -213,12 +220,14 @@ pub(super) fn text(layout: &Layout, targets: &[Target], names: &MentionMatcher) 
             Block::Input { label, .. } => vec![TextSpan::Text(plain(label))],
             Block::Actions(_) | Block::Divider | Block::Unsupported(_) => Vec::new(),
         };
+
         let labels =
             plain(&controls.by_ref().take(block.controls().len()).collect::<Vec<_>>().join(" "));
         if !labels.is_empty() {
             let is_in_line = line.last().is_some_and(|span| !span.is_block());
             line.push(TextSpan::Text(if is_in_line { format!(" {labels}") } else { labels }));
         }
+
         line.splice(..0, sign.map(|sign| TextSpan::Text(format!("{sign} "))));
         let is_inline = |span: Option<&TextSpan>| span.is_some_and(|span| !span.is_block());
         if is_inline(shown.last()) && is_inline(line.first()) {

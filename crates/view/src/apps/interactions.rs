@@ -72,6 +72,7 @@ impl Apps {
         let offline = || tr!("view-app-offline", "You are not connected, so nothing was sent.");
         let server = session.client().server().cloned().ok_or_else(offline)?;
         let now_ms = session.clock_ms();
+
         // All of the user's devices get the acknowledgement, so the number must differ from theirs.
         let id = (self.last_id + 1).max(now_ms * 1000);
         self.last_id = id;
@@ -141,6 +142,7 @@ impl Apps {
             sent.is_awaited = false;
             late.push((sent.origin, sent.name.clone()));
         }
+
         self.sent.retain(|_, sent| now < sent.deadline());
         let has_news = !late.is_empty();
         for (origin, name) in late {
@@ -173,6 +175,7 @@ impl Apps {
                 else {
                     return;
                 };
+
                 sent.can_open_modal = false;
                 if self.has_forms {
                     let here = conversations.active_id().map(|conv| room_of(conv, session.me()));
@@ -212,6 +215,7 @@ impl Apps {
                 question = target.question
             ));
         }
+
         self.confirming = None;
         if let Some(layout) = &entry.layout {
             let mut values: Vec<_> =
@@ -225,6 +229,7 @@ impl Apps {
                 session,
             );
         }
+
         let source = match (&entry.private, entry.message()) {
             (Some(reply), _) => ButtonSource::Private(reply.clone()),
             (None, message) => ButtonSource::Message(
@@ -341,6 +346,7 @@ impl Apps {
             }
             return Ok(());
         }
+
         if view.content.version != version {
             return Err(tr!(
                 "view-form-changed",
@@ -349,6 +355,7 @@ impl Apps {
         } else if top.is_submitting {
             return Ok(());
         }
+
         top.error = None;
         let trigger = self.use_view(origin, view, gesture, values, below, session)?;
         if let Some(top) = self.views.forms.last_mut().filter(|_| gesture == Gesture::Submit) {
@@ -389,6 +396,7 @@ impl Apps {
             |trigger| UseShortcut::new(trigger, app, None, None),
             session,
         )?;
+
         // As in Slack, an event has no trigger.
         self.sent.entry(id).and_modify(|sent| sent.can_open_modal = false);
         Ok(())

@@ -95,6 +95,7 @@ impl Views {
         form.submission = None;
         form.is_submitting = false;
         form.error = None;
+
         match outcome {
             FormOutcome::Close => drop(self.forms.remove(at)),
             FormOutcome::CloseAll => drop(self.forms.drain(..=at)),

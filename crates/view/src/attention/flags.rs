@@ -128,6 +128,7 @@ impl Flags {
         if !self.throttle.poll(is_online && self.held.iter().any(is_queued), now) {
             return;
         }
+
         while let Some(room) = self.held.iter().find(|held| is_queued(held)).map(|held| held.room) {
             let batch = self.held.iter_mut().filter(|held| held.room == room && is_queued(held));
             let mut changes = Vec::new();
@@ -135,6 +136,7 @@ impl Flags {
                 held.stage = Stage::Sent(session.next_ticket());
                 changes.push(held.change);
             }
+
             let purpose = RequestPurpose::Attention(AttentionRequest::Flags);
             let request = SetFlags::new(room, changes);
             session.request_feature(ConversationId::default(), purpose, &request);

@@ -55,11 +55,13 @@ impl Items {
         if update.is_first {
             self.rooms.clear();
         }
+
         for state in update.rooms {
             self.flags.confirm(state.room, |change| has_effect(change, &state));
             if let Ok(at) = self.position(state.room) {
                 self.rooms.remove(at);
             }
+
             if state != RoomActivity::empty(state.room)
                 && self.rooms.len() < CONVERSATIONS_MAX
                 && let Err(at) = self.position(state.room)

@@ -71,9 +71,11 @@ impl RoomMentionRules {
             ParsedInput::In(room, text) => (conversations.room_named(&room), text),
             _ => return None,
         };
+
         let room = self.allowing(conv, conversations)?;
         let mention = RoomMention::find(&text, |name| has_member(room, name))?;
         let name = &room.name;
+
         let members = &room.members;
         Some(match mention {
             // Only the active room's members are kept up to date.

@@ -152,12 +152,14 @@ impl Panel {
         if !self.throttle.poll(is_wanted && session.can_use_activity(), session.now()) {
             return;
         }
+
         let before = self.next.filter(|_| self.wants_more);
         let limit = if before.is_some() { PAGE } else { self.rows.len().clamp(PAGE, ITEMS_MAX) };
         self.is_stale &= before.is_some();
         self.wants_more = false;
         let ticket = session.next_ticket();
         self.request = Some((ticket, before));
+
         let filter = match self.filter {
             ActivityFilter::All => activity::ActivityFilter::All,
             ActivityFilter::Unread => activity::ActivityFilter::Unread,
@@ -180,6 +182,7 @@ impl Panel {
         let Some((_, before)) = self.request.filter(|(ticket, _)| ticket.0 == page.id) else {
             return;
         };
+
         let rows = page.items.into_iter();
         let rows =
             rows.filter_map(|item| row_of(item, &page.roots, preferences, conversations, session));
@@ -196,15 +199,18 @@ impl Panel {
                 (rows.collect(), older)
             }
         };
+
         if before.is_some() || older.is_empty() {
             self.next = page.next;
         }
+
         // A thread moves up with each reply, and a page may arrive twice after a failover.
         for row in older {
             if newer.iter().all(|other| other.shown.id != row.shown.id) {
                 newer.push(row);
             }
         }
+
         newer.truncate(ROWS_MAX);
         self.next.take_if(|_| newer.len() == ROWS_MAX);
         self.rows = newer;
@@ -213,6 +219,7 @@ impl Panel {
             self.is_stale = true;
             self.throttle.defer(session.now() + INCOMPLETE_RETRY);
         }
+
         // The server may stop before it has found anything.
         self.wants_more |= self.rows.is_empty() && self.next.is_some();
     }
@@ -248,6 +255,7 @@ impl Panel {
                 ActivityFilter::Saved => items.flags.get(room, unsave) != Some(unsave),
                 _ => true,
             };
+
             let is_gone =
                 deleted.contains(&row.message) || preferences.is_ignored(row.message.account);
             (is_listed && !is_gone).then(|| {
@@ -294,6 +302,7 @@ fn row_of(
     let root = roots
         .iter()
         .find(|root| kind == ActivityKind::Thread && root.identity() == Some(item.message));
+
     let shown = ActivityItem {
         subject: root
             .and_then(|root| Some(entry_text::entry(EntryId::default(), root, None)?.preview())),

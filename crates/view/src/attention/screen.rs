@@ -54,6 +54,7 @@ impl Screen {
             let first = if timeline.is_above(entry.id, first) { entry.id } else { first };
             Some((first, if timeline.is_above(last, entry.id) { entry.id } else { last }))
         })?;
+
         let wanted = |entry: &RawEntry| preferences.is_wanted(entry);
         while let Some(next) =
             timeline.entry_after(Some(last), 1, wanted).filter(|next| self.contains(*next))
@@ -77,6 +78,7 @@ impl Screen {
         if !is_cut && items.unread(room).next().is_none() {
             return false;
         }
+
         let mut changes = Vec::new();
         let settled = conversation.thread.as_ref().filter(|thread| thread.position.is_settled());
         let is_in_place = |entry: &&RawEntry| {
@@ -87,10 +89,12 @@ impl Screen {
                         .get(entry.id)
                         .is_some_and(|raw| preferences.is_wanted(raw)))
         };
+
         for entry in self.entries(conversation).filter(is_in_place) {
             let Some(message) = entry.message().filter(|message| message.author != me) else {
                 continue;
             };
+
             let is_in_room = |root| {
                 !entry.attention.is_thread_only
                     && entry.reply.is_some_and(|reply| reply.root == root)
@@ -105,6 +109,7 @@ impl Screen {
                 changes.push(seen);
             }
         }
+
         if let Some(thread) = settled
             && items.new_replies(room, thread.root) > 0
         {
@@ -114,12 +119,14 @@ impl Screen {
             if marked.is_some_and(|marked| thread.replies.message(marked.message).is_some()) {
                 changes.push(FlagChange::ClearUnread);
             }
+
             let is_news =
                 |key: &_| !items.was_seen_here(room, ActivityKind::Thread, thread.root, *key);
             changes.extend(
                 seen.max().filter(is_news).map(|key| FlagChange::ThreadRead(thread.root, key)),
             );
         }
+
         for change in &changes {
             items.flags.set(room, *change);
         }

@@ -91,6 +91,7 @@ impl Summaries {
         };
         let roots = open.into_iter().chain(shown.filter(|root| Some(*root) != open));
         let mut roots: Vec<_> = roots.filter(is_outdated).take(ITEMS_MAX).collect();
+
         // A request is about one room.
         let room =
             roots.first().map_or(RoomId::cluster(), |root| session.identity(conv, *root).room);
@@ -99,6 +100,7 @@ impl Summaries {
         if !self.throttle.poll(is_wanted, session.now()) {
             return;
         }
+
         for root in &roots {
             let identity = root.in_room(room);
             let summary = self.get(identity).cloned().unwrap_or(ThreadSummary::empty(identity));
@@ -106,6 +108,7 @@ impl Summaries {
             let freshness = Freshness::Requested;
             self.known.push(KnownThread { summary, replies: replies(*root), freshness });
         }
+
         self.known.drain(..self.known.len().saturating_sub(SUMMARIES_MAX));
         self.is_requesting = true;
         let purpose = RequestPurpose::Attention(AttentionRequest::Summaries);
@@ -165,6 +168,7 @@ pub(crate) fn position_thread(
         let has_unread = items.new_replies(root.room, thread.root) > 0;
         position.stage = if has_unread { Stage::Summary } else { Stage::Settled };
     }
+
     if matches!(position.stage, Stage::Summary)
         && let Some(known) =
             summaries.find(root).filter(|known| known.freshness == Freshness::Fresh)
@@ -172,6 +176,7 @@ pub(crate) fn position_thread(
         position.divider = known.summary.first_unread;
         position.stage = Stage::FirstUnread;
     }
+
     let (key, limit) = match &position.stage {
         Stage::FirstUnread => (position.divider, REPLIES_MAX - PAGE as usize),
         Stage::Reply(reply) => (reply.key, SEEK_MAX),
@@ -184,9 +189,11 @@ pub(crate) fn position_thread(
         }
         _ => return,
     };
+
     if replies.above() == OlderEntries::Loading {
         return;
     }
+
     let wanted = |entry: &RawEntry| preferences.is_unblocked(entry);
     let location = key.map_or(EntryLocation::Nowhere, |key| replies.first_from(key, wanted));
     let is_far = replies.newest_first().count() >= limit;
@@ -211,6 +218,7 @@ pub(crate) fn position_thread(
     };
     let serial = conversations.next_entry_id().0;
     conversations.mark_changed(true);
+
     if let Some(thread) = conversations.active_mut().and_then(|c| c.thread.as_mut()) {
         thread.position.focus = Some(Focus { entry, serial, is_first_unread });
         thread.position.stage =

@@ -61,6 +61,7 @@ impl SiteChecks {
         });
         let next = due.min().filter(|_| !self.is_requesting && session.can_use_activity());
         self.due = next.map(|(at, _)| at).filter(|at| now < *at);
+
         let Some((_, key)) = next.filter(|(at, _)| *at <= now) else { return };
         let missing = self.find(key).and_then(|check| check.missing.clone());
         self.checks.retain(|check| check.key != key);
@@ -98,6 +99,7 @@ impl SiteChecks {
             };
             list.push(Author::new(*account, nick, *account == me));
         }
+
         urgency.needs_my_acknowledgement = entry.awaits_acknowledgement_by(me);
         let missing = entry.key.and_then(|key| self.find(key)?.missing.clone());
         urgency.missing_sites = missing.unwrap_or_default();

@@ -21,6 +21,7 @@ pub fn complete<'c, 'r, 'p>(
     if password_at(before).is_some() {
         return Vec::new();
     }
+
     let word = before.rsplit(char::is_whitespace).next().unwrap_or_default();
     let ahead = before[..before.len() - word.len()].trim_matches(is_invisible);
     let command = ahead.strip_prefix('/').filter(|word| !word.contains(char::is_whitespace));

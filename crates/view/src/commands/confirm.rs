@@ -121,6 +121,7 @@ pub(crate) fn warning(
                 conversations,
                 session,
             )?)?;
+
             let nick = &author.nick;
             Some(match (author.is_me, words.is_empty()) {
                 (true, true) => tr!(

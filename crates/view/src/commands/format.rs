@@ -20,6 +20,7 @@ pub(crate) fn listed(entries: impl Iterator<Item = String>, all: usize) -> Strin
     if all > LISTED_MAX {
         lines.push(tr!("view-list-more", "and {count} more", count = all - LISTED_MAX));
     }
+
     if lines.is_empty() {
         format!("  {}", tr!("view-list-empty", "(none)"))
     } else {
@@ -40,11 +41,13 @@ pub(crate) fn people(
         person.nick =
             translate(&labelled_name(person.account, &person.nick, is_external(person.account)));
     }
+
     let (first, others) = people.split_at(people.len().min(LISTED_MAX));
     let text = listed(first.iter().map(person), first.len());
     if others.is_empty() {
         return text;
     }
+
     let names: Vec<&str> = others.iter().map(|one| one.nick.as_str()).collect();
     format!(
         "{text}\n  {}",
@@ -63,6 +66,7 @@ fn person(person: &Participant) -> String {
         Rank::Op => format!(" ({})", tr!("view-role-moderator", "moderator")),
         Rank::Member => String::new(),
     };
+
     let position = match person.servers.as_slice() {
         [] => tr!("view-away", "away"),
         servers => {
@@ -110,6 +114,7 @@ pub(crate) fn topic(room: &str, topic: &str, set: Option<(String, u64)>, now_ms:
     let Some((nick, at_ms)) = set else {
         return tr!("view-topic", "Topic of {room}: {topic}", room, topic);
     };
+
     // Use relative times, because the time zone is unknown here.
     let when = match now_ms.saturating_sub(at_ms) / HOUR_MS {
         0 => tr!("view-ago-minutes", "less than an hour ago"),
@@ -118,6 +123,7 @@ pub(crate) fn topic(room: &str, topic: &str, set: Option<(String, u64)>, now_ms:
         24..48 => tr!("view-ago-day", "a day ago"),
         hours => tr!("view-ago-days", "{count} days ago", count = hours / 24),
     };
+
     tr!(
         "view-topic-set-by",
         "Topic of {room}, set by {nick} {when}: {topic}",
@@ -136,6 +142,7 @@ pub(crate) fn servers(status: &Status) -> String {
         status.state,
         tr!("view-server-connected", "connected")
     )];
+
     for link in &status.links {
         let behind = if link.behind > 0 {
             format!(", {}", tr!("view-server-behind", "{count} events behind", count = link.behind))

@@ -130,6 +130,7 @@ pub fn password_at(line: &str) -> Option<usize> {
     if typed.contains('/') {
         return None; // `//login is a command` is a text.
     }
+
     let near = || nearest(typed, all_words().map(|(word, _)| word)).and_then(canonical_command);
     let named = rest.trim_start().split_once(char::is_whitespace);
     let password = match (canonical_command(typed).or_else(near), named) {
@@ -221,6 +222,7 @@ fn after_slash(after: &str) -> Option<ParsedInput> {
         let is_escaped = !text.is_empty() && !text.starts_with(char::is_whitespace);
         return is_escaped.then(|| ParsedInput::Text(after.to_owned()));
     }
+
     if let Some((first, _)) = after.split_once('\n') {
         // Multi-line input is a message. But a direct message or a password must not be sent to a
         // room.
@@ -252,6 +254,7 @@ fn command(after: &str) -> Option<ParsedInput> {
     if after.starts_with(char::is_whitespace) || typed.contains('/') {
         return None;
     }
+
     let typed = typed.trim_matches(is_invisible);
     if rest.is_empty() && ["q", "query"].iter().any(|word| typed.eq_ignore_ascii_case(word)) {
         return Some(ParsedInput::Close);
@@ -259,15 +262,18 @@ fn command(after: &str) -> Option<ParsedInput> {
     if let Some(command) = canonical_command(typed) {
         return Some(parse_arguments(command, rest).unwrap_or_else(ParsedInput::Invalid));
     }
+
     let folder = typed.trim_end_matches(|c: char| c.is_ascii_punctuation());
     if FOLDERS.contains(&folder) || !typed.starts_with(char::is_alphabetic) {
         return None;
     }
+
     let reason = unknown_command(typed);
     if is_irc_login(typed) {
         // Don't suggest a way to send a password.
         return Some(ParsedInput::Invalid(reason));
     }
+
     Some(ParsedInput::Invalid(tr!(
         "view-escape-hint",
         "{reason} To send it as a message, start with two slashes: //{typed}",
@@ -445,6 +451,7 @@ pub(crate) fn required_nick(command: &str, typed: &str) -> Result<String, String
             usage = usage(command)
         ));
     }
+
     // Other programs complete a name to `bob:` or `bob,`.
     match name.trim_start_matches('@').trim_end_matches([':', ',']) {
         "" => Err(incomplete(command)),

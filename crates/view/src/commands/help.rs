@@ -41,6 +41,7 @@ pub fn for_rank(rank: Option<Rank>) -> Vec<HelpRow> {
         let is_aside = [MESSAGES, OWNER, ALSO].contains(&command.group);
         is_offered && !is_aside && (rank.is_some() || word != ROOM_ONLY)
     };
+
     let mut rows = to_rows(COMMANDS.iter().filter(fits));
     for (group, does) in SPECIALIST_GROUPS {
         if rows.iter().all(|rows| rows.heading != group) {
@@ -81,6 +82,7 @@ fn explained(row: &Command) -> String {
     if row.also.is_empty() {
         return help;
     }
+
     let aliases =
         row.also.iter().map(|(word, _)| format!("/{word}")).collect::<Vec<_>>().join(", ");
     format!("{help}\n{}", tr!("view-command-aliases", "Aliases: {aliases}", aliases))

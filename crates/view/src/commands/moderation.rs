@@ -139,6 +139,7 @@ fn describe_rules(name: &str, rules: RoomRules) -> String {
         Listing::Listed => tr!("view-rule-listed", "listed"),
         Listing::Hidden => tr!("view-rule-hidden", "hidden"),
     };
+
     let writers = match rules.writers {
         Writers::All => tr!("view-writers-all", "anyone in it can post"),
         Writers::Members => tr!("view-writers-members", "only members can post"),

@@ -182,11 +182,13 @@ fn resolve_next_ignored(
         let request = FindAuthors::one(&account.to_string());
         return session.request_feature(conv, RequestPurpose::Ignored(ignored), &request);
     }
+
     let IgnoreListLookup { mut names, more, .. } = ignored;
     names.sort_by_cached_key(|name| name.to_lowercase());
     if more > 0 {
         names.push(tr!("view-list-more", "and {count} more", count = more));
     }
+
     let text = match names.as_slice() {
         [] => tr!(
             "view-nobody-blocked",

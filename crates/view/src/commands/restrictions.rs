@@ -23,6 +23,7 @@ pub(crate) fn parse(arguments: &str) -> Result<Option<RoomMode>, String> {
         "no" => (false, split(rest)),
         _ => (!first.starts_with('-'), (first.trim_start_matches(['+', '-']), rest)),
     };
+
     let kind = match name {
         "key" | "k" => RestrictionKind::Key,
         "limit" | "l" => RestrictionKind::Limit,

@@ -13,6 +13,7 @@ pub(crate) fn complete(typed: &str) -> String {
             rest = after;
             continue;
         }
+
         let code = rest.trim_start_matches('`');
         let fence = &rest[..rest.len() - code.len()];
         let length = match code.find(fence) {
@@ -40,6 +41,7 @@ fn without_empty_item(text: &str) -> &str {
             .parse::<u16>()
             .is_ok_and(|number| before.contains(&format!("{}. ", number.saturating_sub(1))))
     });
+
     if is_number
         || (["-", "*", ">"].contains(&mark)
             && before

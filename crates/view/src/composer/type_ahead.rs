@@ -185,6 +185,7 @@ impl Composer {
         let Some(TypeAhead { awaits, mut entered, draft }) = self.type_ahead.take() else {
             return;
         };
+
         entered.push(draft);
         let shown = entered.iter().filter(|line| password_at(line).is_none());
         let typed = shown.map(|line| line.trim()).collect::<Vec<_>>().join("\n");

@@ -38,6 +38,7 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         Body::Role(role) => Some(Box::new((role.account, role.account_nick.clone()))),
         _ => None,
     };
+
     let (kind, nick, text) = match body {
         Body::Msg(Msg { nick, text }) | Body::Direct(Direct { nick, text, .. }) => {
             // Use the manner that its server recorded. Older servers record only plain messages.
@@ -51,6 +52,7 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
             (EntryKind::Event, nick, text)
         }
     };
+
     let mark = details.extensions.mark();
     let Annotations { edit, reactions, replies, notes, .. } =
         details.annotations.unwrap_or_default();
@@ -152,6 +154,7 @@ impl RawEntry {
                 self.message_kind =
                     kind_of(edit.extensions.mark(), &edit.text, self.file.is_some());
             }
+
             self.mentioned.clone_from(&edit.mentioned);
             self.buttons.clone_from(&edit.buttons);
             self.layout = edit.extensions.layout().map(Arc::new);
@@ -159,6 +162,7 @@ impl RawEntry {
             self.edit = Some(edit.mid);
             self.is_edited = edit.edited_ms().is_some();
         }
+
         let is_same = self.reactions == annotations.reactions
             && self.replies == annotations.replies
             && self.notes == annotations.notes;
@@ -239,6 +243,7 @@ pub(crate) fn outgoing(
         message_kind,
         ..RawEntry::default()
     };
+
     entry.attention.is_thread_only = is_thread_only;
     entry.set_text(text);
     entry
@@ -318,6 +323,7 @@ pub(crate) fn describe_retention(keep: Retention) -> String {
     let messages = (keep.messages > 0).then(|| {
         tr!("view-retention-messages", "the last {count} messages", count = keep.messages)
     });
+
     match (days, messages) {
         (None, None) => tr!("view-retention-forever", "forever"),
         (Some(one), None) | (None, Some(one)) => one,

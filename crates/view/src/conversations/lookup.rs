@@ -72,6 +72,7 @@ impl Conversations {
         if let Some((conv, _)) = all.find(|(conv, c)| has_name(conv, c)) {
             return *conv;
         }
+
         while self.listed.contains_key(&ConversationId::Room(room)) {
             room = room.successor();
         }
@@ -108,6 +109,7 @@ impl Conversations {
         if conversation.timeline.outgoing().any(|entry| fits(unsent, entry)) {
             return None;
         }
+
         let thread = conversation.thread.as_ref();
         let lines = thread.map_or(&conversation.timeline, |thread| &thread.replies);
         let root = thread.and_then(|thread| conversation.message(thread.root));

@@ -40,6 +40,7 @@ impl Conversations {
         else {
             return;
         };
+
         let before = std::mem::replace(&mut known.name, name.to_owned());
         self.show_note(
             conv,
@@ -68,10 +69,12 @@ impl Conversations {
         {
             return errors.push(text);
         }
+
         // The answer to a link can arrive before the first conversation is chosen.
         if self.active.is_none() && !self.listed.contains_key(&conv) {
             return self.show_in_active(kind, text, session);
         }
+
         let entry = entry_text::note(self.next_entry_id(), kind, text, session.clock_ms());
         if let Some(conversation) = self.listed.get_mut(&conv) {
             conversation.timeline.note(entry);
@@ -112,6 +115,7 @@ impl Conversations {
         {
             conversation.name = body.nick;
         }
+
         let is_there =
             |c: &Conversation| c.members.people.iter().any(|person| person.account == account);
         let Some(active) = self.active else { return };

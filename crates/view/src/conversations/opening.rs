@@ -29,6 +29,7 @@ impl Conversations {
     pub(crate) fn shrink(&mut self, conv: ConversationId, lowest: Option<EntryId>) {
         let is_used = self.is_used(conv);
         let Some(conversation) = self.listed.get_mut(&conv) else { return };
+
         // The entries around the scroll position stay, so that a front end can return to it.
         let below =
             lowest.map_or(0, |id| conversation.timeline.window(0, Some(id), |_| true).newer);
@@ -40,6 +41,7 @@ impl Conversations {
         {
             self.opened_groups.insert(room);
         }
+
         let is_removed = matches!(conversation.status, ConversationStatus::Removed(_));
         if is_removed && conversation.listed_at.is_none() && !is_used {
             self.listed.remove(&conv);
@@ -53,6 +55,7 @@ impl Conversations {
         if conversation.status != ConversationStatus::Listed || session.is_offline() {
             return;
         }
+
         conversation.status = ConversationStatus::Opening;
         match conv {
             ConversationId::Room(room) => {
@@ -76,6 +79,7 @@ impl Conversations {
         let mut open: Vec<(u64, ConversationId)> =
             self.listed.iter().filter(is_open).map(|(conv, c)| (c.visited, *conv)).collect();
         open.sort();
+
         // A user may visit many rooms while offline, which then all open at once.
         let over = (open.len() + 1).saturating_sub(OPEN_MAX);
         for (_, conv) in open.into_iter().take(over) {
@@ -84,6 +88,7 @@ impl Conversations {
             else {
                 return;
             };
+
             conversation.status = ConversationStatus::Listed;
             let room = conversation.room_reference(room);
             session.request(

@@ -30,6 +30,7 @@ impl Conversations {
             };
             return session.read(conv, RequestPurpose::Page(before), selection);
         }
+
         let of = match (conv, self.listed.get(&conv)) {
             (ConversationId::Person(account), _) => Target::Account(account),
             (ConversationId::Room(room), Some(conversation)) => {
@@ -51,6 +52,7 @@ impl Conversations {
         {
             return;
         }
+
         // An open conversation has no entries if all loaded ones were deleted.
         let before = conversation.timeline.oldest();
         if before.is_some() || conversation.status == ConversationStatus::Open {
@@ -65,6 +67,7 @@ impl Conversations {
         let Some(conversation) = self.active().filter(|_| is_active) else {
             return;
         };
+
         let entries = || conversation.timeline.newest_first();
         let hidden = entries().filter(|entry| entry.attention.is_thread_only).count();
         if hidden > 0 && entries().count() - hidden < PAGE as usize / 2 {

@@ -74,6 +74,7 @@ impl Conversations {
             missing.retain(|(_, later)| later.stands_for != Some(root));
             missing.push((key, RawEntry { time_ms: reply.time_ms, ..placeholder(root, text) }));
         }
+
         self.changed |= has_removed;
         for (key, entry) in missing {
             self.insert_placeholder(conv, key, entry);

@@ -20,6 +20,7 @@ impl Conversations {
         let rejoin = session.client().rejoin(closed.room);
         let Some(conversation) = self.listed.get_mut(&id) else { return };
         let is_private = conversation.join_policy == Door::Invited;
+
         let is_external = session.external.is_some();
         let (cause, advice) = match &closed.why {
             ClosedWhy::Kicked { by, reason }
@@ -30,6 +31,7 @@ impl Conversations {
                 } else {
                     tr!("view-room-deleted-by", "{by} deleted the room", by)
                 };
+
                 // Joining never creates a room under the name of a private one.
                 let command = if is_private { "/new" } else { "/join" };
                 (
@@ -48,6 +50,7 @@ impl Conversations {
                 // A moderator's own words have no code, and stay as they are.
                 let fallback = by.is_empty().then_some(ErrorReason::Forbidden);
                 let reason = translate_reason(session.client(), reason, fallback);
+
                 let (what, advice) = match rejoin {
                     Rejoin::Banned => {
                         (tr!("view-you-were-banned", "{by} banned you from {name}", by, name), None)
@@ -61,12 +64,14 @@ impl Conversations {
                         Some(needs_invitation()),
                     ),
                 };
+
                 let cause = match (by.is_empty(), reason.is_empty()) {
                     // Nobody removed the user: the server did not open the room.
                     (true, _) => reason,
                     (false, true) => what,
                     (false, false) => format!("{what}: {reason}"),
                 };
+
                 // A group conversation has no moderator to ask.
                 (cause, advice.filter(|_| !closed.room.is_conversation()))
             }
@@ -75,6 +80,7 @@ impl Conversations {
                 Some(advice_after_leaving(conversation, session)),
             ),
         };
+
         let text = advice.map_or_else(
             || tr!("view-closed", "{cause}.", cause),
             |advice| tr!("view-closed-with-advice", "{cause}. {advice}", cause, advice),

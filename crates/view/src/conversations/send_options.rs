@@ -65,6 +65,7 @@ impl Conversations {
         let Some(conversation) = self.get(&conv).filter(|_| session.has_activity()) else {
             return SendOptions { reply, ..SendOptions::default() };
         };
+
         let is_thread_only = conversation.thread.as_ref().is_some_and(|thread| {
             // An imported message doesn't count new replies, so nothing would lead to them.
             session.imported.room_of(conv, thread.root).is_none()

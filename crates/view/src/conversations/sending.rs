@@ -22,12 +22,14 @@ pub(crate) fn split_message(text: &str, limit: usize) -> Option<Vec<String>> {
     let (manner, mut rest) = Manner::of(text);
     let mark = manner.mark();
     let mut pieces = Vec::new();
+
     // Continues the code block that the previous piece had to close.
     let mut opening = String::new();
     while mark.len() + opening.len() + rest.len() > TEXT_BYTES_MAX {
         if pieces.len() >= limit {
             return None;
         }
+
         let closing_bytes = if text.contains("```") { FENCE_BYTES_MAX + 1 } else { 0 };
         let room = TEXT_BYTES_MAX - mark.len() - opening.len() - closing_bytes;
         let head = &rest[..rest.floor_char_boundary(room)];
@@ -39,10 +41,12 @@ pub(crate) fn split_message(text: &str, limit: usize) -> Option<Vec<String>> {
         let piece = format!("{opening}{piece}");
         let fence = open_fence(&piece);
         opening = fence.map(|fence| format!("{fence}\n")).unwrap_or_default();
+
         let closing = fence.map(|fence| format!("\n{fence}")).unwrap_or_default();
         pieces.push(format!("{mark}{piece}{closing}"));
         rest = more;
     }
+
     if !rest.trim().is_empty() && rest.trim() != opening.trim() {
         pieces.push(format!("{mark}{opening}{rest}"));
     }

@@ -186,6 +186,7 @@ impl Timeline {
                 entry.state = held.state;
             }
         }
+
         entry.key = Some(key);
         self.put(EntryPosition(key, 0), entry);
         is_new
@@ -203,6 +204,7 @@ impl Timeline {
         let position =
             position.filter(|position| key < position.0 && position.1 == 0 && !self.has(key));
         let Some(position) = position else { return false };
+
         // Before the loaded entries it would hide a gap. It comes back with its page.
         let is_above = self.is_above_loaded(key);
         if let Some(entry) = self.take(position).filter(|_| !is_above) {
@@ -369,6 +371,7 @@ impl Timeline {
         for id in notes.map(|note| note.id).collect::<Vec<_>>() {
             self.remove(id);
         }
+
         self.insert(key, entry);
         self.below = NewerEntries::Evicted;
         self.is_detached = true;
@@ -420,6 +423,7 @@ impl Timeline {
         if let Some((first, _)) = newest.first().filter(|_| above != OlderEntries::Nothing) {
             self.forget(|key| key < *first);
         }
+
         self.above = above;
         self.below = NewerEntries::Nothing;
         self.is_detached = false;
@@ -483,6 +487,7 @@ impl Timeline {
             };
             let Some(position) = end.map(|(position, _)| *position) else { return };
             self.take(position);
+
             match keep {
                 KeepEnd::Newest => self.above = OlderEntries::Unloaded,
                 KeepEnd::Oldest => self.below = NewerEntries::Evicted,
@@ -587,11 +592,13 @@ impl Timeline {
                 newer = own.count() + below.filter(|(_, entry)| wanted(entry)).count();
             }
         }
+
         let end = if let NewerEntries::Paging(after) = self.below { after } else { Key::MAX };
         let last = upto.unwrap_or(EntryPosition(end, u64::MAX));
         let mut above =
             self.positioned.range(..=last).rev().map(|(_, entry)| entry).filter(|e| wanted(e));
         entries.extend(above.by_ref().take(count.saturating_sub(entries.len())));
+
         let older = match self.above {
             _ if above.next().is_some() => HistoryState::Loaded,
             OlderEntries::Unloaded => HistoryState::Unloaded,

@@ -208,6 +208,7 @@ impl Files {
         if checks.len() >= UPLOADS_MAX {
             checks.remove(0);
         }
+
         checks.push(UploadCheck { size, status: RequestStatus::Pending });
         let purpose = RequestPurpose::Messages(MessageRequest::CheckUpload(size));
         session.request_feature(
@@ -293,6 +294,7 @@ impl Files {
                     reason
                 );
                 upload.error = Some(reason);
+
                 // Its own conversation shows the error with the file.
                 if conversations.active_id() != Some(upload.conv) {
                     conversations.show_in_active(EntryKind::Error, text, session);
@@ -363,12 +365,14 @@ impl Files {
             upload.error = None;
         }
         let Some(message) = upload.message() else { return true };
+
         // A resumed upload can precede the list of conversations.
         upload.conv = conversations.in_room(message.room, session).unwrap_or(upload.conv);
         if upload.is_cancelled {
             change_in(upload.conv, message, Change::Delete, session);
             return false;
         }
+
         self.tickets.want(message);
         self.tickets.get(Some(message)).1 != FileStatus::Replicated
             && !messages.deleted().contains(&message)

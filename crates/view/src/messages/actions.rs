@@ -126,10 +126,12 @@ pub(crate) fn edit_message(
             kilobytes = TEXT_BYTES_MAX / 1000
         )),
     };
+
     if let Some(problem) = problem {
         conversations.show_note(conv, EntryKind::Error, problem, session);
         return false;
     }
+
     let is_same = held.is_some_and(|held| held.editable_text().as_deref() == Some(text));
     let is_edit = |change: &Change| matches!(change, Change::Edit(_));
     if !is_same || pending_changes(conv, message, session).any(is_edit) {
@@ -170,6 +172,7 @@ pub(crate) fn react(
         );
         return conversations.show_note(conv, EntryKind::Error, text, session);
     }
+
     let pending = pending_changes(conv, message, session).filter_map(|change| match change {
         Change::React { emoji: other, add } if *other == emoji => Some(*add),
         _ => None,
@@ -225,6 +228,7 @@ pub(crate) fn change(
         conversations.show_note(conv, EntryKind::Error, text, session);
         return false;
     }
+
     change_in(conv, session.identity(conv, message), change, session);
     true
 }

@@ -64,10 +64,12 @@ impl Messages {
         if line.identity().is_some_and(|message| self.deleted.contains(&message)) {
             return None;
         }
+
         let mut entry = entry_text::entry(conversations.next_entry_id(), line, session.account())?;
         if entry.file.is_some() {
             tickets.check();
         }
+
         let conversation = conversations.get(&conv);
         if let Some(held) = entry.message().and_then(|message| conversation?.message(message)) {
             entry.keep_later_edit(held);
@@ -109,6 +111,7 @@ impl Messages {
             String::new(),
             session.clock_ms(),
         );
+
         let Some(conversation) = conversations.get_mut(&conv) else { return };
         let mut pinned = Vec::new();
         for (_, entry) in entries {
@@ -117,6 +120,7 @@ impl Messages {
                 conversation.referenced.insert(message, Some(entry));
             }
         }
+
         if let Some((previous, _)) = conversation.pins_note.replace((note.id, pinned)) {
             conversation.timeline.remove(previous);
         }

@@ -155,20 +155,24 @@ impl Messages {
             });
         }
         let Some(c) = conversations.get_mut(&conv) else { return Vec::new() };
+
         // A room is checked when it opens. Direct conversations always get updates.
         if matches!(conv, ConversationId::Room(_)) && c.status != ConversationStatus::Open {
             return Vec::new();
         }
+
         let mut needed = c.needed();
         c.referenced.retain(|message, _| needed.contains(message));
         if std::mem::take(&mut c.staleness.is_all) {
             c.distrust();
         }
+
         if !(c.staleness.messages.is_empty() && c.staleness.unanswered.is_empty()) {
             let held = c.held();
             c.staleness.messages.retain(|message| held.contains(message));
             c.staleness.unanswered.retain(|message| held.contains(message));
         }
+
         needed.retain(|message| {
             !c.referenced.contains_key(message)
                 && !self.deleted.contains(&session.identity(conv, *message))
@@ -194,6 +198,7 @@ impl Messages {
         if page.is_err_and(|failure| failure.is_some_and(is_temporary)) {
             return self.refresher.check_later(session.now(), conv);
         }
+
         let lines = page.map_or(&[][..], |page| page.lines.as_slice());
         let entries = self.entries_of(conv, lines, tickets, conversations, session);
         let Some(conversation) = conversations.get_mut(&conv) else { return };
@@ -207,15 +212,18 @@ impl Messages {
                 conversation.referenced.insert(message, Some(entry));
             }
         }
+
         // The page was cut by size, so the others are requested again.
         if page.is_ok_and(|page| page.more && !page.lines.is_empty()) {
             return;
         }
+
         for message in missing {
             conversation.staleness.settle(message);
             if self.deleted.contains(&session.identity(conv, message)) {
                 continue;
             }
+
             conversation.staleness.unanswered.insert(message);
             let copy = conversation.referenced.entry(message).or_default();
             // Only a server that has caught up knows that a message has expired.

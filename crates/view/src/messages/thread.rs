@@ -38,6 +38,7 @@ impl Messages {
         if conversation.thread.as_ref().is_some_and(|thread| thread.root == root) {
             return;
         }
+
         let mut replies = Timeline::default();
         replies.set_above(OlderEntries::Loading);
         conversation.thread = Some(OpenThread {
@@ -68,6 +69,7 @@ pub(crate) fn load_older_replies(conversations: &mut Conversations, session: &mu
     else {
         return;
     };
+
     if replies.newest_first().count() + PAGE as usize > REPLIES_MAX && !session.has_activity() {
         replies.set_above(OlderEntries::Nothing);
         let text = tr!(
@@ -77,6 +79,7 @@ pub(crate) fn load_older_replies(conversations: &mut Conversations, session: &mu
         );
         return conversations.show_note(conv, EntryKind::Info, text, session);
     }
+
     replies.set_above(OlderEntries::Loading);
     let before = replies.oldest();
     load_replies(conv, before, conversations, session);
@@ -91,6 +94,7 @@ pub(crate) fn jump_to_latest_reply(
     let Some(thread) = conversations.get_mut(&conv).and_then(|c| c.thread.as_mut()) else {
         return;
     };
+
     thread.position.settle();
     if thread.replies.has_unloaded_newer() {
         thread.replies.clear();

@@ -79,6 +79,7 @@ impl Profile {
             &status.unwrap_or_default(),
             &self.time_zone,
         ];
+
         parts
             .iter()
             .map(|part| part.trim())

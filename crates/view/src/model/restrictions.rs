@@ -65,6 +65,7 @@ impl From<RoomModes> for RoomRestrictions {
                 _ => {}
             }
         }
+
         for entry in masks {
             let list = match entry.list {
                 MaskList::Bans => &mut all.ban_masks,
@@ -85,6 +86,7 @@ impl RoomRestrictions {
         if self.is_topic_locked {
             lines.push("topic-lock".to_owned());
         }
+
         for (name, values) in [
             ("key", self.key.as_slice()),
             ("limit", limit.as_slice()),

@@ -145,6 +145,7 @@ impl Navigation {
         {
             return;
         }
+
         if std::mem::replace(&mut self.first_unread.stage, Stage::Done) == Stage::Opening {
             let marked = items.marked_in_room(room);
             // Starting the app is not the user's choice to read what they marked.
@@ -153,6 +154,7 @@ impl Navigation {
             if is_start && marked.is_some() {
                 self.first_unread.hold = Hold::MarkedUnread;
             }
+
             self.first_unread.marked = marked.map(|marked| marked.message);
             let divider = match (current_divider(conversation), marked) {
                 (unread, Some(marked))
@@ -165,6 +167,7 @@ impl Navigation {
             };
             conversation.divider = Some(divider);
         }
+
         let location = first_unread_in(conversation, preferences, session);
         let divider = conversation.divider.clone();
         match (location, divider) {
@@ -205,12 +208,14 @@ impl Navigation {
         if self.first_unread.stage != Stage::Loading(ticket) {
             return;
         }
+
         self.first_unread.stage = Stage::Seeking;
         let entries = match page {
             Ok(page) if !self.is_jumping() => page,
             Err(failure) if !is_temporary(failure) => return self.first_unread.on_jumped(),
             _ => return,
         };
+
         // Markers name loaded entries, so pending ones go out first.
         send_marks(conversations, session);
         let Some(conversation) = conversations.active_mut() else { return };
@@ -218,6 +223,7 @@ impl Navigation {
         let (Some((first, entry)), Some((last, _))) = (entries.first(), entries.last()) else {
             return;
         };
+
         let timeline = &mut conversation.timeline;
         if has_more && timeline.oldest().is_none_or(|oldest| *last < oldest) {
             timeline.detach_at(*first, entry.clone());
@@ -241,11 +247,13 @@ impl Navigation {
         if state.stage != Stage::Done || matches!(state.hold, Hold::Released | Hold::MarkedUnread) {
             return None;
         }
+
         let focus = self.focus.filter(|focus| conversation.timeline.get(focus.entry).is_some());
         let is_at_focus = focus.is_some_and(|focus| screen.contains(focus.entry));
         if state.hold == Hold::Scrolling && focus.is_some() && !is_at_focus {
             return None;
         }
+
         state.hold = Hold::UnreadAbove;
         let range = screen.range(conversation, preferences);
         let is_caught_up = match (current_divider(conversation), range) {

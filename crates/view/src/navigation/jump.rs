@@ -109,6 +109,7 @@ impl Navigation {
             conversations.show_in_active(EntryKind::Error, deleted_text(), session);
             return None;
         }
+
         let reply = match &stage {
             _ if !session.has_activity() => None,
             Stage::Opening(conv, line) if *conv == active => {
@@ -122,11 +123,13 @@ impl Navigation {
             }
             _ => None,
         };
+
         if let Some(entry) = reply.filter(|entry| is_to_thread || entry.attention.is_thread_only)
             && let Some(reply) = entry.reply
         {
             return Some(JumpStep::OpenThread(reply.root, (!is_to_thread).then(|| entry.into())));
         }
+
         let (stage, step) = match stage {
             Stage::Starting => match conversations.holder_of(message, session) {
                 Some(conv) if conv == active => {
@@ -193,6 +196,7 @@ impl Navigation {
             let name = conversations.name_for(conv, line, session);
             let conversation = conversations.get_or_insert(conv, &name);
             conversation.has_its_id = true;
+
             // The user can read it, whatever closed it before.
             if matches!(conversation.status, ConversationStatus::Removed(_)) {
                 conversation.status = ConversationStatus::Listed;
@@ -201,6 +205,7 @@ impl Navigation {
                 Some(Jump { message, stage: Stage::Opening(conv, line.clone()), is_to_thread });
             return Some(conv);
         }
+
         let text = match page {
             _ if messages.deleted().contains(&message) => deleted_text(),
             Ok(page) if page.complete => {
@@ -240,6 +245,7 @@ impl Navigation {
                 Some(Jump { message, stage: Stage::Surrounding(conv), is_to_thread: false });
             return None;
         }
+
         let entry = timeline.message(message.into())?;
         if !preferences.is_wanted(entry) {
             conversations.show_note(
@@ -250,6 +256,7 @@ impl Navigation {
             );
             return None;
         }
+
         let entry = entry.id;
         self.focus =
             Some(Focus { entry, serial: conversations.next_entry_id().0, is_first_unread: false });
@@ -270,6 +277,7 @@ impl Navigation {
             self.jump
                 .take_if(|jump| matches!(jump.stage, Stage::Opening(..) | Stage::Surrounding(_)));
         }
+
         let Some(conversation) = conversations.get_mut(&conv) else { return };
         if conversation.timeline.has_unloaded_newer() {
             conversation.timeline.clear();

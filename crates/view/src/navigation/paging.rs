@@ -28,6 +28,7 @@ impl Conversations {
         let Some(key) = conversation.timeline.newest() else {
             return navigation.jump_to_latest(conv, self, session);
         };
+
         conversation.timeline.set_below(NewerEntries::Paging(key));
         let selection = match session.has_activity() {
             true => Selection::RoomAfter { key, limit: PAGE },
@@ -53,6 +54,7 @@ impl Conversations {
         if timeline.below() != NewerEntries::Evicted || !is_last {
             return;
         }
+
         if timeline.is_detached() || session.has_annotations() {
             self.load_next_page(active, navigation, session);
         } else if timeline.above() != OlderEntries::Loading {
@@ -82,11 +84,13 @@ impl Conversations {
             }
             conversation.timeline.set_below(NewerEntries::Evicted);
         }
+
         if matches!(conv, ConversationId::Person(_))
             && conversation.status == ConversationStatus::Opening
         {
             conversation.status = ConversationStatus::Listed;
         }
+
         conversation.timeline.set_above(if is_late {
             OlderEntries::Unloaded
         } else {

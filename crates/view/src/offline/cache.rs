@@ -112,6 +112,7 @@ impl Cache {
         let mut cache = Self::default();
         let Some(Record::List(list)) = lists.pop() else { return (cache, Vec::new()) };
         session.assume_account(list.account);
+
         for listing in list.conversations {
             let conv = listing.id.clone().into();
             // The stored list can be older than the closing.
@@ -119,6 +120,7 @@ impl Cache {
                 listing.restore(conversations.get_or_insert(conv, ""));
             }
         }
+
         for record in others {
             match record {
                 Record::Page { conv, lines, has_older, extent } => {
@@ -175,6 +177,7 @@ impl Cache {
         if change != Change::Addition {
             self.retained = None;
         }
+
         let delay = match change {
             Change::Addition | Change::Replacement => SAVE_DELAY,
             Change::Removal => Duration::ZERO,

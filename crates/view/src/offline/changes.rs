@@ -33,6 +33,7 @@ impl Session {
         if queue.queued.len() < count {
             queue.version = next_version;
         }
+
         for queued in queue.queued.iter_mut().take(IN_FLIGHT_MAX) {
             if queued.id.is_none() {
                 queued.id = Some(self.new_change_id());
@@ -60,6 +61,7 @@ impl Session {
         let mut pending = None;
         let queue = self.changes.as_ref().filter(|queue| !queue.queued.is_empty());
         let Some((queue, message)) = queue.zip(entry.message()) else { return (shown, pending) };
+
         let mut lesser = None;
         for change in queue.of(self.identity(conv, message)) {
             let kind = match change {

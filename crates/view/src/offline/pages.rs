@@ -101,6 +101,7 @@ impl CachedPage {
             let at = self.lines.partition_point(|held| held.key() < line.key());
             self.lines.insert(at, line.clone());
         }
+
         let mut bytes = 0;
         let newest = self.lines.iter().rev().take(MESSAGES_MAX).take_while(|line| {
             bytes += line.event.cost();
@@ -109,6 +110,7 @@ impl CachedPage {
         let excess = self.lines.len() - newest.count();
         self.lines.drain(..excess);
         self.has_older |= excess > 0;
+
         if excess > 0
             && let Some((extent, first)) = self.extent.as_mut().zip(self.lines.first())
         {
@@ -126,6 +128,7 @@ impl CachedPage {
         let before = std::mem::take(&mut self.lines);
         self.extent = None;
         self.is_unsaved = true;
+
         // Otherwise the user can't read it any longer.
         if let Ok(Answer::Page(fetched)) = response {
             let first = fetched.lines.first().filter(|_| fetched.more);
@@ -136,6 +139,7 @@ impl CachedPage {
             self.has_older = fetched.more;
             self.add(&fetched.lines);
         }
+
         let whole_from = self.extent.map_or(Key::MIN, |extent| extent.whole_from);
         Some(match before.iter().rfind(|line| !self.lines.contains(line)) {
             None => Change::Addition,
@@ -290,14 +294,17 @@ impl Pages {
         if self.request.is_some() || session.pending().next().is_some() {
             return;
         }
+
         if let Some(at) = self.attached_at.take() {
             self.is_slow = now.since(at) > SLOW;
         }
+
         let first_due = self.all.values().map(CachedPage::due_at).min();
         self.wake_at = first_due.map(|at| at.max(self.paused_until)).filter(|at| *at > now);
         if self.wake_at.is_some() {
             return;
         }
+
         self.all.retain(|conv, _| conversations.get(conv).is_some());
         let mut due: Vec<_> = self.all.iter().filter(|(_, page)| page.due_at() <= now).collect();
         due.sort_by_cached_key(|(conv, page)| {
@@ -305,10 +312,12 @@ impl Pages {
             let last = conversations.get(conv).and_then(|conversation| conversation.last);
             (page.requested_at, Reverse((is_active, !page.lines.is_empty(), last)))
         });
+
         let can_compare = |page: &CachedPage| {
             let is_full = |extent: Extent| self.is_slow || !extent.is_short;
             session.server_minor() >= Some(COMPARE_SINCE) && page.extent.is_some_and(is_full)
         };
+
         let kind = match due.first() {
             None => {
                 self.wake_at = first_due.map(|_| now + PAUSE_MIN);
@@ -342,6 +351,7 @@ impl Pages {
             if ranges.len() + of_page.len() > RANGES_MAX {
                 break;
             }
+
             ranges.extend(of_page);
             compared.resize(ranges.len(), *conv);
             let last = conversations.get(conv).and_then(|conversation| conversation.last);
@@ -361,6 +371,7 @@ impl Pages {
         if let Some(page) = self.all.get_mut(&conv) {
             page.on_requested(session.now(), conversation.last);
         }
+
         let of = match conv {
             ConversationId::Room(room) => Target::Room(conversation.room_reference(room)),
             ConversationId::Person(account) => Target::Account(account),
@@ -398,6 +409,7 @@ impl Pages {
         let took = session.now().since(request.sent_at);
         self.is_slow = took > SLOW;
         self.paused_until = session.now() + (took * PAUSE_FACTOR).clamp(PAUSE_MIN, PAUSE_MAX);
+
         match request.kind {
             RequestKind::Compare { conversations, is_changed } => {
                 for (position, conv) in conversations.iter().enumerate() {
@@ -428,6 +440,7 @@ impl Pages {
                     page.is_outdated = true;
                     return None;
                 };
+
                 page.has_older = fetched.more;
                 page.add(&fetched.lines);
                 Some(Change::Addition)

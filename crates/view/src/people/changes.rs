@@ -46,6 +46,7 @@ impl LatestChange {
         if self.ticket != Some(ticket) {
             return;
         }
+
         let reason =
             response.err().and_then(|failure| session.client().refusals().why(ticket, failure));
         self.status = match response {

@@ -64,6 +64,7 @@ impl Searches {
             closed.results.append(&mut self.earlier);
             self.earlier = closed.results;
         }
+
         self.earlier.truncate(RESULTS_MAX);
         for query in queries {
             if self.open.iter().all(|search| search.query != query) {
@@ -160,6 +161,7 @@ impl Searches {
             } else {
                 &search.results
             };
+
             PeopleSearch {
                 query: search.query.clone(),
                 people: results.iter().map(|profile| render_profile(profile, session)).collect(),
@@ -229,6 +231,7 @@ fn matches(query: &str, profiles: impl Iterator<Item = UserProfile>) -> Vec<User
                 profile,
             );
         }
+
         if found.len() == PAGE as usize {
             break;
         }

@@ -210,10 +210,12 @@ impl Profiles {
             self.pinned = pinned;
             self.check_soon();
         }
+
         let now = session.now();
         if self.deadline().is_none_or(|at| now < at) {
             return;
         }
+
         self.start_round();
         let is_new =
             |nick: &&String| !self.requested_nicks.contains(nick) && self.named(nick).is_none();
@@ -222,6 +224,7 @@ impl Profiles {
         let (shown, spare): (Vec<_>, Vec<_>) =
             outdated.partition(|entry| entry.shown_in == self.round);
         self.check_at = spare.first().map(|_| self.spare_at);
+
         let due = shown.iter().chain(spare.iter().filter(|_| self.spare_at <= now));
         let accounts: Vec<_> =
             due.map(|entry| entry.account).take(PROFILES_MAX - nicks.len()).collect();
@@ -238,6 +241,7 @@ impl Profiles {
         for account in self.shown().chain(self.pinned.iter().copied()).collect::<Vec<_>>() {
             self.entry(account).shown_in = self.round;
         }
+
         let spare = self.entries.iter().filter(|entry| entry.shown_in < self.round).count();
         for _ in SPARE_MAX..spare {
             if let Some(oldest) =

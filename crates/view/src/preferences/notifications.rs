@@ -83,6 +83,7 @@ impl Notifications {
         if std::mem::replace(&mut self.is_zone_checked, true) {
             return;
         }
+
         let stored = &self.current().time_zone;
         let now_ms = session.clock_ms();
         let is_outdated = |zone: &TimeZone| {

@@ -121,6 +121,7 @@ pub(crate) fn add(active: ConversationId, room: RoomId, nick: String, session: &
     if is_server_too_old(session) {
         return admit(active, room, nick, session);
     }
+
     let request = AddMember::new(room, UserRef::Nick(nick.clone()));
     session.request_feature(
         active,

@@ -86,6 +86,7 @@ impl Panel {
             }
             *self = Self { tab: self.tab, conv: wanted, ..Self::default() };
         }
+
         let Some(conv) = self.conv else { return };
         let Some(conversation) = conversations.get_mut(&conv) else { return };
         let can_request =
@@ -116,6 +117,7 @@ impl Panel {
             }
             _ => {}
         }
+
         let listed =
             if self.tab == Some(PanelTab::Files) { &self.files } else { &conversation.pinned };
         if conversation.in_panel != *listed {
@@ -165,6 +167,7 @@ impl Panel {
             }
             return true;
         }
+
         let Some(list) = FileList::read(update) else { return false };
         if self.load.page == Some(list.request) {
             if list.request.before.is_none() {
@@ -185,6 +188,7 @@ impl Panel {
         if self.load.ticket.take_if(|pending| *pending == ticket).is_none() {
             return;
         }
+
         self.load.status = match response {
             Ok(_) => RequestStatus::Done,
             Err(failure) => RequestStatus::Failed(translate(failure)),

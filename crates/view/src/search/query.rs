@@ -13,6 +13,7 @@ pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, Stri
     let mut search = Search::new(String::new());
     let mut words = Vec::new();
     let mut is_quoted = false;
+
     // Phones type curly quotes.
     let query = query.replace(['“', '”', '„'], "\"");
     let mut all = query.split_whitespace();
@@ -32,6 +33,7 @@ pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, Stri
             Ok::<_, String>(Some(u64::try_from(ms).unwrap_or(0)))
         };
         let mut bare = value.trim_start_matches(['#', '@']).to_owned();
+
         // A full name is in quotes.
         if ["in", "from"].iter().any(|operator| operator.eq_ignore_ascii_case(name))
             && bare.starts_with('"')
@@ -43,6 +45,7 @@ pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, Stri
             }
             bare = bare.trim_matches(['"', '@']).to_owned();
         }
+
         match name.to_lowercase().as_str() {
             "in" | "from" if bare.is_empty() => {
                 return Err(tr!(
@@ -69,6 +72,7 @@ pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, Stri
             }
         }
     }
+
     search.query = words.join(" ");
     if search.query.len() > QUERY_BYTES_MAX {
         return Err(tr!("view-search-too-long", "That search is too long. Use fewer words."));
@@ -88,6 +92,7 @@ fn days(date: &str) -> Option<i64> {
         4 | 6 | 9 | 11 => 30,
         _ => 31,
     };
+
     let is_valid = (1970..=9999).contains(&year)
         && (1..=12).contains(&month)
         && (1..=length(month)).contains(&day);

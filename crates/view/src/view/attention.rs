@@ -56,6 +56,7 @@ impl View {
         self.attention.items.on_attached(&mut self.session);
         self.unread.refresh();
         self.attention.summaries.invalidate(|_| true);
+
         // Any number of messages may lie between cached entries and the newest page.
         let is_cached = self
             .conversations
@@ -107,9 +108,11 @@ impl View {
             self.navigation.release_reading();
             self.attention.panel = None;
         }
+
         if std::mem::take(&mut self.attention.defers_start) && self.session.can_use_activity() {
             self.open_initial();
         }
+
         self.navigation.seek_first_unread(
             &self.attention.items,
             &self.follower,
@@ -117,6 +120,7 @@ impl View {
             &mut self.conversations,
             &mut self.session,
         );
+
         let active = self.conversations.active_id().filter(|_| self.session.has_activity());
         let active = active.filter(|_| !self.shows_cached_entries());
         match active.filter(|conv| self.reading.is_seen(*conv, &self.conversations)) {
@@ -126,6 +130,7 @@ impl View {
                 self.attention.sites.pause();
             }
         }
+
         self.attention.items.flags.advance(&mut self.session);
         if self.search.is_open() {
             self.attention.panel = None;
@@ -144,6 +149,7 @@ impl View {
         let attention = &mut self.attention;
         let me = self.session.me();
         let room = room_of(conv, me);
+
         if let Some(lowest) = self.navigation.release_if_caught_up(
             &attention.screen,
             &self.preferences,
@@ -154,12 +160,14 @@ impl View {
             self.reading.set_position(lowest);
             self.changed = true;
         }
+
         if let Some(marked) = self.navigation.take_read_mark()
             && attention.items.marked_unread(room).is_some_and(|flag| flag.message == marked)
         {
             attention.items.flags.set(room, FlagChange::ClearUnread);
             self.changed = true;
         }
+
         position_thread(
             &mut attention.summaries,
             &attention.items,
@@ -168,6 +176,7 @@ impl View {
             &mut self.conversations,
             &mut self.session,
         );
+
         let Some(conversation) = self.conversations.get(&conv) else { return };
         let screen = &attention.screen;
         for room in self.session.imported.earlier(conv).chain([room]) {
@@ -206,6 +215,7 @@ impl View {
                     }
                     _ => None,
                 });
+
                 let conv =
                     conversations.in_room(room, &self.session).filter(|_| summary.replies == 0);
                 if let Some(conversation) = conv.and_then(|conv| conversations.get_mut(&conv)) {
@@ -318,6 +328,7 @@ impl View {
                         &self.session,
                     )
                 });
+
                 let has_more = matches!(response, Ok(Answer::Page(page)) if page.more);
                 self.navigation.on_first_unread(
                     ticket,
@@ -328,6 +339,7 @@ impl View {
                 );
             }
         }
+
         if let Some(failure) = failure.filter(|failure| is_refused && **failure != Failure::Ended) {
             let text = if failure.is_certain() {
                 tr!("view-change-failed", "Your change was not saved: {failure}", failure)

@@ -35,6 +35,7 @@ impl View {
         if has(Capability::Profiles) {
             self = self.with_profiles();
         }
+
         self.calls.is_wanted |= has(Capability::Calls);
         self.apps.is_wanted |= has(Capability::Apps);
         self.plans.is_wanted |= has(Capability::Plans);

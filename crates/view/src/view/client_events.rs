@@ -38,6 +38,7 @@ impl View {
                 if self.session.attach_as(attached.account) {
                     self.reset_for_new_account();
                 }
+
                 let active = self.navigation.active_or_landing(&self.conversations);
                 self.attach_attention(attached.outage);
                 self.follower.on_attached(active, &mut self.conversations, &mut self.session);
@@ -47,6 +48,7 @@ impl View {
                     &mut self.conversations,
                     &self.session,
                 );
+
                 self.messages.retry_unanswered(&mut self.conversations);
                 self.files.tickets.renew();
                 self.rooms.panel.reload();
@@ -131,6 +133,7 @@ impl View {
         if self.session.has_activity() {
             self.observe_update(update);
         }
+
         if let Some(list) = ConversationsUpdate::read(update) {
             self.announce_additions(&list);
             self.follower.on_conversations(
@@ -217,17 +220,20 @@ impl View {
         let Some(conv) = conv else {
             return self.conversations.on_nick_changed(line, entry);
         };
+
         self.rooms.panel.on_entry(conv, &entry);
         if entry.target.as_ref().is_some_and(|target| target.0 == me) {
             // A kick or a new role changes which reports the user has.
             self.reports.load(&mut self.session);
         }
+
         if line.event.actor == me
             && entry.mid.is_some()
             && self.conversations.active_id() == Some(conv)
         {
             self.rooms.on_own_message(conv, &entry.text, &self.conversations, &mut self.session);
         }
+
         let own = (line.event.actor == me)
             .then(|| self.session.client().ticket_of(line.event.mid))
             .flatten();
@@ -238,9 +244,11 @@ impl View {
         };
         let nick = entry.author_label();
         let active = self.conversations.active_id();
+
         // While the front end is hidden its scroll position does not count, so a returning user
         // finds the newest entries.
         let lowest = self.reading.position_in(conv, &self.conversations);
+
         let conversation = match conv {
             ConversationId::Room(room) if !self.conversations.contains_key(&conv) => {
                 // Either a program opened it outside this view, or the room was just closed.
@@ -255,10 +263,12 @@ impl View {
             }
             ConversationId::Person(_) => self.conversations.get_or_insert(conv, &other_nick(line)),
         };
+
         if let Some(outgoing) = own.and_then(|ticket| conversation.timeline.take_outgoing(ticket)) {
             entry.id = outgoing.id;
             entry.state = outgoing.state;
         }
+
         let limit =
             if active == Some(conv) { ACTIVE_ENTRIES_MAX } else { conversation.entries_max };
         let key = line.key();
@@ -269,6 +279,7 @@ impl View {
         if let Some(reply) = entry.reply {
             self.attention.summaries.invalidate(|root| root == reply.root.in_room(line.event.room));
         }
+
         let is_hidden = !self.preferences.is_wanted(&entry);
         let is_message = entry.mid.is_some();
         conversation.add_to_thread(key, &entry);
@@ -278,6 +289,7 @@ impl View {
             conversation.late = conversation.late.max(Some(key));
         }
         conversation.timeline.trim_around(limit, lowest);
+
         // The entry may quote a message that is not loaded, or have displaced one that is quoted.
         if conversation.timeline.had_replies()
             || conversation.thread.is_some()
@@ -287,12 +299,14 @@ impl View {
         {
             self.messages.refresher.check(conv);
         }
+
         if is_message {
             self.typists.stop(conv, line.event.actor);
         }
         if !is_new || by_me || !is_message || self.preferences.is_ignored(line.event.actor) {
             return;
         }
+
         let is_muted = self.preferences.is_muted(conv, &self.session);
         let notifies = mentions_me
             || (!is_muted
@@ -304,9 +318,11 @@ impl View {
         {
             conversation.counts.add(key, notifies);
         }
+
         if !notifies && (is_hidden || !self.preferences.notifies_all(conv, &self.session)) {
             return;
         }
+
         if self.session.has_activity() {
             self.alert_of(conv, line);
         } else {

@@ -26,6 +26,7 @@ impl View {
         if drafts.is_empty() && left.flags.is_empty() && left.refused.is_empty() {
             return None;
         }
+
         adopt(drafts, &self.own_drafts(), &mut self.conversations);
         for (room, change) in left.flags.drain(..) {
             self.attention.items.flags.set(room, change);

@@ -55,11 +55,13 @@ impl View {
                 if text != self.composer.draft(&self.conversations) {
                     self.stay_for_typing();
                 }
+
                 if text.starts_with('/')
                     && !self.composer.draft(&self.conversations).starts_with('/')
                 {
                     self.apps.load(&mut self.session);
                 }
+
                 self.typists.on_draft_typed(
                     &text,
                     &self.composer,
@@ -292,6 +294,7 @@ impl View {
                         .any(|title| title.to_lowercase() == typed)
                 })
         };
+
         self.conversations
             .iter()
             .find(|(conv, _)| has_title(**conv))
@@ -312,11 +315,13 @@ impl View {
             // Any other input cancels a password change in progress.
             self.account.cancel_password_change();
         }
+
         let name = self.conversations.get(&active).map(|c| c.name.clone()).unwrap_or_default();
         let room = match active {
             ConversationId::Room(_) => Some(name),
             ConversationId::Person(_) => None,
         };
+
         // For commands that concern a room.
         let here = |purpose: Option<String>| purpose.or_else(|| room.clone());
         match input {
@@ -542,6 +547,7 @@ impl View {
                     );
                     return self.show_note(active, EntryKind::Error, text);
                 };
+
                 let (position, text) = match switch {
                     Switch::On => (Place::Up, pinned_text()),
                     Switch::Off => (Place::Down, tr!("view-unpinned", "Message unpinned.")),

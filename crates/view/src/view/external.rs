@@ -29,6 +29,7 @@ impl View {
         if self.session.pending().any(|(_, purpose)| matches!(purpose, RequestPurpose::Accept(_))) {
             return;
         }
+
         let text = tr!(
             "external-no-rooms",
             "You aren't in any room. As an external member, you have to be added to one."
@@ -43,6 +44,7 @@ impl View {
         {
             return;
         }
+
         self.navigation.awaits_room = false;
         let listed = self.conversations.get(&notes);
         if listed.is_some_and(|listed| listed.listed_at.is_none() && listed.draft.is_empty()) {

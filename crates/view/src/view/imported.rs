@@ -15,6 +15,7 @@ impl View {
         for conv in self.session.imported.relink(&self.conversations) {
             self.reload_direct(conv);
         }
+
         self.preferences.identity_holders = self.session.imported.holders();
         for room in self.session.imported.rooms().into_iter().collect::<Vec<_>>() {
             if is_member(room, &self.conversations) {
@@ -25,6 +26,7 @@ impl View {
                 forget_messages(lost);
             }
         }
+
         let Some(active) = self.conversations.active_id() else { return };
         if self.session.imported.shown_in(active).is_some() {
             self.activate(active);
@@ -45,6 +47,7 @@ impl View {
             self.conversations
                 .unlist(|id, conversation| *id == conv && conversation.last.is_none());
         }
+
         if self.conversations.active_id() == Some(conv) && !self.follower.is_waiting() {
             self.rooms.panel.reload();
             self.conversations.open(conv, &mut self.session);
@@ -58,11 +61,13 @@ impl View {
         else {
             return;
         };
+
         let is_closed = self.conversations.closed().contains(&ConversationId::Person(*peer));
         let Some(earlier) = self.conversations.get_mut(&room) else { return };
         if is_closed && earlier.counts.unread == 0 {
             return;
         }
+
         let last = earlier.last;
         let listed_at = earlier.listed_at;
         let draft = std::mem::take(&mut earlier.draft);

@@ -84,11 +84,13 @@ fn meaning<'a>(text: &str, users: &'a [Candidate<'a>], knows_all: bool) -> Optio
     if RoomMention::NAMES.iter().any(|(name, _)| length_of(name, text).is_some()) {
         return None;
     }
+
     let matches = users.iter().filter_map(|user| {
         let first = user.name.split(' ').next().filter(|_| user.is_member);
         let length = length_of(user.name, text).or_else(|| length_of(first?, text))?;
         Some(((length, user.is_member), user))
     });
+
     let best @ (length, is_member) = matches.clone().map(|(rank, _)| rank).max()?;
     let found: Vec<_> = matches.filter(|(rank, _)| *rank == best).map(|(_, user)| user).collect();
     Some(match found[..] {
@@ -110,6 +112,7 @@ impl View {
         else {
             return Prepared { text: text.to_owned(), warning: None };
         };
+
         let members = &conversation.members;
         let is_member = |account| {
             conv == ConversationId::Person(account)
@@ -118,6 +121,7 @@ impl View {
         let mut profiles: Vec<_> = self.people.known().into_iter().collect();
         profiles.sort_by_key(|profile| profile.account);
         profiles.dedup_by_key(|profile| profile.account);
+
         let is_loaded =
             |account| profiles.binary_search_by_key(&account, |profile| profile.account).is_ok();
         let knows_all = members.people.len() >= members.total as usize
@@ -129,6 +133,7 @@ impl View {
             is_member: true,
             has_namesake: false,
         });
+
         let loaded = profiles.iter().map(|profile| Candidate {
             nick: &profile.nick,
             name: &profile.name,
@@ -140,6 +145,7 @@ impl View {
         let is_group = |after: &str| {
             self.user_groups.names.iter().any(|(name, _)| length_of(name, after).is_some())
         };
+
         let text = replace_names(text, |after| {
             match meaning(after, &users, knows_all).filter(|_| !is_group(after))? {
                 Meaning::Nick(length, nick) => Some((length, nick)),
@@ -165,6 +171,7 @@ impl View {
         if account == self.session.me() {
             return Some(self.session.my_name());
         }
+
         let mut members = self.conversations.get(&conv)?.members.people.iter();
         let member =
             members.find(|member| member.account == account).map(|member| member.nick.as_str());
@@ -209,6 +216,7 @@ impl View {
         if !entry.mentioned.is_recorded() {
             return;
         }
+
         let me = self.session.me();
         let my_name = self.session.my_name();
         let users =

@@ -31,6 +31,7 @@ impl View {
         {
             self.conversations.get_or_insert(conv, &nick);
         }
+
         self.activate(conv);
         self.navigation.release_mark();
         self.composer.cancel_lookup(&mut self.conversations, &self.session);
@@ -46,6 +47,7 @@ impl View {
         let was_active = self.conversations.active_id() == Some(conv);
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
         self.composer.hand_over_draft(conversation);
+
         let lowest = self.reading.position();
         if !was_active {
             conversation.divider = conversation.unread_divider();
@@ -54,11 +56,13 @@ impl View {
             self.navigation.open_at_first_unread();
             self.attention.screen.set(Vec::new());
         }
+
         if let Some(before) =
             self.conversations.set_active(Some(conv)).filter(|before| *before != conv)
         {
             self.deactivate(before, lowest);
         }
+
         self.conversations.show_early_notes(conv, &self.session);
         self.open_history(conv);
         self.conversations.open(conv, &mut self.session);
@@ -88,11 +92,13 @@ impl View {
             }
             return self.conversations.open(active, &mut self.session);
         }
+
         self.attention.defers_start =
             self.session.can_use_activity() && !self.attention.items.is_known();
         if self.attention.defers_start {
             return;
         }
+
         let first = |(conv, c): &(&ConversationId, &Conversation)| {
             let counts = (c.counts.unread, c.counts.mentions);
             let (unread, mentions) =
@@ -105,6 +111,7 @@ impl View {
                 **conv,
             )
         };
+
         match self.conversations.iter().min_by_key(first).map(|(conv, _)| *conv) {
             Some(conv) => self.activate(conv),
             None if self.session.external.is_some() => self.open_without_rooms(),
@@ -126,10 +133,12 @@ impl View {
         let conversation = self.conversations.get_or_insert(conv, name);
         conversation.status = ConversationStatus::Opening;
         conversation.mode = Mode::Join;
+
         // Let the servers resolve the name, because the old room may have been deleted.
         conversation.has_its_id = false;
         self.activate(conv);
         self.conversations.close_idle(&mut self.session);
+
         let room = name.to_owned();
         let purpose = RequestPurpose::Open;
         match key {
@@ -151,6 +160,7 @@ impl View {
         }
         let conv = self.conversations.room_named(name);
         self.conversations.stop_leaving(conv, &mut self.session);
+
         // A room that was left before this run may still be active. It is then only watched.
         let is_in = |c: &Conversation| match c.status {
             ConversationStatus::Removed(_) => false,
@@ -197,6 +207,7 @@ impl View {
             );
             return self.show_in_active(EntryKind::Error, text);
         };
+
         let active = self.conversations.active_id();
         let is_only_hidden = !matches!(conv, ConversationId::Room(room) if !room.is_conversation());
         let has_draft = !conversation.lasting_draft().trim().is_empty()
@@ -236,6 +247,7 @@ impl View {
                     RequestPurpose::Leave,
                     ClientRequest::Close { room, mode: CloseMode::Leave },
                 );
+
                 // Switch immediately, or text typed before the response would disappear with the
                 // room.
                 if self.conversations.active_id() == Some(conv) {
@@ -245,6 +257,7 @@ impl View {
             ConversationId::Room(_) => self.remove_conversation(conv),
             ConversationId::Person(_) => self.close_conversation(conv),
         }
+
         if self.conversations.active_id() != active && self.composer.is_logging_in() {
             // The input waiting for the login was typed in the room being left.
             self.composer.cancel_lookup(&mut self.conversations, &self.session);
@@ -265,6 +278,7 @@ impl View {
         let written = conversation.filter(|c| active == Some(conv) && !c.draft.is_empty());
         let Some(conversation) = written else { return self.remove_conversation(conv) };
         conversation.listed_at = None;
+
         if !matches!(conversation.status, ConversationStatus::Removed(_)) {
             conversation.status =
                 ConversationStatus::Removed(tr!("view-you-left", "You left this room"));
@@ -352,6 +366,7 @@ impl View {
         else {
             return;
         };
+
         conversation.timeline.detach_at(line.key(), entry);
         // It may have changed while the conversation opened.
         conversation.staleness.insert(message.into());

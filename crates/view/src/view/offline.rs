@@ -43,12 +43,14 @@ impl View {
         if self.client().is_ended() || journal.account().is_some_and(|account| account != me) {
             return false;
         }
+
         self.session.set_now(now);
         let tickets = self.session.adopt_journal(journal);
         self.show_journal(journal, tickets.into_iter());
         if let Some(queue) = &mut self.session.changes {
             queue.adopt(changes);
         }
+
         self.changed = true;
         self.drain();
         true
@@ -100,6 +102,7 @@ impl View {
     ) -> bool {
         let has_ended = self.session.client().is_ended();
         let Some(queue) = &mut self.session.changes else { return false };
+
         // No update arrives for a room that isn't open.
         if self
             .conversations
@@ -122,6 +125,7 @@ impl View {
             &self.conversations,
             &mut self.session,
         );
+
         if self.session.is_offline() {
             self.choose_conversation();
             self.show_cached_page();
@@ -219,6 +223,7 @@ impl View {
         else {
             return;
         };
+
         let is_reply =
             |line: &Line| line.event.details().reply.is_some_and(|reply| reply.root == root);
         if let Some((entries, has_older)) = self.cached_entries(conv, is_reply)
@@ -241,6 +246,7 @@ impl View {
             if !conversation.timelines().any(Timeline::is_cached) {
                 continue;
             }
+
             let is_removed = matches!(conversation.status, ConversationStatus::Removed(_));
             let is_awaited = is_offline || active == Some(*conv);
             if is_removed || !is_awaited || cache.page(*conv).is_none() {

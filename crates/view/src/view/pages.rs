@@ -30,6 +30,7 @@ impl View {
             &self.session,
         );
         self.session.cancel_topic_request(conv);
+
         let conversation = self.conversations.get_or_insert(conv, &opened.room.name);
         conversation.name.clone_from(&opened.room.name);
         conversation.has_its_id = true;
@@ -37,6 +38,7 @@ impl View {
         conversation.status = ConversationStatus::Open;
         conversation.mode = Mode::Watch;
         conversation.watched = Ticket::default();
+
         let is_created = std::mem::take(&mut conversation.is_newly_created);
         let bytes: usize = opened.lines.iter().map(|line| line.event.cost()).sum();
         let is_all = opened.lines.len() < PAGE as usize && bytes < LONG_BYTES;
@@ -45,6 +47,7 @@ impl View {
             if is_all { OlderEntries::Nothing } else { OlderEntries::Unloaded },
         );
         conversation.timeline.lower_notes();
+
         if is_created {
             let name = &opened.room.name;
             let text = tr!(
@@ -67,6 +70,7 @@ impl View {
             &self.session,
         );
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
+
         let above = if page.more { OlderEntries::Unloaded } else { OlderEntries::Nothing };
         if before.is_none() {
             conversation.timeline.replace_newest(entries, above);
@@ -79,6 +83,7 @@ impl View {
                 // only those it names.
                 conversation.late = conversation.late.max(entries.last().map(|(key, _)| *key));
             }
+
             conversation.timeline.set_above(above);
             for (key, entry) in entries {
                 conversation.timeline.insert(key, entry);
@@ -89,11 +94,13 @@ impl View {
             conversation.timeline.set_above(OlderEntries::Unloaded);
         }
         conversation.timeline.lower_notes();
+
         // The user is reading far back, so evict the newest entries.
         conversation.timeline.trim(ACTIVE_ENTRIES_MAX, KeepEnd::Oldest);
         if before.is_none() {
             self.conversations.fill_page(conv, &mut self.session);
         }
+
         self.reading.continue_seeking(
             conv,
             &self.preferences,
@@ -121,6 +128,7 @@ impl View {
         else {
             return;
         };
+
         match page {
             // The server gave up on a long run of joins and leaves, and the same request would end there again.
             Ok(page) if page.more && page.lines.is_empty() => {
@@ -129,6 +137,7 @@ impl View {
             Ok(page) => {
                 timeline.append(entries, page.more);
                 timeline.trim(ACTIVE_ENTRIES_MAX, KeepEnd::Newest);
+
                 // The page may hold nothing that the user sees.
                 if let Some(lowest) =
                     self.reading.position().filter(|_| self.conversations.active_id() == Some(conv))
@@ -172,6 +181,7 @@ impl View {
         );
         let thread = self.conversations.get_mut(&conv).and_then(|c| c.thread.as_mut());
         let Some(thread) = thread.filter(|thread| thread.root == root) else { return };
+
         let above = match page {
             Ok(page) if page.more => OlderEntries::Unloaded,
             Ok(_) => OlderEntries::Nothing,
@@ -189,6 +199,7 @@ impl View {
                 return self.show_note(conv, EntryKind::Error, text);
             }
         };
+
         if before.is_none() {
             thread.replies.replace_newest(entries, above);
         } else if thread.replies.oldest() == before {

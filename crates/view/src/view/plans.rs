@@ -41,6 +41,7 @@ impl View {
                 if let Some(warning) = prepared.warning {
                     return self.plans.fail(warning);
                 }
+
                 let replacement = Some((prepared.text, at_ms.unwrap_or(0)));
                 self.plans.cancel(&link, replacement, &self.conversations, &mut self.session);
                 // To send it now, the server's copy is deleted first.
@@ -69,6 +70,7 @@ impl View {
             Some(Mode::Reply(reply)) => Some(*reply),
             None => None,
         };
+
         let options = self.send_options(conv, reply);
         let text = match self.parse(&draft) {
             _ if options.is_urgent => return Err(ordinary_only()),
@@ -77,13 +79,16 @@ impl View {
             ParsedInput::Hashtag(_) => draft.trim().to_owned(),
             _ => return Err(ordinary_only()),
         };
+
         // The request is not kept across a reload, unlike the draft.
         if self.session.client().server().is_none() {
             return Err(tr!("view-app-offline", "You are not connected, so nothing was sent."));
         }
+
         // Nobody would be there to correct it when it is sent.
         let prepared = self.prepare(conv, &text);
         prepared.warning.map_or(Ok(()), Err)?;
+
         let request = ScheduleMessage::new(
             target_of(conv, &self.conversations),
             prepared.text,
@@ -108,6 +113,7 @@ impl View {
         if request != PlanRequest::List {
             self.composer.save_later(&self.session);
         }
+
         self.plans.on_response(&request, failure, &mut self.session);
         match (request, failure) {
             (PlanRequest::Cancel(Some(next)), None) => {
@@ -119,6 +125,7 @@ impl View {
                 if !self.send_with(conv, &next.text, options) {
                     self.return_to_draft(conv, &next.text);
                 }
+
                 // A restart must not bring a sent text back as a draft.
                 self.keep();
             }
@@ -154,6 +161,7 @@ impl View {
         let is_first = self.plans.waiting().is_none();
         let is_handled =
             self.plans.on_update(update, &self.preferences, &self.conversations, &mut self.session);
+
         // A restart brings back a text that was being scheduled. The first list shows whether a server had got it.
         for (conv, text) in self.plans.waiting().filter(|_| is_first).into_iter().flatten() {
             if let Some(conversation) = self.conversations.get_mut(&conv)

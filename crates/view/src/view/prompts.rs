@@ -25,11 +25,13 @@ impl View {
         {
             return self.act(action);
         }
+
         let is_offline = self.session.is_offline()
             && (self.session.was_attached() || self.session.outage() >= START_GRACE);
         let attempt = Attempt { action: action.clone(), conv: self.conversations.active_id() };
         let first = self.session.next_ticket();
         self.prompts.forget(&attempt);
+
         match rule {
             // Closing a direct conversation only hides it on this device.
             _ if matches!(action, Action::Leave(conv) if matches!(conv, ConversationId::Person(_)) || conv.is_group_conversation()) => {
@@ -48,6 +50,7 @@ impl View {
             _ if is_offline => self.act_without_requests(action),
             _ => self.act(action),
         }
+
         for ticket in self.session.single_attempts_from(first) {
             self.prompts.track(ticket, attempt.clone());
         }
@@ -64,6 +67,7 @@ impl View {
         self.session.withholds_requests = true;
         self.act(action);
         self.session.withholds_requests = false;
+
         let refused = self.session.single_attempts_from(first);
         let failure = Failure::Refused(Code::Busy, offline_text());
         let errors = self.catch_errors(|view| {
@@ -72,6 +76,7 @@ impl View {
         if errors.is_some() {
             self.prompts.fail(command_failure(), offline_text(), None);
         }
+
         if !refused.is_empty()
             && let Some((draft, thread_drafts)) = typed
             && let Some(conversation) = self.conversations.get_mut(&conv)
@@ -87,6 +92,7 @@ impl View {
         else {
             return self.on_failed(ticket, failure);
         };
+
         if let Offline::Disabled(subject) = attempt.action.row().offline {
             let shown = self.catch_errors(|view| view.on_failed(ticket, failure));
             let may_succeed = is_temporary(failure) || !failure.is_certain();
@@ -97,6 +103,7 @@ impl View {
             }
             return;
         }
+
         self.on_failed(ticket, failure);
         // By now the user may have closed the form, or left the conversation.
         if *failure == Failure::TimedOut {
@@ -109,6 +116,7 @@ impl View {
         if !self.prompts.is_wanted {
             return;
         }
+
         let message = self.navigation.cancel_switch().map(Action::OpenMessage);
         let call = self.calls.cancel_link().map(|room| CallAction::Open(room.to_string()));
         if let Some(action) = message.or(call.map(Action::Call)) {
@@ -148,6 +156,7 @@ impl View {
                 else {
                     return;
                 };
+
                 self.prompts.is_confirming = true;
                 self.attempt(if question.is_in_thread {
                     Action::InThread(Box::new(Action::Submit))
@@ -163,6 +172,7 @@ impl View {
                 if let Some(conv) = conv.filter(|conv| Some(*conv) != active) {
                     self.go_to(conv);
                 }
+
                 // Many actions apply to the active conversation, so another must not take its place.
                 if conv.is_none() || self.conversations.active_id() == conv {
                     self.attempt(action);

@@ -80,6 +80,7 @@ impl View {
                     DeliveryState::Unconfirmed(reason) => (reason, false),
                     _ => continue,
                 };
+
                 let options = SendOptions::of_entry(entry);
                 all.push(RefusedMessage {
                     conversation: (*conv).into(),
@@ -110,6 +111,7 @@ impl View {
             is_urgent: message.is_urgent,
             kind: if message.is_text { Kind::Text } else { Kind::of_form(&message.text) },
         };
+
         let id = self.conversations.next_entry_id();
         let mut entry =
             entry_text::outgoing(id, message.author, &message.text, message.time_ms, options, None);
@@ -123,12 +125,14 @@ impl View {
         entry.has_unsaved_text = true;
         let conversation = self.conversations.get_or_insert(conv, &message.name);
         conversation.has_its_id |= message.has_its_id;
+
         // It may have turned out to be sent.
         if entry.who.as_ref().zip(entry.mid).is_some_and(|((author, _), mid)| {
             conversation.timeline.message(MessageRef::new(*author, mid)).is_some()
         }) {
             return;
         }
+
         conversation.timeline.note(entry);
         self.changed = true;
         if self.conversations.active_id() != Some(conv) {

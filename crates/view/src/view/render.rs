@@ -92,6 +92,7 @@ impl View {
         for item in &mut plans.reminders {
             item.text = crate::plans::shown_text(item, &self.preferences);
         }
+
         let reminders = plans.reminders.iter_mut().map(|item| (item.conversation, &mut item.name));
         let scheduled = plans.scheduled.iter_mut().map(|item| (item.conversation, &mut item.name));
         let drafts = plans.drafts.iter_mut().map(|item| (item.conversation, &mut item.name));
@@ -113,10 +114,12 @@ impl View {
         let mut all: Vec<(&ConversationId, &Conversation)> = self.conversations.iter().collect();
         let imported = &self.session.imported;
         all.retain(|(conv, _)| imported.shown_in(**conv).is_none());
+
         // It is only on screen to show why the user couldn't join.
         all.retain(|(_, c)| {
             !self.prompts.is_wanted || !c.was_never_opened() || c.has_unsent_text()
         });
+
         let dormant = imported.dormant(&self.conversations);
         all.sort_by_cached_key(|(conv, c)| match conv {
             ConversationId::Room(room)
@@ -126,6 +129,7 @@ impl View {
             }
             _ => (1, Reverse(c.counts.newest), c.name.to_lowercase(), **conv),
         });
+
         let entry = |(conv, c): (&ConversationId, &Conversation)| {
             let group = self.rooms.group(*conv, &self.session);
             let counts = match (self.preferences.is_silenced(*conv, &self.session), conv) {
@@ -138,12 +142,14 @@ impl View {
                 (true, ConversationId::Room(_)) => (0, c.counts.mentions),
                 (true, ConversationId::Person(_)) => (0, 0),
             };
+
             let is_archived = self.rooms.is_archived(*conv);
             let (unread, mentions) = if is_archived {
                 (0, 0)
             } else {
                 self.attention.items.add_to_counts(*conv, counts, &self.session)
             };
+
             let is_direct = group.is_some() && self.preferences.notifies_all(*conv, &self.session);
             let mentions = if is_direct { mentions.max(unread) } else { mentions };
             let is_opened = self.conversations.active_id() == Some(*conv)
@@ -154,6 +160,7 @@ impl View {
                 || unread > 0
                 || !c.draft.is_empty()
                 || self.conversations.active_id() == Some(*conv);
+
             ConversationSummary {
                 id: *conv,
                 name: c.name.clone(),
@@ -180,6 +187,7 @@ impl View {
                 is_dormant: dormant.contains(conv) && !is_used,
             }
         };
+
         let mut list: Vec<_> = all.into_iter().map(entry).collect();
         list.sort_by_key(|summary| summary.is_dormant);
         list
@@ -198,6 +206,7 @@ impl View {
             } else {
                 c.timeline.window(viewport.count, viewport.last, wanted)
             };
+
         let is_reloading =
             older == HistoryState::Unloaded && c.timeline.below() == NewerEntries::Loading;
         let matcher = self.preferences.highlight_names(conv, &self.conversations, &self.session);
@@ -208,12 +217,14 @@ impl View {
         for shown in &mut entries {
             shown.is_first_unread = Some(shown.id) == first_new;
         }
+
         let has_new_above = entries.first().is_some_and(|first| match new {
             EntryLocation::Nowhere => false,
             EntryLocation::OlderEntries => true,
             EntryLocation::Here(new) => c.timeline.is_above(new, first.id),
         });
         let is_archived = self.rooms.is_archived(conv);
+
         // The owner and administrators also moderate the public rooms that they haven't joined.
         let chat = &self.account.state().chat;
         let is_room = matches!(conv, ConversationId::Room(_));
@@ -224,6 +235,7 @@ impl View {
             && !conv.is_group_conversation()
             && (rank >= Some(Rank::Op) || chat.is_owner)
             && self.conversations.removal_reason(conv).is_none();
+
         Some(ActiveConversation {
             id: conv,
             name: c.name.clone(),
@@ -293,6 +305,7 @@ impl View {
             .map(|group| group.name.clone())
             .filter(|name| !name.is_empty())
             .collect();
+
         let with_groups = (!groups.is_empty()).then(|| {
             self.preferences.highlight_names_and(&groups, conv, &self.conversations, &self.session)
         });
@@ -306,6 +319,7 @@ impl View {
                 spans(pins.as_ref().unwrap_or(&entry.text), &MentionMatcher::default())
             }
         };
+
         let author = self.session.author_of(entry).map(|author| Author {
             is_external: self.people.is_external(author.account),
             ..author
@@ -316,6 +330,7 @@ impl View {
             Some(markup) => (markup.spans(matcher), markup.has_styles().then_some(typed)),
             None => (typed.into_iter().map(Into::into).collect(), None),
         };
+
         let mut shown = TimelineEntry {
             id: entry.id,
             kind: entry.kind,
@@ -340,10 +355,12 @@ impl View {
             file: self.files.render(conv, entry, &self.session),
             ..TimelineEntry::default()
         };
+
         shown.set_delivery(entry.state.clone());
         if entry.file.is_some() {
             shown.unformatted = Some(spans(&entry.labelled(&entry.text), matcher));
         }
+
         self.add_message_details(conv, entry, &mut shown);
         self.add_attention(conv, entry, &mut shown);
         let loaded =
@@ -351,6 +368,7 @@ impl View {
         crate::paging::render(entry, loaded, self.session.me(), &mut shown);
         self.add_mentioned(entry, &mut shown);
         self.polls.render(conv, entry, matcher, &mut shown, &self.session);
+
         self.quotations.render(
             entry,
             &mut shown,
@@ -363,6 +381,7 @@ impl View {
                 session: &self.session,
             },
         );
+
         shown.reminder_ms = entry.message().and_then(|message| {
             self.plans.reminder_ms(self.session.identity(conv, message), &self.session)
         });
@@ -392,6 +411,7 @@ impl View {
             rooms.map(|(_, c)| c.name.as_str()),
             self.conversations.completion_names(&self.session).into_iter(),
         );
+
         found.extend(self.apps.complete(before));
         found.extend(self.complete_user_group(before));
         if self.session.has_activity() && crate::commands::grammar::password_at(before).is_none() {
@@ -411,6 +431,7 @@ fn rule_arguments(rules: RoomRules) -> Vec<&'static str> {
         Listing::Listed => "listed",
         Listing::Hidden => "hidden",
     };
+
     let writers = match rules.writers {
         Writers::All => "all",
         Writers::Members => "members",

@@ -28,6 +28,7 @@ impl View {
         if let Answer::Opened(opened) = &answer {
             self.on_opened(opened);
         }
+
         // Whatever the user has started to type since must not end up in the new room.
         if origin
             != (self.conversations.active_id(), self.composer.draft(&self.conversations).to_owned())
@@ -37,6 +38,7 @@ impl View {
                 tr!("view-room-created", "Created the room {name}.", name),
             );
         }
+
         match answer {
             Answer::Opened(opened) => self.activate(ConversationId::Room(opened.room.id)),
             _ => self.join(&name),
@@ -83,6 +85,7 @@ impl View {
                     // It has just left the stored queue.
                     self.keep();
                 }
+
                 let text = if failure.is_certain() {
                     tr!(
                         "view-edit-text-failed",
@@ -349,6 +352,7 @@ impl View {
                 if self.conversations.get(&conv).is_some_and(|current| current.name == list.room) {
                     self.rooms.apply_title(conv, &mut list.room, &self.session);
                 }
+
                 let text = tr!(
                     "view-room-members",
                     "Members of {name}:\n{list}",
@@ -450,6 +454,7 @@ impl View {
             );
             return self.on_message_failed(conv, failure);
         }
+
         let Some((conv, mut pending)) = self.session.take_request(ticket) else { return };
         let unsent =
             if let RequestPurpose::Person(text) = &mut pending { text.take() } else { None };
@@ -457,6 +462,7 @@ impl View {
         self.composer.on_lookup_failed(unsent, ahead, &mut self.conversations, &self.session);
         let reason =
             self.session.client().refusals().why(ticket, failure).filter(|_| failure.is_certain());
+
         // First-release servers give this answer whenever something does not exist.
         let is_too_old = matches!(reason, Some(ErrorReason::Unknown | ErrorReason::UnknownRequest));
         match pending {
@@ -480,6 +486,7 @@ impl View {
                         Failure::Refused(..) => ConversationStatus::Removed(reason),
                         _ => ConversationStatus::Listed,
                     };
+
                     // It opens at the next connection.
                     if self.session.is_offline() && conversation.listed_at.is_some() {
                         return;
@@ -615,11 +622,13 @@ impl View {
             RequestPurpose::Nothing if is_too_old || reason == Some(ErrorReason::NotIn) => return,
             _ => {}
         }
+
         let kind = EntryKind::Error;
         match self.conversations.contains_key(&conv) {
             true => self.show_note(conv, kind, translate(&failure)),
             false => self.show_in_active(kind, translate(&failure)),
         }
+
         if !failure.is_certain() {
             self.conversations.retry_open(conv, &mut self.session);
         }
@@ -640,6 +649,7 @@ impl View {
         {
             conversation.draft = join_drafts(std::mem::take(&mut conversation.draft), text);
         }
+
         if let Some(ahead) = ahead {
             self.complete_lookup(conv, ahead);
         }

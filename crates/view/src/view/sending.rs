@@ -50,6 +50,7 @@ impl View {
             self.show_note(conv, EntryKind::Error, needs_recipients());
             return false;
         }
+
         if self.composer.is_logging_in() {
             let reason = tr!(
                 "view-still-logging-in",
@@ -58,6 +59,7 @@ impl View {
             self.show_note(conv, EntryKind::Error, reason);
             return false;
         }
+
         let Some(pieces) = split_message(&self.prepare(conv, text).text, PARTS_MAX) else {
             let reason = tr!(
                 "view-message-too-long",
@@ -66,6 +68,7 @@ impl View {
             self.show_note(conv, EntryKind::Error, reason);
             return false;
         };
+
         self.conversations.use_send_options(conv, options);
         for text in pieces {
             // Of a long forward, only the last part has the link.
@@ -89,6 +92,7 @@ impl View {
             ConversationId::Room(room) => Target::Room(conversation.room_reference(room)),
             ConversationId::Person(account) => Target::Account(account),
         };
+
         // A reply in a thread appears there, so the timeline stays where it is.
         let root = options.reply.map(|reply| reply.root);
         if conversation.thread.as_ref().is_some_and(|open| root == Some(open.root)) {
@@ -96,6 +100,7 @@ impl View {
         } else if !options.is_thread_only {
             self.navigation.jump_to_latest(conv, &mut self.conversations, &mut self.session);
         }
+
         let ticket = self.session.ticket();
         let id = self.conversations.next_entry_id();
         let me = (self.session.me(), self.session.my_name().to_owned());
@@ -127,6 +132,7 @@ impl View {
         if !conversation.timeline.get(id).is_some_and(|entry| has_failed(&entry.state)) {
             return;
         }
+
         if let Some(entry) = conversation.timeline.remove(id) {
             let text = entry_text::as_typed(entry.kind, &entry.text);
             conversation.is_draft_urgent &= !entry.is_urgent;
@@ -156,6 +162,7 @@ impl View {
             // when it is echoed.
             Target::Nick(_) => return,
         };
+
         let me = (self.session.me(), self.session.my_name().to_owned());
         let id = self.conversations.next_entry_id();
         let text = extras.file.as_ref().map_or(text, |file| file.caption(text));
@@ -183,6 +190,7 @@ impl View {
         {
             return Err(reason);
         }
+
         self.changed = true;
         let reply =
             self.conversations.take_reply(conv).or_else(|| self.conversations.thread_root(conv));
@@ -198,6 +206,7 @@ impl View {
                 "The file was not sent, because its hash is malformed."
             ));
         };
+
         let caption = match self.parse(&message.caption) {
             ParsedInput::Text(text) | ParsedInput::Marked(Manner::Said, text) => text,
             ParsedInput::Nothing | ParsedInput::Hashtag(_) | ParsedInput::Marked(..) => {
@@ -211,6 +220,7 @@ impl View {
                 ));
             }
         };
+
         let conv = message.conversation;
         let reply = if message.in_thread {
             self.conversations.thread_root(conv)
@@ -237,6 +247,7 @@ impl View {
         } else {
             None
         };
+
         if let Some(problem) = problem {
             return self.trouble(tr!(
                 "view-file-not-sent",
@@ -245,11 +256,13 @@ impl View {
                 text = file.text_with(caption)
             ));
         }
+
         if let Some(message) =
             self.files.unfinished_copy(conv, &file, caption, &self.conversations, &self.session)
         {
             return self.files.resume(conv, message, file, &mut self.conversations);
         }
+
         // A caption that is too long follows as a message of its own.
         let fits = file.text_with(caption).len() <= TEXT_BYTES_MAX;
         self.conversations.use_send_options(conv, options);

@@ -27,6 +27,7 @@ impl View {
                         &mut self.conversations,
                     );
                 }
+
                 if self.session.has_annotations() {
                     for line in lines_in(item) {
                         self.messages.absorb(
@@ -38,11 +39,13 @@ impl View {
                         );
                     }
                 }
+
                 if let Item::Event(shown) = item {
                     live = Some(shown.line.clone());
                 }
             }
         }
+
         self.session.handle(input);
         let reported = self.process_client_outputs();
         if let Some(line) = live.filter(|line| reported != Some(line.key())) {
@@ -75,10 +78,12 @@ impl View {
         if conversation.status != ConversationStatus::Open {
             return;
         }
+
         self.changed = true;
         let Some(message) = line.identity() else {
             return self.conversations.on_topic(line, &mut self.session);
         };
+
         let is_outgoing = self.session.client().ticket_of(message.mid).is_some();
         let Some(entry) = self
             .messages
@@ -87,6 +92,7 @@ impl View {
         else {
             return;
         };
+
         let limit = self.conversations.entries_max(conv);
         let lowest = self.reading.position_in(conv, &self.conversations);
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
@@ -94,6 +100,7 @@ impl View {
         if conversation.thread.as_ref().is_some_and(|thread| lacks(&thread.replies)) {
             conversation.add_to_thread(line.key(), &entry);
         }
+
         if lacks(&conversation.timeline) {
             conversation.timeline.insert_live(line.key(), entry);
             conversation.timeline.trim_around(limit, lowest);

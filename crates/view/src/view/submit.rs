@@ -48,10 +48,12 @@ impl View {
                 });
                 return;
             }
+
             // The question appears at the end, where the message would lead too.
             if !self.attention.is_in_thread && self.room_mention_warning(active).is_some() {
                 self.navigation.jump_to_latest(active, &mut self.conversations, &mut self.session);
             }
+
             let question = tr!(
                 "view-confirm-with-enter",
                 "{warning} Press Enter again to confirm, or clear the text to cancel.",
@@ -85,6 +87,7 @@ impl View {
         if self.submit_edit() {
             return;
         }
+
         let draft = self.composer.draft(&self.conversations).to_owned();
         let input = match self.parse(&draft) {
             // A second `/away` without a reason ends the away status, as on IRC and in Slack.
@@ -106,6 +109,7 @@ impl View {
             }
             input => input,
         };
+
         let Some(active) = self.conversations.active_id() else {
             // Until a server has responded there is no conversation to send it to, so it waits.
             if input == ParsedInput::Quit {
@@ -116,6 +120,7 @@ impl View {
         if self.composer.awaits().is_some() && input != ParsedInput::Quit {
             return self.composer.submit_ahead();
         }
+
         if self.apps.submit(
             active,
             &draft,
@@ -125,6 +130,7 @@ impl View {
         ) {
             return;
         }
+
         if let ParsedInput::Text(_) | ParsedInput::Marked(..) = input
             && let Some(reason) = self.conversations.read_only_reason(active)
         {
@@ -135,6 +141,7 @@ impl View {
             );
             return self.show_note(active, EntryKind::Error, text);
         }
+
         let message = match &input {
             ParsedInput::Text(text) => Some(text.clone()),
             ParsedInput::Marked(manner, text) => Some(format!("{}{text}", manner.mark())),
@@ -143,6 +150,7 @@ impl View {
         if message.is_some_and(|text| self.submit_reply(active, &text)) {
             return;
         }
+
         if !matches!(input, ParsedInput::Invalid(_)) {
             self.composer.set_draft(String::new(), &mut self.conversations, &self.session);
         }
@@ -161,6 +169,7 @@ impl View {
         let (emoji, text) = if is_emoji { (first, rest) } else { ("", typed.as_str()) };
         let mut update = UpdateProfile::default();
         update.status = Some(UserStatus::new(emoji.to_owned(), text.to_owned(), None));
+
         let done = if typed.is_empty() {
             tr!("view-status-cleared", "Your status is cleared.")
         } else {
@@ -176,6 +185,7 @@ impl View {
         else {
             return false;
         };
+
         let entry = editing.entry;
         let message = editing.message;
         let text = self.composer.draft(&self.conversations).to_owned();
@@ -187,6 +197,7 @@ impl View {
             self.show_note(conv, EntryKind::Error, reason);
             return true;
         }
+
         let text = self.prepare_and_warn(conv, &text);
         let is_saved = match message {
             Some(message) => {
@@ -220,9 +231,11 @@ impl View {
         else {
             return self.submit();
         };
+
         if let Some(conversation) = self.conversations.get_mut(&conv) {
             conversation.composer_mode = Some(Mode::Reply(reply));
         }
+
         self.submit();
         match self.conversations.get_mut(&conv).map(|c| &mut c.composer_mode) {
             // The draft was `/edit`.
@@ -280,12 +293,14 @@ impl View {
         if self.conversations.active_id() != Some(conv) {
             return self.composer.not_found(ahead, &mut self.conversations, &self.session);
         }
+
         // The input is neither an edit nor a reply.
         while self.composer.mode(&self.conversations).is_some()
             && !(ahead.entered.is_empty() && ahead.draft.is_empty())
         {
             self.conversations.cancel_composer_mode();
         }
+
         for line in ahead.entered {
             // A line may switch to another conversation. The existing draft stays with this one.
             let here = self.conversations.active_id().filter(|_| self.composer.awaits().is_none());

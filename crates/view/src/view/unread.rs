@@ -30,6 +30,7 @@ impl View {
                     self.session.read(conv, RequestPurpose::Unread, selection.clone());
                     preview.tickets.push(self.session.last_ticket());
                 }
+
                 if preview.tickets.is_empty() {
                     preview.entries = Some(Vec::new());
                 } else {

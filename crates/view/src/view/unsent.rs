@@ -54,11 +54,13 @@ impl View {
         if self.conversations.target(id).is_some() {
             return self.messages.edit_entry(id, text, &mut self.conversations, &mut self.session);
         }
+
         let text = text.trim_end().trim_start_matches(['\r', '\n']);
         let is_outgoing = self
             .conversations
             .active()
             .is_some_and(|conversation| conversation.timeline.outgoing_entry(id).is_some());
+
         let problem = match self.unsent(id) {
             Some((ticket, _)) if (1..=TEXT_BYTES_MAX).contains(&text.len()) => {
                 self.session.rewrite_unsent(ticket, text.to_owned());

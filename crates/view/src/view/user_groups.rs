@@ -21,6 +21,7 @@ impl View {
         let users = |all: Vec<(_, String)>| {
             all.iter().map(|(user, nick)| Author::new(*user, nick, *user == me)).collect()
         };
+
         if let Some(names) = UserGroupNames::read(update) {
             self.user_groups.names = names.groups;
         } else if let Some(list) = ListUserGroups::response_in(update) {

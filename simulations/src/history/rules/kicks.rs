@@ -110,6 +110,7 @@ fn check_received(index: &HistoryIndex<'_>, members: &Members, found: &mut Findi
             if of.kicks.is_empty() {
                 continue;
             }
+
             let of_account = sessions.get(account).into_iter().flatten();
             if listener != *account {
                 // Another session receives something that the kicked user must not.
@@ -140,6 +141,7 @@ fn check_sent(history_index: &HistoryIndex<'_>, members: &Members, found: &mut F
         let index = message.entry(identity).or_insert(sent.index);
         *index = (*index).min(sent.index);
     }
+
     for (identity, position) in &history_index.positions {
         let Some(message) = message.get(identity).copied() else { continue };
         let membership = members.get(&(identity.room, identity.account));

@@ -19,6 +19,7 @@ pub(super) fn lost(index: &HistoryIndex<'_>, found: &mut Findings) {
         if best.level == Level::Stored && index.is_disk_lost_after(best.server, best.since) {
             continue;
         }
+
         found.exercise(Rule::Lost);
         let absent = index.absent(&identity);
         let describe = |answer: &Answer| {
@@ -31,6 +32,7 @@ pub(super) fn lost(index: &HistoryIndex<'_>, found: &mut Findings) {
                 index.server(answer.server),
             )
         };
+
         if !absent.is_empty() {
             let what = format!("{} and is not on {}", describe(best), index.servers(absent));
             found.add(Rule::Lost, best.at, what);
@@ -70,6 +72,7 @@ pub(super) fn duplicated(index: &HistoryIndex<'_>, found: &mut Findings) {
             found.add(Rule::Duplicated, observation.at, what);
         }
     }
+
     let mut pages: BTreeSet<(usize, Identity)> = BTreeSet::new();
     for observation in
         index.observations.iter().filter(|observation| observation.kind == ObservationKind::OnPage)
@@ -81,6 +84,7 @@ pub(super) fn duplicated(index: &HistoryIndex<'_>, found: &mut Findings) {
             found.add(Rule::Duplicated, observation.at, what);
         }
     }
+
     for (room, timelines) in &index.finals {
         for (server, messages) in timelines {
             let mut there = BTreeSet::new();
@@ -114,6 +118,7 @@ pub(super) fn dirty_read(index: &HistoryIndex<'_>, found: &mut Findings) {
         {
             continue;
         }
+
         found.exercise(Rule::DirtyRead);
         let absent = index.absent(&identity);
         if !absent.is_empty() {
@@ -139,6 +144,7 @@ pub(super) fn overheard(index: &HistoryIndex<'_>, found: &mut Findings) {
         if accounts.iter().any(|account| !pair.contains(account)) {
             found.exercise(Rule::Overheard);
         }
+
         let identity = observation.line.identity(observation.room);
         let account = index.account(observation.session);
         if !pair.contains(&account) && reported.insert((observation.session, identity)) {
@@ -169,6 +175,7 @@ pub(super) fn minority_replicated(index: &HistoryIndex<'_>, found: &mut Findings
             if !index.cuts.iter().any(alone) {
                 continue;
             }
+
             found.exercise(Rule::MinorityReplicated);
             if answer.level == Level::Replicated {
                 let what = format!(
@@ -198,6 +205,7 @@ fn is_in_minority(
     if index.history.voters.is_empty() {
         return during && side.len() * 2 <= index.history.servers.len();
     }
+
     let had_majority = |voters: &Voters| {
         voters.from <= answered
             && voters.until.is_none_or(|until| sent.at <= until)
@@ -212,6 +220,7 @@ pub(super) fn missed(index: &HistoryIndex<'_>, found: &mut Findings) {
         let first = first_sent.entry(sent.room).or_insert(sent.index);
         *first = (*first).min(sent.index);
     }
+
     let mut reported: BTreeMap<(Session, RoomId), BTreeSet<Identity>> = BTreeMap::new();
     for observation in
         index.observations.iter().filter(|observation| observation.kind == ObservationKind::Live)
@@ -219,6 +228,7 @@ pub(super) fn missed(index: &HistoryIndex<'_>, found: &mut Findings) {
         let identity = observation.line.identity(observation.room);
         reported.entry((observation.session, observation.room)).or_default().insert(identity);
     }
+
     for (session, room) in open_throughout(index, &first_sent) {
         found.exercise(Rule::Missed);
         let reported = reported.remove(&(session, room)).unwrap_or_default();
@@ -227,6 +237,7 @@ pub(super) fn missed(index: &HistoryIndex<'_>, found: &mut Findings) {
                 && !index.history.deleted.contains_key(*identity)
                 && !index.history.may_be_undelivered.contains(&(room, identity.mid))
         };
+
         let there: BTreeSet<_> = index.positions.keys().filter(due).copied().collect();
         let mut missing = there.difference(&reported);
         if let Some(first) = missing.next() {
@@ -281,16 +292,19 @@ pub(super) fn invented(index: &HistoryIndex<'_>, found: &mut Findings) {
             *open.entry((account, sent.room)).or_default() += 1;
         }
     }
+
     for identity in index.positions.keys() {
         found.exercise(Rule::Invented);
         if answered.contains(identity) {
             continue;
         }
+
         let left = open.entry((identity.account, identity.room)).or_default();
         if *left > 0 {
             *left -= 1;
             continue;
         }
+
         let what = format!(
             "{} of {} in {} is there, and nobody said it or it was refused",
             identity.mid,

@@ -32,10 +32,12 @@ pub(super) fn incomplete(index: &HistoryIndex<'_>, found: &mut Findings) {
         else {
             continue;
         };
+
         let lowest = messages.first().filter(|_| *more).map(|message| message.key);
         if *more && lowest.is_none() {
             continue; // an empty page proves nothing
         }
+
         let there: BTreeSet<Identity> =
             messages.iter().map(|message| message.identity(*room)).collect();
         let mut missing: Vec<(&Answer, Mid)> = Vec::new();
@@ -47,6 +49,7 @@ pub(super) fn incomplete(index: &HistoryIndex<'_>, found: &mut Findings) {
                 answer.at + RECENT <= *requested_at && must_survive(index, answer)
             };
             let Some(answer) = sent.answers.iter().find(is_old) else { continue };
+
             // Its final position may be the smaller key of an alias that no server had at the time.
             let mut keys = sent.keys().chain([position.key]);
             let belongs = keys.all(|key| {
@@ -58,9 +61,11 @@ pub(super) fn incomplete(index: &HistoryIndex<'_>, found: &mut Findings) {
                 missing.push((answer, identity.mid));
             }
         }
+
         if judged {
             found.exercise(Rule::Incomplete);
         }
+
         if let Some((answer, mid)) = missing.iter().max_by_key(|(answer, _)| answer.at) {
             let what = format!(
                 "{} asked at {} for a page of {}, got {} lines that were called complete, and they \

@@ -52,6 +52,7 @@ pub(super) fn shared(history_index: &HistoryIndex<'_>, found: &mut Findings) {
             _ => {}
         }
     }
+
     for (room, states) in states {
         let mut all = states.iter();
         let Some((one, first)) = all.next() else { continue };
@@ -68,11 +69,13 @@ pub(super) fn shared(history_index: &HistoryIndex<'_>, found: &mut Findings) {
             );
             found.add(Rule::Shared, end(history_index), what);
         }
+
         let nicks = first.members.iter().map(|(account, nick)| (Subject::Nick(*account), nick));
         for (subject, value) in [(Subject::Topic(room), &first.topic)].into_iter().chain(nicks) {
             let Some(known) = known.get(&subject).filter(|known| known.last.is_some()) else {
                 continue;
             };
+
             found.exercise(Rule::Shared);
             if !known.may_be(value) {
                 let last = known.last.and_then(|last| known.reported.get_key_value(&last));

@@ -77,6 +77,7 @@ pub(super) fn pages(index: &HistoryIndex<'_>, rule: Rule, found: &mut Findings) 
                     lines: messages,
                     more: *more,
                 };
+
                 let stale = stale.entry(session).or_default();
                 missing_on(index, rule, &page, known, stale, found);
                 for message in messages {
@@ -127,10 +128,12 @@ fn missing_on(
     if page.more && lowest.is_none() {
         return; // an empty page proves nothing
     }
+
     let (messages, verb) = match rule {
         Rule::ReadYourWrites => (&known.wrote, "had been answered"),
         _ => (&known.saw, "had seen"),
     };
+
     // The rule is exercised if the page includes a message that it was required to include.
     let is_due = |(identity, (_, since)): (&Identity, &(_, Time))| {
         *since <= page.requested_at && there.contains(identity)
@@ -138,6 +141,7 @@ fn missing_on(
     if messages.iter().any(is_due) {
         found.exercise(rule);
     }
+
     let mut missing = Vec::new();
     for (identity, (keys, since)) in messages {
         if there.contains(identity)
@@ -146,6 +150,7 @@ fn missing_on(
         {
             continue;
         }
+
         // Its final position may be the smaller key of an alias that this server already knew.
         let position = index.positions.get(identity).map(|position| position.key);
         let mut all = keys.iter().copied().chain(position);
@@ -158,6 +163,7 @@ fn missing_on(
             missing.push((*since, identity.mid));
         }
     }
+
     if let Some((since, mid)) = missing.iter().max() {
         let what = format!(
             "{} asked at {} for a page of {}, got {} lines{}, and lacks {} messages that it {verb}, \
@@ -194,12 +200,14 @@ pub(super) fn writes_follow_reads(history_index: &HistoryIndex<'_>, found: &mut 
                 let Some((highest, before)) = highest.max_by_key(|(key, _)| *key) else {
                     continue;
                 };
+
                 let position =
                     sent.identity().and_then(|identity| history_index.positions.get(&identity));
                 let keys = sent.answers.iter().filter_map(|answer| answer.key);
                 let Some(key) = keys.chain(position.map(|position| position.key)).min() else {
                     continue;
                 };
+
                 found.exercise(Rule::WritesFollowReads);
                 if key <= highest {
                     let what = format!(

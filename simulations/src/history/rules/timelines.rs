@@ -25,6 +25,7 @@ pub(super) fn reordered(index: &HistoryIndex<'_>, found: &mut Findings) {
             }
         }
     }
+
     let mut keys: BTreeMap<(Session, RoomId, Key), Identity> = BTreeMap::new();
     let mut reported = BTreeSet::new();
     for observation in &index.observations {
@@ -38,6 +39,7 @@ pub(super) fn reordered(index: &HistoryIndex<'_>, found: &mut Findings) {
         } else {
             moved(index, observation, &identity)
         };
+
         if let Some(reason) = reason
             && reported.insert((observation.session, identity))
         {
@@ -66,6 +68,7 @@ fn moved(
     if position > seen && !is_gone {
         return Some(format!("in the end it stands after that, at {position}"));
     }
+
     // A log holds each ID once, so only another log's event can replace it.
     (position < seen && position.origin == seen.origin)
         .then(|| format!("in the end it stands elsewhere in the same log, at {position}"))
@@ -85,6 +88,7 @@ pub(super) fn unmarked(history_index: &HistoryIndex<'_>, found: &mut Findings) {
             }
             _ => None,
         });
+
     let mut next = opened.next();
     for observation in history_index
         .observations
@@ -96,6 +100,7 @@ pub(super) fn unmarked(history_index: &HistoryIndex<'_>, found: &mut Findings) {
             newest.remove(&of);
             next = opened.next();
         }
+
         let key = observation.line.key;
         let newest = newest.entry((observation.session, observation.room)).or_insert(Key::MIN);
         if key.hlc.ms() + LATE_MS < newest.hlc.ms() {
@@ -111,6 +116,7 @@ pub(super) fn unmarked(history_index: &HistoryIndex<'_>, found: &mut Findings) {
                 found.add(Rule::Unmarked, observation.at, what);
             }
         }
+
         if !history_index.is_ahead(key, observation.at) {
             *newest = (*newest).max(key);
         }
@@ -124,11 +130,13 @@ pub(super) fn diverged(index: &HistoryIndex<'_>, found: &mut Findings) {
         if !first.1.is_empty() {
             found.exercise(Rule::Diverged);
         }
+
         for (server, messages) in all.filter(|(_, messages)| messages != &first.1) {
             let what = difference(index, *room, first.0, first.1, server, messages);
             found.add(Rule::Diverged, end(index), what);
         }
     }
+
     let mut reported = BTreeSet::new();
     for observation in &index.observations {
         let identity = observation.line.identity(observation.room);
@@ -161,6 +169,7 @@ fn difference(
         }
         None => "nothing".into(),
     };
+
     format!(
         "{}: {} has {} messages, {} has {}; the first difference is line {}: {} and {}",
         index.room(room),
@@ -178,6 +187,7 @@ pub(super) fn unread(index: &HistoryIndex<'_>, found: &mut Findings) {
     let mut rooms: BTreeSet<RoomId> = index.sent.values().map(|sent| sent.room).collect();
     rooms.extend(index.observations.iter().map(|observation| observation.room));
     rooms.extend(index.finals.keys());
+
     for room in rooms {
         found.exercise(Rule::Unread);
         let read = index.finals.get(&room);

@@ -56,6 +56,7 @@ impl Member {
             .collect();
         let timing = options.timing();
         let clock = Clock::new(Hlc::default(), timing.max_skew_ms);
+
         let usual = kit::config(1, 1);
         let server = ServerId::new(me as u128 + 1);
         let config = Config {
@@ -71,6 +72,7 @@ impl Member {
             timing,
             ..usual
         };
+
         let disk = Disk::default();
         let mut broadcast = Broadcast::new(&config, &disk.load(), seed, now);
         for n in (0..names.len()).filter(|n| *n != me) {
@@ -79,6 +81,7 @@ impl Member {
                 Peer { slot: name_of_server(n), server, origin: origin_of(n), ..kit::peer(1) };
             broadcast.link_up(peer, LinkId(n as u64));
         }
+
         Self {
             name: name.into(),
             names,

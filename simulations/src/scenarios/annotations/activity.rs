@@ -50,12 +50,14 @@ impl Inbox {
         let (room, name, guests) = context.private_room([A, B, C])?;
         let [host, writer, reader] = guests.map(|guest| Actor { guest, server: A });
         context.wait_for_sync(&[A, B, C])?;
+
         let mut everywhere = |actor| {
             [A, B, C]
                 .into_iter()
                 .map(|n| context.same_actor(actor, n))
                 .collect::<ScenarioResult<Vec<_>>>()
         };
+
         let writers = everywhere(&writer)?;
         let readers = everywhere(&reader)?;
         let root = Identity { room, account: reader.guest.account, mid: context.mid() };
@@ -66,6 +68,7 @@ impl Inbox {
             context.perform(reader.guest.id, &WatchActivity::default())?;
             context.wait_for_sync(&[A, B, C])?;
         }
+
         inbox.publish(context, &inbox.readers[A], root.mid, "root", Extras::default())?;
         context.wait_for_sync(&[A, B, C])?;
         Ok(inbox)
@@ -131,6 +134,7 @@ impl Inbox {
         if !is_released {
             return context.perform(session, &MarkPosition::new(shown)).map(drop);
         }
+
         context.call(session, |request| Mark { request, shown: shown.clone() }.into())?;
         for (message, _) in held {
             self.unseen.remove(&message);
@@ -165,6 +169,7 @@ impl Inbox {
                 .flat_map(|it| it.rooms)
                 .filter(|it| it.room == self.room)
                 .last();
+
             let sent = state
                 .into_iter()
                 .flat_map(|it| it.unread)
@@ -192,6 +197,7 @@ fn converge(context: &mut ScenarioContext<'_>) -> ScenarioResult {
     while !context.world.blocked.is_empty() {
         context.heal();
     }
+
     context.advance(Duration::from_millis(300))?;
     context.eventually("the servers converge", |it| {
         let all = &it.world.servers;
@@ -215,6 +221,7 @@ pub(super) fn a_mention_arrives_late(context: &mut ScenarioContext<'_>) -> Scena
     for _ in 0..110 {
         inbox.send(context, &[A], "chatter", false)?;
     }
+
     inbox.read_to_end(context, A, true)?;
     inbox.check(context)?;
     inbox.read_to_end(context, B, false)?;
@@ -229,12 +236,14 @@ pub(super) fn mentions_meet_random_faults(context: &mut ScenarioContext<'_>) -> 
     for _ in 0..STEPS {
         let n = context.rng.below(3) as usize;
         let other = context.rng.below(3) as usize;
+
         // What is in flight arrives, so that a server shows what its disk has.
         context.advance(Duration::from_millis(50))?;
         let held = inbox.held(context, n);
         let chosen = held
             .get(context.rng.below(held.len().max(1) as u64) as usize)
             .map(|(message, _)| *message);
+
         match (context.rng.below(20), chosen) {
             (0..7, _) => {
                 let text = ["@reader", "@channel", "chatter"][context.rng.below(3) as usize];
@@ -284,6 +293,7 @@ pub(super) fn a_saved_message_is_deleted(context: &mut ScenarioContext<'_>) -> S
     inbox.send(context, &[A], "chatter", false)?;
     converge(context)?;
     context.isolate(C);
+
     let message = inbox.messages[0];
     let save = SetFlags::new(inbox.room, vec![FlagChange::Save(message.into(), true)]);
     context.perform(inbox.readers[C].guest.id, &save)?;

@@ -34,9 +34,11 @@ pub(super) fn clients_return_after_a_deletion(context: &mut ScenarioContext<'_>)
     let seen = context.publish(&ann, SECRET)?;
     let edited = context.publish(&ann, "original")?;
     context.wait_for_delivery(edited)?;
+
     // By then their cursors cover these messages.
     context.advance(Duration::from_secs(2))?;
     context.isolate(A);
+
     let unseen = without_users(context, |context| {
         (0..context.world.users.len()).for_each(|p| _ = context.world.reset_client(p));
         context.advance(Duration::from_millis(10))?;
@@ -46,6 +48,7 @@ pub(super) fn clients_return_after_a_deletion(context: &mut ScenarioContext<'_>)
         context.edit(&ann, edited, "edited").map(|_| unseen)
     })?;
     context.move_users(A)?;
+
     let is_unerased = context.has_contents(A, seen.mid) && context.has_contents(A, unseen.mid);
     context.require("the messages are not erased yet", is_unerased)?;
     let was_replayed = context.world.users.iter().any(|user| user.has_received(&unseen));
@@ -83,6 +86,7 @@ pub(super) fn clients_fail_over_during_a_reaction_storm(
     context.isolate(C);
     context.edit(&ann, message, "edited")?;
     context.delete(&ann, deleted)?;
+
     for server in [C, A, C, B] {
         storm(context, &actors, message)?;
         context.advance(Duration::from_secs(1))?;
@@ -110,6 +114,7 @@ pub(super) fn slow_clients_miss_an_edit(context: &mut ScenarioContext<'_>) -> Sc
         context.delete(&ann, deleted)?;
         context.advance(Duration::from_millis(10))
     })?;
+
     let users = context.world.users.len() as u64;
     context.require("every user has a gap", context.world.overload.gaps >= users)?;
     context.expect_text(edited, Some("edited"))
@@ -124,6 +129,7 @@ pub(super) fn a_message_is_deleted_while_it_is_read(
     context.eventually("the message is stored", |it| !it.world.model().live.is_empty())?;
     let message = *context.world.model().live.keys().next().ok_or(ScenarioStop::Inconclusive)?;
     context.wait_for_delivery(message)?;
+
     // A session's reads run one after another, so one is always in progress.
     for p in [0, 2, 3] {
         (0..10).try_for_each(|_| context.act(p, &UserAction::Read { room: 0, lines: 5 }))?;
@@ -145,6 +151,7 @@ pub(super) fn the_only_disk_with_a_deletion_is_lost(
     context.wait_for_sync(&[A, B, C])?;
     context.isolate(A);
     context.act(1, &UserAction::Annotate { nth: 0, action: MessageAction::Delete })?;
+
     let level = |it: &ScenarioContext<'_>| it.world.users[1].client().change_level();
     context.eventually("the user is told that one server has it", |it| {
         level(it) == Some(Level::Stored)

@@ -34,6 +34,7 @@ pub(super) fn a_deleted_message_is_resent(context: &mut ScenarioContext<'_>) -> 
     for session in [&ann, &outbox] {
         context.publish_as(session, message.mid, SECRET, None)?;
     }
+
     let copies = context.world.ledger.events(message.mid).len();
     context.require("only the isolated server stores it again", copies == 2)?;
     context.expect_text(message, None)
@@ -53,6 +54,7 @@ pub(super) fn a_stalled_server_holds_an_older_edit(
     context.isolate(A);
     let wakes = context.world.time + Duration::from_secs(1);
     context.world.servers[A].pause(wakes);
+
     let mid = context.mid();
     let older = EditMessage::new(message, "older".into());
     context.submit(&ann, mid, &older);
@@ -106,6 +108,7 @@ pub(super) fn an_edit_overtakes_a_ban(context: &mut ScenarioContext<'_>) -> Scen
     context.wait_for_events(B, removal)?;
     context.perform(writer.guest.id, &StartTyping::new(message.room))?;
     context.edit(&writer, message, SECRET)?;
+
     let reaction = context.react(&writer, message)?;
     context.eventually("the annotations arrive", |it| it.has_contents(C, reaction))?;
     context.call(banned.guest.id, |request| {
@@ -143,12 +146,14 @@ pub(super) fn an_edited_message_expires(context: &mut ScenarioContext<'_>) -> Sc
     context.react(&ann, message)?;
     context.wait_for_sync(&[A, B, C])?;
     context.isolate(C);
+
     let late = context.edit(&isolated, message, "late")?;
     for _ in 0..3 {
         context.advance(DELIVERY)?;
         context.publish(&ann, "newer")?;
     }
     context.eventually("the edit is erased", |it| !it.has_contents(A, early))?;
+
     // No further cutoff follows, and so no further sweep.
     context.advance(Duration::from_secs(5))?;
     context.expect_text(message, None)?;
@@ -213,6 +218,7 @@ pub(super) fn the_only_direct_message_is_deleted(
     context.act(1, &UserAction::SendDirect { client: 2, level: Level::Replicated, length: 5 })?;
     context.wait_for_users()?;
     context.wait_for_sync(&[A, B, C])?;
+
     let model = context.world.model();
     let message = *model.live.keys().next().ok_or(ScenarioStop::Inconclusive)?;
     context.eventually("the message arrives", |it| {
@@ -239,6 +245,7 @@ pub(super) fn an_account_is_erased_across_a_partition(
     let bob = context.actor(A)?;
     let isolated = context.same_actor(&ann, C)?;
     context.move_users(A)?;
+
     let retained = context.publish(&bob, "stays")?;
     let early = context.publish(&ann, SECRET)?;
     context.react(&ann, retained)?;
@@ -247,6 +254,7 @@ pub(super) fn an_account_is_erased_across_a_partition(
     context.wait_for_delivery(quoting)?;
     context.wait_for_sync(&[A, B, C])?;
     context.isolate(C);
+
     let mid = context.mid();
     context.submit(&ann, mid, &DeleteAccount::new(ann.guest.account, true));
     context.eventually("the message is erased", |it| !it.has_contents(A, early.mid))?;
@@ -269,6 +277,7 @@ pub(super) fn annotations_arrive_before_their_message(
     let phone = context.same_actor(&ann, B)?;
     context.move_users(C)?;
     context.stall(&[(C, Some(A))]);
+
     let edited = context.publish(&ann, "original")?;
     let deleted = context.publish(&ann, SECRET)?;
     context.wait_for_sync(&[A, B])?;
@@ -276,6 +285,7 @@ pub(super) fn annotations_arrive_before_their_message(
     context.react(&bob, edited)?;
     context.reply(&bob, edited)?;
     context.reply(&bob, deleted)?;
+
     let tombstone = context.delete(&phone, deleted)?;
     context.eventually("the annotations arrive", |it| it.has_contents(C, tombstone))?;
     context.wait_for_users()?;

@@ -50,6 +50,7 @@ impl ScenarioContext<'_> {
                 self.world.reset_client(p);
             }
         }
+
         self.eventually("the users fail over", |it| {
             it.world.users.iter().all(|user| user.client().server() == Some(&server))
         })?;
@@ -168,6 +169,7 @@ impl ScenarioContext<'_> {
                 .iter()
                 .all(|server| server.disk.within() == it.world.servers[A].disk.within())
         })?;
+
         let shows_it = self.world.servers.iter().all(|server| {
             let Rows::Page(messages, _) = server.disk.read(&Query::Lines(vec![message])) else {
                 return false;

@@ -35,6 +35,7 @@ pub(super) fn two_files_compete_for_the_limit(context: &mut ScenarioContext<'_>)
     for (request, mid) in sends {
         context.request(author.id, file_request(request, mid, &name, 2));
     }
+
     let answers = [context.answer(author.id, sends[0].0)?, context.answer(author.id, sends[1].0)?];
     context.require("only the first fits", matches!(answers, [Item::Sent(_), Item::Refused(_)]))?;
     let first = Identity { room, account: author.account, mid: sends[0].1 };
@@ -51,6 +52,7 @@ pub(super) fn tickets_stop_working(context: &mut ScenarioContext<'_>) -> Scenari
     let of_banned = context.ticket(banned.id, file)?;
     let of_phone = context.ticket(phone, file)?;
     expect_everywhere(context, &of_banned, Ok(()))?;
+
     let expired = FileTicket { expires_ms: context.wall_ms() - 1, ..of_banned };
     expect_everywhere(context, &expired, Err(RefusalCode::Expired))?;
     context.perform(host.id, &ban(room, &banned))?;
@@ -82,6 +84,7 @@ pub(super) fn a_file_overtakes_a_ban(context: &mut ScenarioContext<'_>) -> Scena
     let file = context.send_file(&writer, &name, 1)?;
     context.upload(B, file)?;
     context.eventually("C fetches the file", |context| context.has_file(C, file))?;
+
     let ticket = context.ticket(banned.id, file)?;
     context.perform(banned.id, &ListFiles::new(room, None))?;
     let listed = context.updates::<FileList>(banned.id).last().map(|list| list.messages);

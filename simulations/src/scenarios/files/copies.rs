@@ -71,6 +71,7 @@ pub(super) fn a_rolled_back_disk_has_the_file(context: &mut ScenarioContext<'_>)
         context.replica(A).is_some_and(|it| it.broadcast().is_rolled_back(disk))
     })?;
     context.hold_back(&[C]);
+
     let (_, file) = context.new_file(A, 1)?;
     context.upload(A, file)?;
     context.upload(B, file)?;
@@ -82,6 +83,7 @@ pub(super) fn a_deletion_is_lost(context: &mut ScenarioContext<'_>) -> ScenarioR
     let (author, file) = context.new_file(A, 1)?;
     context.upload(A, file)?;
     context.eventually("C fetches the file", |context| context.has_file(C, file))?;
+
     let isolated = attach(context, C, &author.token)?;
     context.separate(&[C], &[A, B]);
     context.perform(isolated, &DeleteMessage::new(file))?;
@@ -100,6 +102,7 @@ pub(super) fn a_drain_waits_for_a_peer(context: &mut ScenarioContext<'_>) -> Sce
     let is_drained = |context: &ScenarioContext<'_>| {
         context.replica(A).map(Replica::drain).is_some_and(|status| status.is_done())
     };
+
     context.hold_back(&[C]);
     context.replicate_file(A)?;
     context.world.end_visits();

@@ -66,6 +66,7 @@ pub(super) fn a_link_reopens_with_a_long_list(context: &mut ScenarioContext<'_>)
         let newer = (0..FILE_KEYS_MAX).map(|n| Mid::at(file.mid.unix_ms() + 1, n as u128));
         newer.for_each(|mid| replica.set_file_whole(&Identity { mid, ..file }, true));
     }
+
     context.kill(C);
     let removal = begin_blocked_removal(context, C)?;
     context.world.reset(|ends| *ends == [A, B]);
@@ -139,6 +140,7 @@ pub(super) fn a_newcomer_lacks_a_file(context: &mut ScenarioContext<'_>) -> Scen
     context.throughout(3, "D is not promoted", |it| {
         it.has_stage(D, Stage::Joining) && !it.is_open(A)
     })?;
+
     let progress = context.replica(D).map(|it| it.membership().marked_files().to_string());
     let expected = "copying files: 1 left, 0.0 MB copied";
     context.require("D says what it waits for", progress.as_deref() == Some(expected))?;

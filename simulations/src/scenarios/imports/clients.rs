@@ -55,6 +55,7 @@ pub(super) fn a_member_watches_an_import(context: &mut ScenarioContext<'_>) -> S
     let messages = recent_mentions(context, room, &member)?;
     context.import(A, &messages)?;
     expect_nothing_delivered(context, member.id)?;
+
     let updates = context.updates::<ConversationsUpdate>(member.id);
     let states: Vec<_> = updates.flat_map(|update| update.conversations).collect();
     context
@@ -78,6 +79,7 @@ pub(super) fn a_member_returns_after_an_import(
         let mid = context.mid();
         context.send_to_room(host.id, &name, text, mid)?;
     }
+
     context.wait_for_sync(&[A, B])?;
     let returned = context.connect(B);
     let attach = Attach {
@@ -100,6 +102,7 @@ pub(super) fn an_import_overtakes_a_ban(context: &mut ScenarioContext<'_>) -> Sc
     let messages = recent_mentions(context, room, &member)?;
     let mut import = context.begin_import(A)?;
     context.stall(&[(C, Some(A))]);
+
     let removal = context.perform(host.id, &ban(room, &banned))?;
     context.continue_import(&mut import, &messages)?;
     context.expect_imported(&[C], &messages)?;

@@ -45,6 +45,7 @@ pub(super) fn a_server_returns_after_an_import(
     context.kill(C);
     context.continue_import(&mut import, &messages)?;
     context.sync_import(&import)?;
+
     let last = import.last_event().ok_or(ScenarioStop::Inconclusive)?;
     context.world.set_stalls([(C, Some(last.log))].into_iter().collect());
     context.start(C);
@@ -64,6 +65,7 @@ pub(super) fn the_importing_clock_is_ahead(context: &mut ScenarioContext<'_>) ->
     let outcome = context.try_import(&mut import, &future[0]);
     context.require("a future message is refused", outcome == Ok(ImportOutcome::Future))?;
     let writer = context.guest(B)?;
+
     // A larger difference would be corrected.
     context.world.servers[A].skew_ms = 450;
     context.advance(Duration::from_secs(1))?;
@@ -71,6 +73,7 @@ pub(super) fn the_importing_clock_is_ahead(context: &mut ScenarioContext<'_>) ->
     let messages = Import::archive(room, ahead_ms, 1);
     context.continue_import(&mut import, &messages)?;
     context.expect_imported(&[B], &messages)?;
+
     let mid = context.mid();
     let to = chatty_core::session::Target::Room("present".into());
     let sent = context.send_message(writer.id, &to, "now", mid)?;
@@ -93,6 +96,7 @@ pub(super) fn one_server_receives_nothing(context: &mut ScenarioContext<'_>) -> 
         messages.iter().take_while(|it| context.try_import(&mut import, it).is_ok()).count();
     context.require("the import pauses", written < messages.len())?;
     context.advance(Duration::from_secs(1))?;
+
     let slow = ImportBlocked::Servers(vec![context.server_name(C).clone()]);
     let outcome = context.try_import(&mut import, &messages[written]);
     context.require("it waits for the slow server", outcome == Err(slow))?;
@@ -116,6 +120,7 @@ fn import_and_damage(
     context.kill(A);
     context.advance(Duration::from_millis(100))?;
     context.require("no other disk has it", !context.holds(B, EventId { seq: 1, ..last }))?;
+
     let later = context.world.servers[A].salvage_before(EventId { seq, ..last });
     context.world.record_disk_lost(A);
     context.stall(&[]);
@@ -157,6 +162,7 @@ pub(super) fn the_voters_change_during_an_import(
     let mut import = context.begin_import(A)?;
     context.continue_import(&mut import, &messages[..20])?;
     context.admit(D, B)?;
+
     let mut written = 20;
     let mut is_removing = false;
     while !context.world.servers[C].is_outside() {
@@ -186,17 +192,20 @@ pub(super) fn imports_resume_after_random_faults(
         let count = round * 8 - context.rng.below(8) as usize;
         context.continue_import(&mut import, &messages[..count])?;
         context.pause(8)?;
+
         match context.rng.below(4) {
             0 => context.kill(n),
             1 => context.kill(others[0]),
             2 => context.separate(&[n], &others),
             _ => {}
         }
+
         context.import(others[1], &messages[..count + 2])?;
         context.heal();
         [A, B, C].into_iter().for_each(|n| context.start(n));
         context.pause(500)?;
     }
+
     context.import(A, &messages)?;
     context.expect_imported(&[A, B, C], &messages)?;
     let added = context.import(B, &messages)?;

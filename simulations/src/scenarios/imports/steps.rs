@@ -176,6 +176,7 @@ impl ScenarioContext<'_> {
                 && (state.edit.is_some(), state.reactions.len()) == (true, 1)
                 && state.replies as usize == replies
         };
+
         let room = messages[0].identity.room;
         let limit = messages.len() + 1;
         let has_all = |context: &Self, n: usize| {

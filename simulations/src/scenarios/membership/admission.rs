@@ -34,6 +34,7 @@ pub(super) fn the_replaced_founders_return(context: &mut ScenarioContext<'_>) ->
         context.complete(at, context.removal(old))?;
         context.join(new, at)?;
     }
+
     context.separate(&[A, B, C], &[D, E, F]);
     (A..=C).for_each(|n| context.start(n));
     let author = context.author(C)?;
@@ -92,6 +93,7 @@ pub(super) fn strangers_present_a_newer_era(context: &mut ScenarioContext<'_>) -
             stage: Stage::Full,
             first_address: server.addr(),
         });
+
         server.enter(generation);
         server.disk.roster = Some(Arc::new(StoredRoster::new(key, ClusterView::of(forged))));
         context.start(n);
@@ -110,6 +112,7 @@ pub(super) fn all_addresses_change(context: &mut ScenarioContext<'_>) -> Scenari
         context.world.servers[n].port += 1;
         context.start(n);
     }
+
     context.throughout(2, "nobody links", |context| (A..=C).all(|n| context.links(n) == 0))?;
     for n in A..=C {
         let server = &context.world.servers[n];
@@ -124,6 +127,7 @@ pub(super) fn clients_follow_to_a_new_server(context: &mut ScenarioContext<'_>) 
     let late = context.connect(A);
     context.join(B, A)?;
     context.attach(late, Some("late"), &[]);
+
     let is_welcomed = context.wait_for_item(late, |item| match item {
         Item::Welcome(_) => Some(true),
         Item::Leaving(_) => Some(false),

@@ -21,6 +21,7 @@ pub(super) fn the_founder_is_lost_after_growing(
     for n in [B, C] {
         context.admit(n, A)?;
     }
+
     for _ in 0..50 {
         if !context.has_voters(A, &[A, B, C]) {
             let message = context.post(&author)?;
@@ -29,6 +30,7 @@ pub(super) fn the_founder_is_lost_after_growing(
             context.pause(100)?;
         }
     }
+
     context.require("the cluster has grown", context.has_voters(A, &[A, B, C]))?;
     context.lose(A);
     context
@@ -76,6 +78,7 @@ fn write_at_the_opening(context: &mut ScenarioContext<'_>) -> ScenarioResult<Eve
     let author = context.author(C)?;
     context.separate(&[C], &[A, D]);
     context.stall(&[(A, Some(C)), (D, Some(B))]);
+
     let first = context.replicate(B)?;
     context.admit(D, A)?;
     context.eventually("D links", |context| context.links(D) == 2)?;
@@ -102,12 +105,14 @@ pub(super) fn a_writer_misses_the_opening(
             .replica(C)
             .is_some_and(|it| it.broadcast().on_disk_of(&name, message.log) >= message.seq)
     })?;
+
     if crashes {
         context.pause(5)?;
         context.kill(C);
         context.unlink(B, C);
         context.start(C);
     }
+
     context.throughout(2, "C counts by the new roster", |context| {
         !context.calls_replicated(C, message)
     })?;
@@ -151,6 +156,7 @@ pub(super) fn a_damaged_disk_lacks_a_message(context: &mut ScenarioContext<'_>) 
     context.separate(&[C], &[A, B]);
     context.damage(B, message);
     context.eventually("A and B link", |context| context.links(A) == 1 && context.links(B) == 1)?;
+
     let removal = context.begin(A, context.removal(C));
     context.refused(removal, "its disk has lost data")?;
     context.heal();
@@ -187,6 +193,7 @@ pub(in crate::scenarios) fn remove_clone(
     context.eventually("the fork is found", |context| {
         [A, B].iter().any(|n| context.replica(*n).is_some_and(|it| it.broadcast().is_forked(log)))
     })?;
+
     let began = context.world.time;
     context.complete(A, context.removal(C))?;
     context
@@ -199,6 +206,7 @@ pub(super) fn a_cutoff_meets_a_change(context: &mut ScenarioContext<'_>) -> Scen
     for _ in 0..12 {
         context.replicate(A)?;
     }
+
     let author = context.author(C)?;
     if context.has_left(D) {
         // D must get nothing that A and B lack, or they would be behind and set no cutoff.
@@ -209,11 +217,13 @@ pub(super) fn a_cutoff_meets_a_change(context: &mut ScenarioContext<'_>) -> Scen
     } else {
         context.begin(A, context.removal(D));
     }
+
     // A message that only C has keeps the change open.
     context.stall(&[A, B, D].map(|n| (n, Some(C))));
     context.post(&author)?;
     context.eventually("the change opens", |context| context.is_open(A))?;
     context.stall(&[(A, Some(C)), (B, Some(C)), (C, None), (D, None)]);
+
     let sums = context.world.servers[A].disk.sums();
     context.throughout(9, "nothing is erased", |context| {
         context.is_open(A) && context.world.servers[A].disk.sums() == sums

@@ -33,16 +33,19 @@ pub(super) fn a_voter_restarts_between_two_proposers(
     context.eventually("a voter accepts", |context| {
         context.has_accepted(A) || context.has_accepted(B)
     })?;
+
     let first = if context.has_accepted(A) { A } else { B };
     context.kill(first);
     context.start(first);
     context.eventually("A and B link", |context| context.links(A) == 1 && context.links(B) == 1)?;
+
     // A command is refused if it is repeated while the link is down.
     for (command, (at, change)) in commands.into_iter().zip(changes) {
         if context.outcome(command)?.is_err() {
             context.complete(at, change)?;
         }
     }
+
     context.eventually("both have both changes", |context| {
         context.roster(A) == context.roster(B)
             && context.roster(A).is_some_and(|it| it.link_epoch == 1 && it.public_name == name)
@@ -70,6 +73,7 @@ pub(super) fn a_voter_is_wiped_during_a_change(
     context.begin(A, context.removal(C));
     context.eventually("the change opens", |context| context.is_open(B))?;
     context.lose(B);
+
     // A reissued certificate lets it start with the list in its configuration.
     context.world.servers[B].enter(2);
     context.start(B);

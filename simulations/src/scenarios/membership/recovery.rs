@@ -57,6 +57,7 @@ fn recover_with(context: &mut ScenarioContext<'_>, health: DiskHealth) -> Scenar
     context.refused(removal, "chatty-server recover")?;
     let [at, other] = if context.rng.one_in(2) { [A, B] } else { [B, A] };
     let recovery = context.begin(at, context.recovery(&[C]));
+
     for n in [at, other] {
         context.eventually("a survivor learns of the new era", |context| context.is_open(n))?;
         context.advance(Duration::from_micros(500))?;
@@ -64,6 +65,7 @@ fn recover_with(context: &mut ScenarioContext<'_>, health: DiskHealth) -> Scenar
         context.kill(n);
         context.start(n);
     }
+
     context.finish(recovery)?;
     context.replicate(A)?;
     context.complete(A, RosterChange::RevokeLinks(1))
@@ -79,6 +81,7 @@ pub(super) fn two_servers_recover_separately(context: &mut ScenarioContext<'_>) 
     context.unlink(B, C);
     context.complete(A, context.recovery(&[B, D, E]))?;
     context.join(F, A)?;
+
     let era = |context: &ScenarioContext<'_>, n| context.roster(n).map(|roster| roster.id.era);
     let eras = [B, C].map(|n| era(context, n));
     context.heal();

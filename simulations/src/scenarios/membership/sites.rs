@@ -85,6 +85,7 @@ pub(super) fn sites_join_without_a_vote(context: &mut ScenarioContext<'_>) -> Sc
             it.has_stage(n, Stage::Full) && it.roster(n) == it.roster(A)
         })?;
     }
+
     let event = context.replicate(D)?;
     context.eventually("the other site gets the message", |it| it.holds(E, event))?;
     context.complete(A, context.removal(C))?;
@@ -148,6 +149,7 @@ pub(super) fn a_backlog_locks_nobody_out(context: &mut ScenarioContext<'_>) -> S
     for author in authors.iter().cycle().take(100) {
         events.push(context.post(author)?);
     }
+
     let (sent, _) = context.crossings();
     context.slow_down();
     context.heal();
@@ -196,6 +198,7 @@ pub(super) fn many_revocations_precede_a_message(
     context.wait_for_sync(&[A, C, D])?;
     let thief = attach(context, D, &token)?;
     context.separate(&[D], &MAIN);
+
     let device = context.phone_of(&ann)?;
     let revoked = context.perform(ann.id, &RevokeDevice { device })?;
     for _ in 0..=ACCESS_MAX {
@@ -203,6 +206,7 @@ pub(super) fn many_revocations_precede_a_message(
         with_phone(context, B)?;
         context.wait_for_sync(&MAIN)?;
     }
+
     let event = context.send(writer.id, &Target::Account(ann.account), SECRET)?.key.event();
     context.stall(&[(D, Some(A))]);
     context.heal();
@@ -211,6 +215,7 @@ pub(super) fn many_revocations_precede_a_message(
         .throughout(3, "the revoked phone reads nothing", |it| !it.has_received(thief, SECRET))?;
     context.stall(&[]);
     context.wait_for_events(D, revoked)?;
+
     let (_, token) = context.log_in(D, &ann.nick)?;
     let reader = attach(context, D, &token)?;
     context.send(writer.id, &Target::Account(ann.account), "for the new phone")?;
@@ -255,6 +260,7 @@ pub(super) fn only_its_site_sends_a_scheduled_message(
     ];
     context.wait_for_sync(&[A, D])?;
     context.separate(&[D], &MAIN);
+
     let is_confirmed = context.cancel(ann.id, cancelled, Some(context.server_name(D).clone()))?;
     context.require("the site confirms the cancellation by itself", is_confirmed)?;
     context.advance(Duration::from_secs(20))?;

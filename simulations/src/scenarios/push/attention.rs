@@ -42,6 +42,7 @@ pub(super) fn servers_are_killed_in_turn(it: &mut PushScenario<'_>) -> ScenarioR
     watch_at(it, second)?;
     let (message, key) = it.urgent("help")?;
     expect_round(it, 0)?;
+
     for (round, (killed, other)) in (1..).zip([(first, last), (second, first), (last, second)]) {
         run_until(it, key, round, 30)?;
         it.stage.kill(killed);
@@ -51,6 +52,7 @@ pub(super) fn servers_are_killed_in_turn(it: &mut PushScenario<'_>) -> ScenarioR
         it.restart(killed);
         it.expect(&[])?;
     }
+
     // The first server learns of the acknowledgement only after it has read the message from its disk.
     it.stage.kill(first);
     it.change(it.bob.id, &React::new(message, ACKNOWLEDGEMENT.into(), true))?;

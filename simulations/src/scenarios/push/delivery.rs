@@ -66,6 +66,7 @@ pub(super) fn two_servers_accept_one_message(it: &mut PushScenario<'_>) -> Scena
     for session in sessions {
         it.stage.send_message(session, &to, "hello", mid)?;
     }
+
     it.run(5)?;
     it.stage.stall(&[]);
     it.expect(&["hello"]).map(drop)
@@ -87,6 +88,7 @@ pub(super) fn a_restarted_server_pushes_no_backlog(it: &mut PushScenario<'_>) ->
     it.mention("hello")?;
     it.expect(&["hello"])?;
     it.subscribe(it.bob.id, "laptop")?;
+
     // It receives the new subscription before the message.
     it.stage.stall(&[(first, Some(last))]);
     it.restart(first);
@@ -103,6 +105,7 @@ pub(super) fn a_server_that_is_behind_waits(it: &mut PushScenario<'_>) -> Scenar
     for _ in 0..5 {
         it.post_as(&it.bob.clone(), "chatter")?;
     }
+
     it.run(2)?;
     let (message, _) = it.direct("deleted")?;
     it.stage.wait_for_sync(&[second, last])?;

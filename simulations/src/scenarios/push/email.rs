@@ -33,6 +33,7 @@ impl PushScenario<'_> {
         for (setting, value) in [(EMAIL_HOST, "smtp.example"), (EMAIL_DELAY, "10")] {
             replica.store_setting(now, setting, Some(value)).or(Err(ScenarioStop::Inconclusive))?;
         }
+
         self.stage.world.tick_soon(0);
         let registration = register(&self.bob.nick);
         self.change(self.bob.id, &registration)?;
@@ -42,6 +43,7 @@ impl PushScenario<'_> {
         let Some(EmailContent::Confirmation { secret, .. }) = email else {
             return Err(self.stage.violation("no confirmation was sent".into()));
         };
+
         let browser = self.stage.connect(0);
         self.change(browser, &ConfirmEmail::new(secret))
     }

@@ -46,6 +46,7 @@ impl<'a, 'b> Team<'a, 'b> {
             let members = Some(vec![UserRef::Account(member)]);
             world.change(ann.id, &SetUserGroup::new(group.into(), members, None))?;
         }
+
         world.change(
             ann.id,
             &SetFallback::new(ON_CALL.into(), Some(Fallback::new(LEADS.into(), 5))),
@@ -53,6 +54,7 @@ impl<'a, 'b> Team<'a, 'b> {
         let address =
             (world.stage.server_name(server).clone(), Some("https://chat.example".into()));
         world.stage.world.send_input(server, Input::WebAddresses(vec![address]));
+
         let webhook = CreateWebhook::new(world.room, String::new());
         world.change(ann.id, &CreatePagingWebhook::new(webhook, ON_CALL.into()))?;
         let created: Option<CreatedWebhook> = world.stage.updates(ann.id).last();
@@ -186,6 +188,7 @@ pub(super) fn the_network_is_partitioned(world: &mut PushScenario<'_>) -> Scenar
     team.world.responses[last] = PushOutcome::Failed;
     team.world.stage.separate(&[last], &[first, second]);
     team.world.run(5)?;
+
     for (server, number, is_resolved) in
         [(last, 1, false), (last, 2, false), (first, 1, false), (last, 1, true), (first, 1, false)]
     {
@@ -193,9 +196,11 @@ pub(super) fn the_network_is_partitioned(world: &mut PushScenario<'_>) -> Scenar
         team.world.stage.advance(std::time::Duration::from_millis(20))?;
     }
     team.expect(5, &[BOB], "during the partition")?;
+
     // The second alert is older than that page, which didn't stand for it.
     team.world.recover()?;
     team.expect(PAGED_WITHIN, &[BOB], "after the partition")?;
+
     for server in [first, last] {
         let states: Vec<_> =
             team.alerts(server).iter().map(|alert| alert.report.is_resolved()).collect();
@@ -211,6 +216,7 @@ pub(super) fn the_network_is_partitioned(world: &mut PushScenario<'_>) -> Scenar
 pub(super) fn faults_happen_at_random(world: &mut PushScenario<'_>) -> ScenarioResult {
     let members = [world.bob.account, world.cid.account];
     let mut team = Team::new(world)?;
+
     // Each alert that a server has confirmed, with the number of attempts before it.
     let mut confirmed = Vec::new();
     let mut attempts_before = Vec::new();
@@ -229,14 +235,17 @@ pub(super) fn faults_happen_at_random(world: &mut PushScenario<'_>) -> ScenarioR
             Err(violation @ ScenarioStop::Violation(_)) => return Err(violation),
             Err(_) => {}
         }
+
         team.world.run(if step % 8 == 3 { PAGED_WITHIN } else { 2 })?;
         if step % 8 == 3 {
             check_promise(&team, &attempts_before)?;
         }
     }
+
     team.world.recover()?;
     team.world.run(PAGED_WITHIN)?;
     check_promise(&team, &attempts_before)?;
+
     for server in 0..3 {
         let alerts = team.alerts(server);
         let copies = |number: &u64| {

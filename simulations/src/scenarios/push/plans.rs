@@ -75,6 +75,7 @@ impl PushScenario<'_> {
         while !self.stage.world.blocked.is_empty() {
             self.stage.heal();
         }
+
         self.stage.stall(&[]);
         self.ranked.into_iter().for_each(|n| self.restart(n));
         self.stage.eventually("the servers converge", |it| {
@@ -205,13 +206,16 @@ pub(super) fn faults_happen_at_random(it: &mut PushScenario<'_>) -> ScenarioResu
             return Err(violation);
         }
     }
+
     it.recover()?;
     it.run(20)?;
     it.recover()?;
+
     for n in it.ranked {
         let timeline = it.timeline(n);
         let listed = it.listed(n)?;
         it.stage.require(&format!("nothing waits or fails, but {listed:?}"), listed.is_empty())?;
+
         for (message, promise) in &promises {
             let shown = timeline.iter().filter(|line| line.identity() == Some(*message)).count();
             let is_kept = match promise {
@@ -256,6 +260,7 @@ pub(super) fn a_cancellation_is_confirmed_by_all(it: &mut PushScenario<'_>) -> S
     it.stage.require("a server that is cut off prevents the confirmation", !is_confirmed)?;
     it.recover()?;
     it.run(2)?;
+
     let is_confirmed = it.stage.cancel(session, message, None)?;
     it.stage.require("the cancellation is confirmed", is_confirmed)?;
     it.wipe(first);
@@ -273,6 +278,7 @@ pub(super) fn a_reminder_outlives_its_server(it: &mut PushScenario<'_>) -> Scena
     for (message, at_ms) in [(kept, Some(at_ms)), (ended, Some(at_ms)), (ended, None)] {
         it.change(it.bob.id, &SetReminder::new(message, at_ms))?;
     }
+
     it.stage.kill(it.ranked[0]);
     it.expect(&["kept"])?;
     it.recover()?;
@@ -292,6 +298,7 @@ pub(super) fn a_poll_is_closed_on_one_side(it: &mut PushScenario<'_>) -> Scenari
     it.stage.perform(it.bob.id, &Vote::new(poll, 0b01))?;
     it.stage.perform(it.bob.id, &Vote::new(poll, 0b10))?;
     it.recover()?;
+
     let result = it.result(poll)?;
     let counts: Vec<_> = result.votes.iter().map(|option| option.count()).collect();
     it.stage.require(
@@ -310,10 +317,12 @@ pub(super) fn reactions_leave_a_poll_closed(it: &mut PushScenario<'_>) -> Scenar
     it.stage.perform(it.ann.id, &Vote::new(poll, 0b01))?;
     it.stage.perform(it.ann.id, &ClosePoll::new(poll))?;
     it.run(1)?;
+
     for emoji in ('😀'..).take(70) {
         it.stage.perform(elsewhere, &React::new(poll, emoji.into(), false))?;
         it.stage.pause(100)?;
     }
+
     it.recover()?;
     let result = it.result(poll)?;
     it.stage.require("the poll stays closed, with its vote", result.is_closed && result.voters == 1)

@@ -103,6 +103,7 @@ pub(super) fn an_expired_message_is_not_pushed(it: &mut PushScenario<'_>) -> Sce
         it.run(1)?;
         it.post("chatter")?;
     }
+
     let has_expired = it.stage.state(it.ranked[1])?.cutoff_ms(it.room) >= message.mid.unix_ms();
     it.stage.require("the message has expired", has_expired)?;
     it.responses = [PushOutcome::Accepted; 3];
@@ -130,6 +131,7 @@ pub(super) fn a_message_overtakes_a_ban(it: &mut PushScenario<'_>) -> ScenarioRe
     it.stage.stall(&[(first, Some(second))]);
     let ban = it.stage.perform(moderator, &ban_of_bob(it))?;
     it.stage.wait_for_events(last, ban)?;
+
     let (_, key) = it.post("secret")?;
     it.run(5)?;
     let is_set_up = it.stage.holds(first, key.event()) && !it.stage.knows(first, ban);

@@ -56,6 +56,7 @@ impl<'a> PushScenario<'a> {
         ranked.sort_by_key(|n| std::cmp::Reverse(rank_score(bob.account, context.server_name(*n))));
         ann.id = attach(&mut context, ranked[2], &ann.token)?;
         bob.id = attach(&mut context, ranked[1], &bob.token)?;
+
         let responses = [PushOutcome::Accepted; 3];
         let attempts = Vec::new();
         let mut scenario =

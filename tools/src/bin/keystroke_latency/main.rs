@@ -58,6 +58,7 @@ fn main() -> ExitCode {
     let Arguments { rooms, lines, people, keys, seed, small } = Arguments::parse();
     let whole = Sizes { rooms: rooms.into(), lines: lines.into(), people: people.into() };
     let (all, keys) = if small { (vec![FEW], FEW_KEYS) } else { (vec![FEW, whole], keys.into()) };
+
     let mut code = ExitCode::SUCCESS;
     for sizes in all {
         match measure(sizes, keys, seed) {
@@ -83,6 +84,7 @@ fn report(sizes: Sizes, found: &Measurements) -> Vec<String> {
     println!("\n{rooms} rooms, one with {lines} lines and {people} people\n");
     println!("| while | keys | half within | 99 % within | all within |");
     println!("|---|---|---|---|---|");
+
     let mut broken = Vec::new();
     for (phase, times) in &found.keys {
         let [median, most, all] = [50, 99, 100].map(|percent| percentile(times, percent));
@@ -92,6 +94,7 @@ fn report(sizes: Sizes, found: &Measurements) -> Vec<String> {
             broken.push(format!("a key while {phase}"));
         }
     }
+
     let Memory { initial: begun, half, back, peak: most, lines } = found.memory;
     println!(
         "\nchatty's memory: {begun:.1} MiB at first, {half:.1} halfway back through {lines} lines,"

@@ -105,6 +105,7 @@ impl Rig {
             sizes.rooms, sizes.lines, sizes.people
         );
         runtime.block_on(population::fill(&servers, sizes, &identity))?;
+
         let watcher = Watcher::start(&runtime, &servers)?;
         let identity = identity.to_string_lossy();
         let client = cluster.user(TYPIST).on("s1").command(&["--identity", &identity]);
@@ -142,6 +143,7 @@ impl Rig {
             if self.watcher.current_server(&self.runtime)? == server {
                 return Err(format!("chatty is at {server}, which is dead"));
             }
+
             self.cluster.ok(&["start", &server]);
             self.cluster.wait_linked();
         }
@@ -171,6 +173,7 @@ impl Rig {
                 Err(reason) if moved.elapsed() > STUCK => return Err(reason),
                 Err(_) => {}
             }
+
             if half.is_none() && back >= wanted / 2 {
                 half = Some(self.window.memory()?.0);
             }
@@ -198,6 +201,7 @@ impl Rig {
         self.window.press(&format!("\x1b[200~{text}{END}\x1b[201~"))?;
         self.window.wait_for("the paste", TIMEOUT, |screen| shows(screen, END).then_some(()))?;
         let took = began.elapsed();
+
         // Start a new row for what is typed next.
         self.window.press("\n")?;
         Ok(took)

@@ -90,9 +90,11 @@ pub async fn fill(cluster: &Cluster, sizes: Sizes, typist: &Path) -> Result<(), 
             result.map_err(|reason| reason.to_string())??;
         }
     }
+
     while let Some(result) = people.join_next().await {
         result.map_err(|reason| reason.to_string())??;
     }
+
     let rooms: Vec<String> = sizes.others().chain([ROOM.to_owned()]).collect();
     for rooms in rooms.chunks(ROOMS_AT_ONCE) {
         let chat = connect(cluster, TYPIST, IdentityAt::File(typist.into())).await?;
@@ -118,6 +120,7 @@ async fn populate_as_user(
         chat.send(&room, "hello").await.map_err(failed)?;
         chat.join(&room, 0).await.map_err(failed)?;
     }
+
     let people = sizes.people as u64;
     let nth = nth as u64;
     let share = sizes.lines / people + u64::from(nth < sizes.lines % people);
@@ -131,6 +134,7 @@ async fn populate_as_user(
             chat.say(to, &text, Level::Stored).await.map_err(failed)?;
         }
     }
+
     chat.join(ROOM, 0).await.map_err(failed)?;
     chat.leave_cluster().await;
     Ok(())
@@ -183,6 +187,7 @@ impl BackgroundTraffic {
         for talker in self.talkers {
             sent += runtime.block_on(talker).map_err(|reason| reason.to_string())??;
         }
+
         let rate = f64::from(sent) / seconds;
         if rate < f64::from(RATE) * 0.9 {
             return Err(format!("only {rate:.0} lines a second were said, and not {RATE}"));

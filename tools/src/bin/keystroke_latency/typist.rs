@@ -54,6 +54,7 @@ impl Typist {
         window
             .wait_for("a new row in the box", LOST, |screen| shows(screen, &row).then_some(()))?;
         happens()?;
+
         let mut next = Instant::now();
         for _ in 0..letters {
             next += Duration::from_millis(GAP_MS + self.rng.below(MORE_MS));
@@ -62,6 +63,7 @@ impl Typist {
             row.push(char::from(b'a' + nth));
             window.press_last_of(&row)?;
         }
+
         let times = window.times(LOST)?;
         window.press(CLEAR)?;
         Ok(times)

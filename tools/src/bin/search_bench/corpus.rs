@@ -82,6 +82,7 @@ impl Corpus {
         if self.below(20) == 0 {
             return self.japanese(words);
         }
+
         let word = |_| {
             // A uniform exponent gives each rank a probability of about 1 / rank.
             let exponent = self.below(1 << 24) as f64 / f64::from(1 << 24);

@@ -100,6 +100,7 @@ async fn latency(cluster: &Cluster) -> Result<(), Failure> {
                 1 => search.from = Some(format!("writer-{}", corpus.below(ROOMS))),
                 _ => {}
             }
+
             // A session may search 100 times a second.
             tokio::time::sleep(Duration::from_millis(10)).await;
             let began = Instant::now();
@@ -122,6 +123,7 @@ async fn delay(cluster: &Cluster) -> Result<(), Failure> {
     let reader = connect(cluster, "steady-reader".into()).await?;
     let load = tokio::spawn(send_steadily(writer.clone()));
     let mut times = Vec::new();
+
     // One at a time, because a session's searches would wait for each other.
     while !load.is_finished() {
         tokio::time::sleep(PROBE_INTERVAL).await;
@@ -135,6 +137,7 @@ async fn delay(cluster: &Cluster) -> Result<(), Failure> {
         }
         times.push(sent.elapsed());
     }
+
     load.await??;
     println!("from sending until found, at {RATE} messages a second: {}", summary(times));
     Ok(())

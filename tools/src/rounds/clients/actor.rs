@@ -153,10 +153,12 @@ impl Actor {
         let failed = |error: &dyn std::fmt::Display| format!("{}: {error}", actor.name);
         let (chat, mut events) = Chat::connect(cluster, options).await.map_err(|e| failed(&e))?;
         let mut session_recorder = SessionRecorder::new(recorder, &actor.name);
+
         // Record the attach before anything that follows from it.
         while let Some(event) = events.next_ready() {
             session_recorder.on_event(event);
         }
+
         let state = chat.state();
         let account = state.account.ok_or_else(|| failed(&"it has no account"))?;
         let opened = chat.join(&actor.activity_room, 0).await.map_err(|error| failed(&error))?;
@@ -168,6 +170,7 @@ impl Actor {
             let session = session_recorder.session();
             book.add(Contact { account, nick: state.nick, identity, session });
         }
+
         let stands = ActorPresence::Inside;
         let tried = false;
         let turns = 0;
@@ -199,6 +202,7 @@ impl Actor {
             if now == Phase::Over {
                 break;
             }
+
             tokio::select! {
                 event = self.events.next() => match event.map(|event| self.recorder.on_event(event)) {
                     Some(Observation::Ended(reason)) => return self.recorder.ended(reason),
@@ -318,6 +322,7 @@ impl Actor {
         }));
         let rooms = self.comer.rooms.iter();
         timelines.extend(rooms.map(|name| (Target::Room(name.clone()), RoomId::public(name))));
+
         let nth = self.turns / 6 % timelines.len();
         for (of, room) in timelines.into_iter().cycle().skip(nth).take(2) {
             let mut before: Option<Key> = None;
@@ -325,12 +330,14 @@ impl Actor {
                 let started = self.recorder.now();
                 // A page that timed out proves nothing.
                 let Ok(page) = self.chat.page(of.clone(), before, PAGE_LINES).await else { break };
+
                 // Record the attach first, which tells where the page was read and whether that
                 // server is stale.
                 while let Some(event) = self.events.next_ready() {
                     let observation = self.recorder.on_event(event);
                     self.on_observation(&observation);
                 }
+
                 self.recorder.read(room, started, before, &page);
                 before = page.lines.first().map(|line| line.key());
                 if !page.more {

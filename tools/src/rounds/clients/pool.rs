@@ -101,6 +101,7 @@ pub fn clients_for<'a>(
         };
         ClientSpec { place: runtime, who, stays }
     };
+
     let mut guests = vec![
         guest("talker", Some(says_every), Lifetime::WholeRound),
         guest("listener", None, Lifetime::WholeRound),
@@ -132,6 +133,7 @@ async fn reconnect_repeatedly(
                 // Count before reading the phase, so that a zero count in the quiet phase means
                 // that nothing more is sent.
                 busy.fetch_add(1, Ordering::SeqCst);
+
                 if *phases.borrow() == Phase::Sending {
                     // A client that finds no server in time tries again, as users do.
                     let came = RoundClient::start(&cluster, who.clone(), recorder.clone()).await;
@@ -208,6 +210,7 @@ impl ClientPool {
         let book = Arc::new(ContactBook::default());
         let mut clients =
             Self { recorder, phase, running: Vec::new(), busy, book, turns: Vec::new() };
+
         // Connect them in order, because the first one creates the room.
         for (runtime, actor) in actors {
             let book = clients.book.clone();
@@ -221,6 +224,7 @@ impl ClientPool {
             let came = spawn_client(runtime, comes, |regular| regular.run(phases, busy, turns));
             clients.wait_for(vec![came])?;
         }
+
         clients.introduce();
         let mut coming = Vec::new();
         for ClientSpec { place: runtime, who, stays } in guests {
@@ -233,6 +237,7 @@ impl ClientPool {
                 clients.running.push(runtime.spawn(visits));
                 continue;
             }
+
             let comes = async move { RoundClient::start(&cluster, who, recorder).await };
             coming.push(spawn_client(runtime, comes, |talker| talker.run(phases)));
         }

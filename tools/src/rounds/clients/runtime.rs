@@ -40,6 +40,7 @@ impl NetRuntime {
                 shared.store(true, Ordering::Release);
             }
         });
+
         let runtime = Self::build(&mut builder)?;
         runtime.run(std::future::ready(()))?;
         if refused.load(Ordering::Acquire) {

@@ -97,6 +97,7 @@ impl RoundClient {
             direct: Direct::Take,
             ..Options::default()
         };
+
         let failed = |error: &dyn std::fmt::Display| format!("{}: {error}", who.name);
         let (chat, events) = Chat::connect(cluster, options).await.map_err(|e| failed(&e))?;
         let session_recorder = SessionRecorder::new(recorder, &who.name);
@@ -110,10 +111,12 @@ impl RoundClient {
             reading: None,
             who: who.clone(),
         };
+
         // Record the attach before anything that follows from it.
         while let Some(event) = talker.events.next_ready() {
             talker.recorder.on_event(event);
         }
+
         for room in &who.rooms {
             // Senders join the room and listeners only watch it.
             let opened = match who.send_interval {
@@ -138,6 +141,7 @@ impl RoundClient {
             if now == Phase::Over {
                 break;
             }
+
             let talks = now == Phase::Sending && self.who.send_interval.is_some();
             tokio::select! {
                 event = self.events.next() => match event.map(|event| self.recorder.on_event(event)) {
@@ -159,6 +163,7 @@ impl RoundClient {
         for _ in 0..self.rooms.len() {
             self.send_message().await;
         }
+
         let late = tokio::time::sleep(VISIT_TIMEOUT);
         tokio::pin!(late);
         while !self.recorder.is_settled() {
@@ -170,6 +175,7 @@ impl RoundClient {
                 () = &mut late => break,
             }
         }
+
         // It will never learn the outcome of messages that are still pending.
         self.recorder.left();
         self.chat.leave_cluster().await;
@@ -183,11 +189,13 @@ impl RoundClient {
         let Some((name, room)) = self.rooms.get(self.said % self.rooms.len().max(1)) else {
             return;
         };
+
         self.said += 1;
         let mut text = format!("message {} of {} in {name}", self.said, self.who.name);
         if self.said.is_multiple_of(8) {
             text.extend(std::iter::repeat_n('.', self.who.padding));
         }
+
         // Most messages wait for a majority, and some for only one disk.
         let level = if self.said.is_multiple_of(4) { Level::Stored } else { Level::Replicated };
         let at = self.recorder.now();
@@ -203,6 +211,7 @@ impl RoundClient {
         let Some((name, room)) = self.rooms.get(self.pages % self.rooms.len().max(1)) else {
             return;
         };
+
         let chat = self.chat.clone();
         let of = Target::Room(name.clone());
         let room = *room;

@@ -136,6 +136,7 @@ impl SessionRecorder {
         if state.level == Level::Replicated {
             self.unsettled.remove(&state.ticket);
         }
+
         let server = self.recorder.server(&state.server);
         let ticket = state.ticket.0;
         let mid = state.mid;

@@ -95,6 +95,7 @@ impl FaultInjection for Skew {
                     && now.vector.upto(Log::of(now.origin)) >= ACTIVE_EVENTS
             })?;
         }
+
         self.clock()?.set_offset(self.seconds)?;
         context.note(format!("the clock of s{} is {:+} s off", self.victim + 1, self.seconds));
         Ok(())
@@ -109,6 +110,7 @@ impl FaultInjection for Skew {
             context.note("it follows the others' time");
             return Ok(());
         }
+
         server.wait_for_log("that the clock is off", |line| line.contains("clock is off"))?;
         let status = context.stage.wait_status(self.victim, "takes no writes", rejects_writes)?;
         self.fenced = Some((status.origin, context.recorder.now()));
@@ -128,6 +130,7 @@ impl FaultInjection for Skew {
                 self.seconds, status.state
             ));
         }
+
         self.corrected = Some(context.recorder.now());
         self.clock()?.set_offset(0)?;
         context.note("the clock is mended");

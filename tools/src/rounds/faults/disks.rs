@@ -154,6 +154,7 @@ impl FaultInjection for DuplicateServer {
         if context.stage.network_mode() != NetworkMode::VirtualHosts {
             return Err("a copy needs a machine of its own".into());
         }
+
         let folder = context.stage.dir().join("copy");
         let original = context.stage.server(self.victim)?;
         let name = original.name().to_owned();
@@ -164,6 +165,7 @@ impl FaultInjection for DuplicateServer {
         context.stage.start(self.victim)?;
         context.recorder.note(OpKind::Up(self.victim));
         self.run = context.stage.wait_linked(self.victim)?.origin.to_string();
+
         // With high latency one end of a link is up before the other, and a server that has not
         // linked to the original would mistake the copy for it.
         self.others_log(context, &format!("linked peer={name} "))?;
@@ -233,6 +235,7 @@ impl FaultInjection for Rollback {
         context.stage.start(self.victim)?;
         context.recorder.note(OpKind::Up(self.victim));
         context.note("backed up");
+
         // The backup becomes stale once a peer has received more from that disk.
         let disk = context.stage.status(self.victim)?;
         until("others have heard more from that disk", CONVERGE_MAX, || {
@@ -318,6 +321,7 @@ impl FaultInjection for FullDisk {
     fn wait_for_effect(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
         let server = context.stage.server(self.victim)?;
         server.wait_for_log("that the disk is full", |line| line.contains("the disk is full"))?;
+
         // A server that lacks events for which it has no space accepts no clients at all.
         let status = context.stage.wait_status(self.victim, "takes no writes", |now| {
             matches!(now.state, ServerState::ReadOnly | ServerState::CatchingUp)

@@ -210,6 +210,7 @@ impl FaultInjection for Isolate {
                 }
             }
         }
+
         let sides = [&self.apart, &self.rest].map(|side| side.iter().copied().collect());
         context.recorder.note(OpKind::Cut(sides.into()));
         context.note("cut");
@@ -268,6 +269,7 @@ impl Loss {
                 }
             });
         }
+
         let percent = rng.number(1, 31);
         let duration = rng.millis(2000, 5000);
         Self { percent, ways, duration, silence: DropRules(Vec::new()) }

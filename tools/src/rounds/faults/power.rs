@@ -67,6 +67,7 @@ impl FaultInjection for Power {
             let answers = context.recorder.answers();
             if answers >= wanted { Ok(()) } else { Err(format!("{answers} of {wanted}")) }
         })?;
+
         let all = 0..context.stage.servers.len();
         all.for_each(|server| context.recorder.note(OpKind::Down(server)));
         let from = Instant::now();
@@ -137,9 +138,11 @@ impl FaultInjection for DeadDisk {
     fn inject(&mut self, context: &mut RoundContext<'_>) -> Result<(), String> {
         let disk = give_disk(context, self.victim)?;
         context.recorder.note(OpKind::Down(self.victim));
+
         // If ext4 is shut down during a sync, it may report success and lose the data.
         let server = context.stage.server(self.victim)?;
         server.signal(Signal::SIGSTOP)?;
+
         let threads = format!("/proc/{}/task", server.pid()?);
         until("all its threads have stopped", CONVERGE_MAX, || {
             let all = std::fs::read_dir(&threads).map_err(|error| error.to_string())?.flatten();
@@ -163,6 +166,7 @@ impl FaultInjection for DeadDisk {
         if how.success() {
             return Err("its disk failed, and it ended as if all were well".into());
         }
+
         server.wait()?;
         context.note(format!("it ended with {how}"));
         Ok(())

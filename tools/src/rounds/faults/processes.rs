@@ -208,6 +208,7 @@ impl FaultInjection for Stop {
                 return Err(format!("no server responds while s{} is paused", self.victim + 1));
             }
         }
+
         let before = Stat { state: 'T', cpu_ticks: self.cpu_ticks };
         let stood = match self.stat(context)? {
             stat if stat == before => self.from.map(|from| from.elapsed()).unwrap_or_default(),
@@ -236,6 +237,7 @@ impl FaultInjection for RollingRestart {
             for every in 0..context.stage.servers.len() {
                 context.stage.wait_linked(every)?;
             }
+
             let before = context.stage.wait_response(server)?.origin;
             context.stage.drain(server)?;
             context.recorder.note(OpKind::Down(server));

@@ -104,6 +104,7 @@ impl RelayedPaths {
         if let Some(relay) = &mut self.relay {
             relay.end()?;
         }
+
         let sum = self.sum()?;
         self.relay = None;
         if sum.dropped > 0 {
@@ -131,6 +132,7 @@ impl HighLatency {
         if rng.one_in(3) {
             others.push(Endpoint::Clients(order[0]));
         }
+
         let there = Self::way(rng);
         let back = if rng.one_in(2) { there } else { Self::way(rng) };
         let pair = |other| Pair { one, other, there, back };
@@ -155,6 +157,7 @@ impl HighLatency {
         else {
             return None;
         };
+
         let status = context.stage.status(*one).ok()?;
         let name = context.stage.name(*other);
         let link = status.links.iter().find(|link| link.server.as_str() == name)?;
@@ -168,6 +171,7 @@ impl FaultInjection for HighLatency {
         let Some(Pair { one, there, back, .. }) = self.paths.pairs.first() else {
             return String::new();
         };
+
         let way = |way: &PathProfile| {
             let base = way.base;
             let jitter = way.jitter;
@@ -204,6 +208,7 @@ impl FaultInjection for HighLatency {
         let left = sum.forwarded;
         let mean = sum.mean();
         context.note("near again");
+
         let least = self.paths.pairs.iter().map(|pair| pair.there.base.min(pair.back.base)).min();
         if Some(mean) < least {
             return Err(format!("packets took {} ms on their way", mean.as_millis()));
@@ -229,6 +234,7 @@ impl Reorder {
             hold: millis(rng, 20, 150),
             doubled_percent: rng.number(5, 31),
         };
+
         let mut ends = std::collections::BTreeSet::new();
         for _ in 0..rng.number(1, 4) {
             let order = rng.shuffled();
@@ -238,6 +244,7 @@ impl Reorder {
                 if rng.one_in(4) { Endpoint::Clients(one) } else { Endpoint::Server(other) };
             ends.insert((Endpoint::Server(one), other));
         }
+
         let pair = |(one, other)| Pair { one, other, there: way, back: way };
         let led = RelayedPaths::new(ends.into_iter().map(pair).collect(), rng);
         Self { paths: led, duration: rng.millis(2000, 5000) }
@@ -260,6 +267,7 @@ impl FaultInjection for Reorder {
         let names = pairs
             .iter()
             .map(|pair| format!("{} and {}", pair.one.describe(), pair.other.describe()));
+
         format!(
             "between {} packets take {} to {} ms, {} % of them {} ms more, {} % go twice, for {} ms",
             names.collect::<Vec<_>>().join(", "),

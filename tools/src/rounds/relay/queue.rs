@@ -131,6 +131,7 @@ impl Queue {
                 lane.counts.dropped += 1;
                 return;
             }
+
             lane.counts.doubled += copy;
             let at = now + lane.way.draw(&mut self.rng);
             let number = self.next;

@@ -33,10 +33,12 @@ pub(crate) fn save_artifacts(
     for line in found.lines().take(PRINTED_MAX) {
         eprintln!("  {line}");
     }
+
     let count = judged.errors.len() + judged.violations.len();
     if count > PRINTED_MAX {
         eprintln!("  and {} more", count - PRINTED_MAX);
     }
+
     let write = |name: &str, text: String| {
         let file = folder.join(name);
         fs::write(&file, text).map_err(with_path(&file))

@@ -29,6 +29,7 @@ pub fn partition_table(history: &History) -> Table {
     });
     let healed = history.ops.iter().find(|op| matches!(op.what, OpKind::Healed));
     let (Some((cut, sides)), Some(healed)) = (cut, healed) else { return table };
+
     for servers in sides {
         let names: Vec<_> =
             servers.iter().filter_map(|server| history.servers.get(*server)).collect();
@@ -39,6 +40,7 @@ pub fn partition_table(history: &History) -> Table {
                 all.count(history, session, cut, healed.at);
             }
         }
+
         let waits = Quantiles::of(all.waits.clone());
         let side = if majority { "majority" } else { "minority" };
         let names = names.into_iter().map(String::as_str).collect::<Vec<_>>().join(" ");

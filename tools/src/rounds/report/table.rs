@@ -86,6 +86,7 @@ impl Table {
             });
             sum.map_or_else(String::new, |cell| cell.to_string())
         };
+
         let mut totals: Vec<_> = (0..self.headings.len()).map(total).collect();
         if let Some(first) = totals.first_mut() {
             *first = "all".into();
@@ -100,6 +101,7 @@ impl fmt::Display for Table {
         let words = |row: &Vec<Cell>| row.iter().map(Cell::to_string).collect::<Vec<_>>();
         lines.extend(self.rows.iter().map(words));
         lines.push(self.totals());
+
         let width = |column: usize| {
             lines.iter().filter_map(|line| line.get(column)).map(|w| w.chars().count()).max()
         };

@@ -47,6 +47,7 @@ impl Channels {
                         let folder = format!("{workspace}{}/", normalize(name));
                         claims.entry(folder).or_default().insert(id.to_owned());
                     }
+
                     channels.folders.insert(format!("{workspace}{id}/"), Some(id.to_owned()));
                     for pin in list(channel, "pins") {
                         channels
@@ -102,6 +103,7 @@ fn room(id: &str, channel: &Value, listed_as: RoomKind) -> Room {
         RoomKind::Public if channel["is_private"] == true => RoomKind::Private,
         kind => kind,
     };
+
     let [topic, purpose] = ["topic", "purpose"].map(|key| text(&channel[key], "value").to_owned());
     Room {
         id: id.to_owned(),

@@ -28,6 +28,7 @@ pub(super) fn load(
             path.clone_into(&mut entry(catalog, name).path);
         }
     }
+
     let mut aliases = Vec::new();
     for file in INDEXES.into_iter().filter(|file| source.contains(file)) {
         let index: Value = json::parse(&source.read(file, json::whole)?).unwrap_or_default();
@@ -36,6 +37,7 @@ pub(super) fn load(
             catalog.notes.add("malformed list of custom emoji left out", || file.to_owned());
             continue;
         };
+
         for (name, value) in index {
             let address = value.as_str().unwrap_or(text(value, "url"));
             match address.strip_prefix("alias:").unwrap_or(text(value, "alias_for")) {
@@ -44,6 +46,7 @@ pub(super) fn load(
             }
         }
     }
+
     let mut names: BTreeMap<_, _> =
         catalog.emoji.keys().map(|name| (name.clone(), format!(":{name}:"))).collect();
     for (alias, target) in aliases {

@@ -22,6 +22,7 @@ impl Workspace {
         let id = text(entry, "ts");
         let subtype = text(entry, "subtype");
         skipped_subtype(subtype).map_or(Ok(()), Err)?;
+
         let room = self.channels.room_of(day)?;
         let time = timestamp(id).ok_or(match text(entry, "mimetype") {
             "application/vnd.slack-docs" => "a channel's canvas",
@@ -31,6 +32,7 @@ impl Workspace {
         let mut converter = Converter::new(&self.names);
         let parent =
             entry["thread_ts"].as_str().filter(|parent| !parent.is_empty() && *parent != id);
+
         let parent_author = entry["parent_user_id"].as_str().or(entry["root"]["user"].as_str());
         let is_broadcast = matches!(subtype, "thread_broadcast" | "reply_broadcast");
         let mut message = Message {
@@ -48,12 +50,14 @@ impl Workspace {
             pinned: self.is_pinned(room, id, entry),
             ..Message::default()
         };
+
         for file in shared_files(entry) {
             self.add_file(day, file, &mut message);
             if !list(file, "attachments").is_empty() {
                 notes.push("email's attachments only named");
             }
         }
+
         message.mentions = converter.mentions;
         notes.extend(converter.notes);
         Ok(message)
@@ -66,6 +70,7 @@ impl Workspace {
         let caption = files::caption(file, &message.text);
         message.text = join([std::mem::take(&mut message.text), caption], "\n");
         message.pinned |= self.is_pinned(&message.room, id, file);
+
         let is_hosted = !files::is_external(file) && file["mode"] != "tombstone";
         let permalink = text(file, "permalink");
         let is_linked = is_hosted && !permalink.is_empty() && message.text.contains(permalink);
@@ -99,6 +104,7 @@ fn author(entry: &Value) -> Option<(String, String)> {
     if let Some(user) = user.filter(|_| entry["subtype"] != "bot_message" || bot.is_none()) {
         return Some((user, String::new()));
     }
+
     let names = [text(entry, "username"), text(&entry["bot_profile"], "name")];
     let name = names.into_iter().find(|name| !name.is_empty());
     let author = bot
@@ -129,6 +135,7 @@ fn body(entry: &Value, converter: &mut Converter<'_>) -> String {
             body = join([body, converter.mrkdwn(comment)], "\n");
         }
     }
+
     match text(entry, "subtype") {
         "me_message" => format!("/me {body}"),
         "huddle_thread" | "sh_room_created" | "sh_room_shared" if body.is_empty() => {
@@ -152,6 +159,7 @@ fn reactions(entry: &Value, converter: &mut Converter<'_>) -> Vec<Reaction> {
                 .notes
                 .insert("reaction undercounted, because the export doesn't name all of its users");
         }
+
         // An emoji may have several names.
         match reactions
             .iter_mut()

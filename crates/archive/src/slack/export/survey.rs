@@ -45,6 +45,7 @@ pub(super) fn run(
                     pins.remove(id);
                 }
             }
+
             let is_unlisted = !outline.user.is_empty() && !users.contains(&outline.user);
             if (is_unlisted || outline.subtype == "bot_add")
                 && users.len() < CATALOG_MAX
@@ -57,6 +58,7 @@ pub(super) fn run(
         };
         source.read(day, |file| json::split(file, Layout::Array, visit))?;
     }
+
     for (room, pins) in missing_pins {
         for pin in pins {
             let note = "pin left out, because the export lacks its message";

@@ -66,6 +66,7 @@ impl Users {
         };
         let names = ["name", "real_name", "display_name"].map(field).into_iter();
         let mut other_names: Vec<_> = names.filter(|name| !name.is_empty()).map(nick).collect();
+
         // Everyone else has a generated picture.
         let has_photo = profile["is_custom_image"] == true || !field("image_original").is_empty();
         let photo_url =
@@ -83,6 +84,7 @@ impl Users {
             photo,
             deactivated: entry["deleted"] == true,
         };
+
         let is_guest = ["is_restricted", "is_ultra_restricted", "is_stranger"]
             .iter()
             .any(|key| entry[key] == true);
@@ -107,10 +109,12 @@ impl Users {
         while self.rename_namesakes() {}
         let own = self.teams.iter().max_by_key(|(_, team)| *team).map_or("", |(id, _)| id);
         catalog.source = format!("slack:{own}");
+
         // 0.2.0 chose the team with the most users.
         let mut others: Vec<_> = self.teams.iter().filter(|(id, _)| *id != own).collect();
         others.sort_by_key(|(id, team)| Reverse((team.users, *id)));
         catalog.other_sources = others.iter().map(|(id, _)| format!("slack:{id}")).collect();
+
         let mut names = BTreeMap::new();
         for (id, Person { user, team, is_guest, .. }) in self.by_id {
             let is_external = !is_grid && !team.is_empty() && team != own;
@@ -130,6 +134,7 @@ impl Users {
         for person in self.by_id.values_mut() {
             by_name.entry(person.user.name.to_lowercase()).or_default().push(person);
         }
+
         let mut has_renamed = false;
         for person in by_name.into_values().filter(|people| people.len() > 1).flatten() {
             if let Some(name) = person.other_names.pop() {

@@ -641,6 +641,7 @@ impl Args {
         if let Some(nick) = &self.nick {
             chatty_protocol::session::check_nick(nick).map_err(Trouble::Usage)?;
         }
+
         let start = match (&self.server, answers) {
             (None, _) => Start::Anywhere,
             (Some(server), Answers::Anywhere) => Start::At(server.clone()),
@@ -655,6 +656,7 @@ impl Args {
                 "You have no login name here, so you appear as a guest. Choose a name with --nick.",
             );
         }
+
         let outbox = self.outbox()?;
         let nick = self.nick.clone();
         Ok(Options { nick, identity, start, outbox, direct: Direct::Ignore, patience: timeout })

@@ -233,12 +233,14 @@ pub async fn run(
     if let Some(notice) = chatty_net::build_profile::QUICK_BUILD_NOTICE {
         printer::print_error(notice);
     }
+
     let addrs: Vec<String> = cluster.servers.iter().map(|s| s.addr.clone()).collect();
     let addrs = if addrs.is_empty() { cluster.seeds.clone() } else { addrs };
     transport::raise_file_limit(plan.clients.max(plan.logins.unwrap_or(0)), plan.through)?;
     if plan.through == BenchTransport::Web || plan.guesses.is_some() {
         websocket::probe(&addrs).await?;
     }
+
     let needed = |reason: &str| server.ok_or_else(|| Trouble::Usage(reason.into()));
     if plan.storm {
         let server = needed("--storm needs --server: whose end to wait for")?;
@@ -248,6 +250,7 @@ pub async fn run(
         let server = needed("--crowd needs --server: whose end to wait for")?;
         return resync::run(cluster, out, plan, server).await;
     }
+
     if plan.idle {
         let server = needed("--idle needs --server: whose memory counts")?;
         return idle::run(cluster, out, plan, server).await;
@@ -257,6 +260,7 @@ pub async fn run(
             "--logins and --guesses need --server: where they are, and whose end is waited for";
         return logins::run(cluster, out, plan, needed(reason)?).await;
     }
+
     let shared = Arc::new(Shared {
         plan: plan.clone(),
         run: u32::try_from(chatty_client::chat::seed()? & 0xffff_ffff).unwrap_or(0),
@@ -268,6 +272,7 @@ pub async fn run(
         progress_at: AtomicU64::new(0),
         sent: (0..plan.rooms).map(|_| AtomicU64::new(0)).collect(),
     });
+
     let threads: Vec<_> = (0..plan.threads())
         .map(|thread| {
             let shared = shared.clone();
@@ -277,11 +282,13 @@ pub async fn run(
         })
         .collect();
     wait_ready(&shared).await?;
+
     let start = Instant::now() + Duration::from_millis(50);
     shared.start.send_replace(Some(start));
     tokio::time::sleep_until((start + plan.warmup).into()).await;
     let before = Usage::of(cluster);
     tokio::time::sleep_until((start + plan.warmup + plan.seconds).into()).await;
+
     let used = Usage::of(cluster).since(&before);
     let mut reports: Vec<ClientReport> = Vec::new();
     for thread in threads {
@@ -328,6 +335,7 @@ fn run_thread(
             (0..of_this_thread).map(|_| Endpoint::client()).collect::<Result<Vec<_>, _>>()?;
         let mut endpoints = endpoints.iter().cycle();
         let mut tasks = tokio::task::JoinSet::new();
+
         // Looking for a missing file reads the folder, so do that before it is filled.
         let file = |n| IdentityFile::of(cluster, &Shared::nick(n)).map(|file| (n, file));
         let files = (thread..clients).step_by(shared.plan.threads()).map(file);
@@ -342,6 +350,7 @@ fn run_thread(
             let member = LoadClient::new(n, file, shared.clone(), cluster, &connector, addrs);
             tasks.spawn(member.await?.run());
         }
+
         let mut reports = Vec::new();
         while let Some(report) = tasks.join_next().await {
             reports.push(report?.map_err(|error| {

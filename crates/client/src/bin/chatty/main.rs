@@ -59,6 +59,7 @@ fn main() -> ExitCode {
         }
         Err(error) => Err(Trouble::Say(error.to_string())),
     };
+
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(Trouble::Silent) => ExitCode::FAILURE,
@@ -83,6 +84,7 @@ async fn run(mut args: Args) -> Result<(), Trouble> {
     if let Some(Command::App(commands::apps::AppCommand::Preload { language })) = args.command {
         return commands::apps::print_preload(output::printer::Printer::new(args.json), language);
     }
+
     // A server that waits for its peers has no cluster yet.
     if let (Some(Command::Health), Err(_)) = (&args.command, args.cluster())
         && let Some(problem) = commands::health::local_problem(&args)
@@ -93,6 +95,7 @@ async fn run(mut args: Args) -> Result<(), Trouble> {
             Vec::new(),
         );
     }
+
     // A link includes its cluster's address.
     let (cluster, secret) = match commands::links::from_args(&args)? {
         Some((cluster, secret)) => (cluster, secret),
@@ -104,6 +107,7 @@ async fn run(mut args: Args) -> Result<(), Trouble> {
     {
         commands::personal_invitations::prepare(&mut args, &cluster, &secret, yes).await?;
     }
+
     let context = CommandContext::new(args, cluster);
     match &context.args.command {
         Some(Command::Accept { from, .. }) if commands::password_reset::target(&secret).is_ok() => {
@@ -115,6 +119,7 @@ async fn run(mut args: Args) -> Result<(), Trouble> {
         None if has_person() => commands::login_prompt::offer_login(&context, None).await?,
         _ => {}
     }
+
     execute(&context, secret).await?;
     context.end().await;
     Ok(())

@@ -64,6 +64,7 @@ async fn event_loop(chat: Chat, mut events: Events, mut session: Session) -> Res
     let mut interrupt = signal(SignalKind::interrupt())?;
     let (read, mut input) = mpsc::channel(1);
     tokio::spawn(crate::commands::line_reader::read(LINE_BYTES_MAX, read));
+
     let mut tick = tokio::time::interval(TICK);
     let mut exit_by: Option<Instant> = None;
     let mut failed = false;
@@ -73,6 +74,7 @@ async fn event_loop(chat: Chat, mut events: Events, mut session: Session) -> Res
         if exit_by.is_some() && session.is_idle() && session.unacknowledged() == 0 {
             break;
         }
+
         let deadline = exit_by.unwrap_or_else(Instant::now);
         let reads = exit_by.is_none() && session.accepts_input();
         let keep_running = tokio::select! { biased;
@@ -104,10 +106,12 @@ async fn event_loop(chat: Chat, mut events: Events, mut session: Session) -> Res
             }
             () = tokio::time::sleep_until(deadline), if exit_by.is_some() => false,
         };
+
         if !keep_running {
             break;
         }
     }
+
     session.flush_late();
     print(&mut session)?;
     let missing = session.unacknowledged();
@@ -119,12 +123,14 @@ async fn event_loop(chat: Chat, mut events: Events, mut session: Session) -> Res
             format!("the upload was cancelled; its message {} remains", message.mid)
         });
     }
+
     if missing > 0 {
         errors.push(unacknowledged(missing, session.saved_count()));
     }
     if session.rejected.count > 0 {
         errors.push(summarize(&session.rejected));
     }
+
     session.marks.finish(&chat).await;
     chat.leave_cluster().await;
     match errors.as_slice() {

@@ -77,6 +77,7 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
         is_quitting: false,
     };
     session.view.act(Action::SetUtcOffset(utc_offset_minutes()));
+
     let ended = session.run().await;
     let Session { view, reader, .. } = session;
     drop(reader);
@@ -124,11 +125,13 @@ impl Session {
         let mut terminate = signal(SignalKind::terminate())?;
         let mut hangup = signal(SignalKind::hangup())?;
         printer::print(GREETING)?;
+
         let mut print_at = Instant::now();
         loop {
             if self.early_line.is_none() && !self.is_quitting {
                 self.reader.start(self.password_prompt().unwrap_or(Prompt::Line));
             }
+
             let transfers_due = self.transfers.due(&self.view);
             tokio::select! { biased;
                 _ = terminate.recv() => return Ok(None),
@@ -156,6 +159,7 @@ impl Session {
                     }
                 },
             }
+
             if self.quit_deadline.is_some_and(|at| self.view.is_all_sent() || at <= Instant::now())
             {
                 self.quit_deadline = None;
@@ -170,6 +174,7 @@ impl Session {
             self.is_idle = true;
             self.view.set_visibility(Visibility::Hidden);
         }
+
         self.print()?;
         match self.early_line.take() {
             Some(line) => self.on_line(line).and_then(|()| self.print()),
@@ -204,6 +209,7 @@ impl Session {
             self.view.set_visibility(Visibility::Visible);
             self.marked_read = None;
         }
+
         match input {
             // The view asked for a password while this line was already being read.
             Input::Line(line) if self.password_prompt().is_some() => {
@@ -245,11 +251,13 @@ impl Session {
             self.early_line = Some(line);
             return Ok(());
         }
+
         // Switching conversations abandons a jump without an error.
         self.transcript.is_jumping = false;
         if self.is_editing() {
             return self.finish_edit(line);
         }
+
         let draft = self.view.draft().to_owned();
         if (needs_confirmation(&draft) || self.view.is_confirming()) && line != draft {
             if command == ParsedInput::Nothing {
@@ -257,6 +265,7 @@ impl Session {
             }
             self.view.act(Action::SetDraft(String::new()));
             printer::print("Cancelled.")?;
+
             // An answer such as "no" is not a message, but a corrected message is.
             if !line.starts_with('/')
                 && (needs_confirmation(&draft) || line.trim().eq_ignore_ascii_case("no"))
@@ -264,9 +273,11 @@ impl Session {
                 return Ok(());
             }
         }
+
         if let ("/history", count) = split(line.trim()) {
             return self.request_history(count);
         }
+
         match command {
             ParsedInput::Nothing => Ok(()),
             command if lacks_password(&command) => {
@@ -278,6 +289,7 @@ impl Session {
                     let status = self.transfers.status(&self.view).filter(|_| is_accepted);
                     return status.map_or(Ok(()), |status| printer::print(&one_line(&status)));
                 }
+
                 self.prepare_for(&command);
                 self.submit(line)?;
                 if self.is_editing() {
@@ -318,6 +330,7 @@ impl Session {
             self.view.act(Action::SetDraft(text));
             self.view.act(Action::Submit);
         }
+
         // This also ends an edit that the view refused.
         self.view.act(Action::CancelComposerMode);
         Ok(())
@@ -334,6 +347,7 @@ impl Session {
         if self.view.is_confirming() {
             return printer::print("To cancel, type no.");
         }
+
         // The view keeps a refused line for editing, which is not possible here.
         self.view.act(Action::SetDraft(String::new()));
         match self.view.snapshot(&Viewport::default()).active {
@@ -364,6 +378,7 @@ impl Session {
         if loaded >= request.count || snapshot.connection != ConnectionState::Connected {
             return false;
         }
+
         // A page that added nothing is not requested again.
         if active.history == HistoryState::Unloaded
             && request.loaded.replace(loaded) != Some(loaded)
@@ -383,6 +398,7 @@ impl Session {
         if self.load_history(&snapshot) || self.view.load_details(&snapshot, &self.notifications) {
             return Ok(());
         }
+
         let history = self.history.take().map(|request| request.count);
         let mut notifications = std::mem::take(&mut self.notifications);
         notifications.iter_mut().for_each(|notification| self.view.label_author(notification));
@@ -394,6 +410,7 @@ impl Session {
         for line in lines {
             printer::print(&line)?;
         }
+
         // After a jump, reporting the last entry would load page after page up to the newest.
         let is_in_past = |active: &ActiveConversation| {
             self.transcript.is_jumping || (active.has_unloaded_newer && active.focus.is_some())

@@ -95,6 +95,7 @@ const COMPOSER_ROWS: usize = 8;
 pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     let mut options = args.options(Answers::Anywhere, REQUEST_TIMEOUT)?;
     options.direct = Direct::Take;
+
     // These would raise the count of Activity, and no screen here lists them.
     let excluded = [Capability::Plans, Capability::Reports];
     let mut view = ViewSession::start_with_all_except(cluster, options, &excluded).await?;
@@ -103,6 +104,7 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     let zone = LocalZone::system();
     let name = zone.0.iana_name().unwrap_or_default().to_owned();
     view.act(Action::Attention(AttentionAction::SetTimeZone(name, zone.offsets(now_ms()))));
+
     let mut signals = Signals::new()?;
     let tty = Tty::enter()?;
     let keys = platform::tty::events();
@@ -114,6 +116,7 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     if !theme.names.is_empty() && theme.links == HyperlinkMode::Osc8 {
         write_raw(platform::background::QUERY)?;
     }
+
     let mut session = TerminalApp {
         view,
         tty,
@@ -149,9 +152,11 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
         transfers: Transfers::default(),
         command_target: None,
     };
+
     let ended = session.run(keys, &mut signals).await;
     let TerminalApp { view, tty, .. } = session;
     drop(tty);
+
     let (unanswered, saved) = view.unacknowledged();
     view.close().await;
     match ended? {
@@ -232,6 +237,7 @@ impl TerminalApp {
                 self.draw()?;
                 due = RedrawUrgency::Tick;
             }
+
             let wait = if due == RedrawUrgency::Soon { FRAME_INTERVAL } else { TICK };
             let mut at = self.drawn_at + wait;
             if let Some(goes_at) = self.quit_deadline {
@@ -242,6 +248,7 @@ impl TerminalApp {
                     at = at.min(goes_at);
                 }
             }
+
             let transfers_due = self.transfers.due(&self.view);
             tokio::select! { biased;
                 signal = signals.next() => match signal {
@@ -295,10 +302,12 @@ impl TerminalApp {
             0 => format!("Urgent: {title}"),
             _ => format!("Urgent, not acknowledged: {title}"),
         };
+
         // Someone who has taken over a duty is paged for messages that left no mark in their sidebar.
         if notification.is_urgent && active != Some(notification.conversation) {
             self.view.show_info(format!("{title}: {}", notification.text));
         }
+
         let notification = platform::notifications::Alert {
             is_urgent: notification.is_urgent,
             conv: notification.conversation,
@@ -352,6 +361,7 @@ impl TerminalApp {
     fn draw(&mut self) -> Result<(), Trouble> {
         let focus = self.focus_tracker.on_time(Instant::now());
         self.set_focus(focus);
+
         // An update may have changed the draft.
         self.sync_draft();
         self.sync_thread();
@@ -360,6 +370,7 @@ impl TerminalApp {
             self.area = area;
             self.terminal.resize(area)?;
         }
+
         let mut screen = self.scrolled_snapshot(area.height.into());
         if let Some(cleared) = self.cleared.filter(|_| self.scroll_position.is_none()) {
             cleared.hide(&mut screen);
@@ -367,10 +378,12 @@ impl TerminalApp {
         if let Some(title) = self.notifier.title(&screen.conversations) {
             write_raw(&title)?;
         }
+
         if let Some(switcher) = &mut self.switcher {
             switcher.update_conversations(&screen.conversations);
             switcher.update_directory(&self.view.account().directory.rooms);
         }
+
         let switcher = self.switcher.as_ref().map(state::SwitcherView::of);
         let switcher = switcher.or_else(|| self.picker.as_ref().map(EmojiPicker::view));
         let emoji = input::emoji::completions(&self.editor);
@@ -379,6 +392,7 @@ impl TerminalApp {
             && screen.active.as_ref().is_some_and(|active| active.unread == 0);
         let active = screen.active.as_ref().map(|active| active.id);
         let list_from = self.list_from.filter(|(conv, _)| Some(*conv) == active);
+
         let activity = open_panel(&screen).map(|panel| self.activity.sync(panel));
         let own = UiState {
             composer: self.composer_layout(&screen),
@@ -398,6 +412,7 @@ impl TerminalApp {
             transfers: self.transfers.status(&self.view),
             help: self.help.as_ref(),
         };
+
         let mut drawn = FrameLayout::default();
         self.terminal.backend_mut().write_all(BEGIN_FRAME)?;
         self.terminal.draw(|frame| {
@@ -406,6 +421,7 @@ impl TerminalApp {
                 frame.set_cursor_position((x, y));
             }
         })?;
+
         self.terminal.backend_mut().write_all(END_FRAME)?;
         std::io::Write::flush(self.terminal.backend_mut())?;
         if let UnreadPosition::Here(entry) = drawn.unread {
@@ -414,6 +430,7 @@ impl TerminalApp {
         if let Some(help) = &mut self.help {
             help.at = drawn.help_at;
         }
+
         self.drawn = drawn;
         self.drawn_at = Instant::now();
         self.report_visible(&screen);
@@ -429,6 +446,7 @@ impl TerminalApp {
         }
         let Some(active) = &screen.active else { return };
         let first = active.entries.first().map(|entry| entry.id);
+
         // On a cleared screen, the older entries are already loaded.
         if first.is_some() && first == self.drawn.highest && active.history != HistoryState::Loaded
         {

@@ -90,6 +90,7 @@ impl Transfers {
         if self.queued.len() >= QUEUED_MAX {
             return Err("Too many files are waiting to be sent. Try again in a moment.".into());
         }
+
         let file = LocalFile::open(&path)?;
         let to = view.take_destination().map_err(|error| format!("Not sent: {error}"))?;
         view.act(Action::CheckUpload(file.size));
@@ -113,6 +114,7 @@ impl Transfers {
         let destination =
             Destination::create(paths::whole(path).as_deref(), &name, Overwrite::Never)
                 .map_err(|error| format!("Not saved: {error}. Use /save with another path."))?;
+
         let ticket = match (file.state, file.ticket.clone()) {
             (FileStatus::Stored | FileStatus::Replicated, Some(ticket)) => ticket,
             (FileStatus::Uploading, _) => return Err(format!("{name} is still being uploaded.")),
@@ -126,6 +128,7 @@ impl Transfers {
         if self.downloads.len() >= QUEUED_MAX {
             return Err("Too many files are being saved. Try again in a moment.".into());
         }
+
         let servers = view.file_servers();
         let task = Task::spawn(|progress| async move {
             let sink = destination.writer()?;
@@ -180,6 +183,7 @@ impl Transfers {
                 view.act(Action::ReportUpload(upload.id, report));
             }
         }
+
         self.downloads.retain_mut(|download| {
             match download.task.result() {
                 None => return true,
@@ -209,6 +213,7 @@ impl Transfers {
                 None
             }
         };
+
         let Some(result) = result else { return };
         match (self.queued.pop_front(), result) {
             (Some(file), Ok(source)) => {
@@ -231,6 +236,7 @@ impl Transfers {
         let Some(source) = self.sources.get(&upload.hash) else {
             return Some(UploadReport::Failed("chatty was restarted".into()));
         };
+
         let mut running =
             running.filter(|transfer| transfer.ticket == ticket).unwrap_or_else(|| {
                 // Like a message, it waits for the servers for as long as the session lasts.
@@ -243,6 +249,7 @@ impl Transfers {
                     );
                 RunningUpload { ticket, task }
             });
+
         match running.task.result() {
             Some(Ok(_)) => Some(UploadReport::Replicated),
             Some(Err(failure)) => Some(UploadReport::Failed(failure.to_string())),

@@ -94,6 +94,7 @@ pub(crate) fn check_active(
         Inactivity::RefusedByProvider => bug!(RefusedUsersWebhookPosts),
         Inactivity::Suspended | Inactivity::LacksFactor | Inactivity::SignOnExpired => false,
     };
+
     // An external member could read the app's rooms with its token.
     let is_inactive = |(user, _)| {
         check_active(replicated, now_ms, user, Scope::Webhook).is_err()
@@ -106,6 +107,7 @@ pub(crate) fn check_active(
         );
         return Err((ErrorReason::Forbidden, reason));
     }
+
     let mut states =
         Inactivity::ALL.into_iter().filter(|state| state.stops(scope) && !is_ignored(*state));
     states.try_for_each(|state| state.check(replicated, now_ms, account))
@@ -140,6 +142,7 @@ pub(crate) fn suspension(state: &ReplicatedState, now_ms: u64, account: AccountI
             "your access has ended; ask an administrator to extend it"
         ));
     }
+
     let (term, reason, _) = state.get(registers::suspension(account))?;
     let duration = match term {
         Term::Over => return None,
@@ -149,6 +152,7 @@ pub(crate) fn suspension(state: &ReplicatedState, now_ms: u64, account: AccountI
     if owner(state) == Some(account) || bug!(SuspendedStays) {
         return None;
     }
+
     let reason = if reason.is_empty() { String::new() } else { format!(": {reason}") };
     Some(match duration {
         Some(duration) => text!(

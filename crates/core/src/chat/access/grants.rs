@@ -24,6 +24,7 @@ pub(crate) fn is_admitted(state: &ReplicatedState, room: RoomId, account: Accoun
     let Some(Written { by, key, .. }) = state.written(registers::admission(room, account)) else {
         return false;
     };
+
     let lasts = || {
         let grantor = Grantor::new(state, by, key);
         moderates(state, room, by)
@@ -31,6 +32,7 @@ pub(crate) fn is_admitted(state: &ReplicatedState, room: RoomId, account: Accoun
             && grantor.was_never_suspended()
             && grantor.stayed_moderator(room)
     };
+
     // Users admit themselves by using a link.
     members::has_unused_admission(state, room, account)
         && (by == account || lasts() || bug!(AdmissionOutlastsRole))
@@ -88,16 +90,19 @@ impl<'a> Grantor<'a> {
         let never_stepped_down =
             !is_founder || self.is_unchanged(registers::stepped_down(room).raw());
         let kept_identity = state.joined_by_identity(room, account) <= Some(granted);
+
         // Outside a private room, moderators and the owner have no permissions in it.
         let kept_access = self.is_unchanged(RegisterKey::Member(room, account))
             && kept_identity
             && (state.is_member(room, account) || is_policy_unchanged);
+
         // Nobody can kick the founder, or kick the owner from a public room: they may come and go.
         let stayed_founder = is_founder
             && kept_identity
             && self.is_unchanged(registers::founder(room).raw())
             && self.is_unchanged(RegisterKey::Role(room, account))
             && state.founder_deletion(room) <= Some(granted);
+
         let stayed_open = RoomRules::of(state, room).door == Door::Open && is_policy_unchanged;
         let stayed_administered = stayed_open
             && is_public(state, room)

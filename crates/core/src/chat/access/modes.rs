@@ -29,6 +29,7 @@ pub(super) fn check(
     if permission == Permission::Find {
         return Ok(());
     }
+
     if !state.is_member(room, account) {
         if is_banned_by_mask(state, room, account) && !bug!(MaskIgnored) {
             return Err(Denied::MaskBanned);
@@ -46,6 +47,7 @@ pub(super) fn check(
     {
         return Err(Denied::Silenced);
     }
+
     if permission == Permission::SetTopic
         && modes::is_topic_locked(state, room)
         && level() < AccessLevel::Op
@@ -68,6 +70,7 @@ pub(crate) fn check_entry(
     {
         return Ok(());
     }
+
     // Hashes are compared in constant time.
     let hash = |key: &str| blake3::hash(key.as_bytes());
     if modes::key(state, room).is_some_and(|key| hash(&key) != hash(presented)) {

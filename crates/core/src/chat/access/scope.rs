@@ -109,6 +109,7 @@ impl Credential {
         if self.login.is_none() {
             return if account.is_of_visitor() { Scope::Visitor } else { Scope::Guest };
         }
+
         match self.device_scope(state, account) {
             DeviceScope::Full if self.is_of_guest(account) => Scope::Guest,
             DeviceScope::Full => Scope::Login,

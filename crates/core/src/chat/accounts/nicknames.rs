@@ -133,6 +133,7 @@ impl NickIndex {
                 let before = before.map_or(Hlc::default(), |before| before.hlc);
                 self.used.remove(&(before, account));
                 self.freed.remove(&account);
+
                 match registers::guest_usage(account).decode(value) {
                     Some(GuestUsage::Now) => {
                         self.used.insert((key.hlc, account));
@@ -201,6 +202,7 @@ impl NickIndex {
             names.iter().map(|name| all.holder_of(name)).collect()
         };
         let held = holders(self);
+
         for (name, claim) in before {
             if let Some(claims) = self.claims.get_mut(&name) {
                 claims.remove(&claim);
@@ -209,9 +211,11 @@ impl NickIndex {
                 }
             }
         }
+
         for (name, claim) in now {
             self.claims.entry(name).or_default().insert(claim, account);
         }
+
         let mut renamed = BTreeSet::from([account]);
         for (before, now) in held.into_iter().zip(holders(self)) {
             if before != now {
@@ -296,6 +300,7 @@ impl ReplicatedState {
         {
             return Some(deleted);
         }
+
         let holder = self.names.holder_of(&name);
         let mut claims = self.names.claims.get(&name)?.values().copied();
         claims.find(|account| Some(*account) != holder && suffix(*account) == end)
@@ -339,6 +344,7 @@ impl ReplicatedState {
         if name.contains('~') {
             return self.account(name).into_iter().collect();
         }
+
         let claims = self.names.claims.get(&fold(name)).into_iter().flat_map(SmallMap::iter);
         let registered = claims.take_while(|((kind, _), _)| *kind == ClaimKind::Registered);
         let mut accounts = Vec::new();

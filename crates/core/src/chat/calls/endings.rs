@@ -66,6 +66,7 @@ impl Endings {
         let Some(message) = event.identity().filter(|_| event.message_kind() == Kind::Call) else {
             return;
         };
+
         self.latest.retain(|_, call| now < call.active_at + IDLE_LASTS);
         let latest = self.latest.get(&message.room);
         let is_newest = latest.is_none_or(|call| call.message.mid < message.mid);
@@ -100,10 +101,12 @@ pub(super) fn record(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64) {
     for call in endings.replaced.drain(..) {
         write(chat, node, now, now_ms, &call);
     }
+
     endings.latest.retain(|_, call| {
         let is_recent = now_ms < call.message.mid.unix_ms().saturating_add(STARTS_WITHIN_MS);
         now.time < call.active_at + IDLE_LASTS && (call.stage != Stage::Announced || is_recent)
     });
+
     for (room, call) in &mut endings.latest {
         let participants = chat.calls.present(*room).count();
         let routes = || {
@@ -113,15 +116,18 @@ pub(super) fn record(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64) {
         if participants > 0 || matches!(call.stage, Stage::Running { .. }) {
             call.active_at = now.time;
         }
+
         if std::mem::replace(&mut call.is_together, participants > 1) || participants > 1 {
             let start_ms = call.together_ms.as_ref().map_or(now_ms, |span| *span.start());
             call.together_ms = Some(start_ms..=now_ms);
         }
+
         if participants > 0 {
             let is_here = routes().any(|route| matches!(route, Route::Here(Some(_))));
             call.stage = Stage::Running { is_here };
             continue;
         }
+
         let have_all_left =
             routes().next().is_some() && routes().all(|route| !matches!(route, Route::Lost(_)));
         let (stage, is_due) = match call.stage {
@@ -148,6 +154,7 @@ fn write(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64, call: &Followe
     {
         return;
     }
+
     let (ending, rank) = match &call.together_ms {
         None if call.is_declined => (Ending::Declined, 2),
         None => (Ending::Unanswered, 1),
@@ -159,6 +166,7 @@ fn write(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64, call: &Followe
     let text = ending.added_to(&call.text);
     let mid = Mid::new(call.message.mid.bits().saturating_add(rank));
     let edit = (call.message, AnnotationKind::Edit { text, salt: chat.salts.next() });
+
     // After a failure, the announcement only lacks its ending.
     _ = chat.append_annotation(node, now, Hlc::default(), (author, mid), edit, |_| Vec::new());
 }

@@ -76,6 +76,7 @@ fn describe(
             .then(|| seat.site.as_ref().map(ToString::to_string).unwrap_or_default());
         listed
     };
+
     Some(Call::new(
         room,
         started_ms,
@@ -93,6 +94,7 @@ pub(super) fn send_changes(chat: &mut Chat, node: &mut Node, now_ms: u64) {
     if std::mem::replace(&mut chat.calls.is_shown_disabled, !is_enabled) == is_enabled {
         send(chat, node, chat.calls.watchers.iter().copied().collect(), Vec::new());
     }
+
     let calls =
         chat.calls.table.iter().filter_map(|(room, seats)| describe(chat, node, *room, seats));
     let current: BTreeMap<_, _> =
@@ -112,6 +114,7 @@ pub(super) fn send_changes(chat: &mut Chat, node: &mut Node, now_ms: u64) {
         );
         chat.calls.shown.insert(room, (call, sessions));
     }
+
     for (room, (_, informed)) in before {
         send(
             chat,

@@ -23,6 +23,7 @@ pub(super) fn derive(
         needed.extend(own.receives());
         plan.connections.insert(connection.id, own);
     }
+
     for (&room, seats) in &calls.table {
         let routes: BTreeMap<_, _> =
             streams(room, seats).map(|(stream, _, route)| (stream, route)).collect();
@@ -41,6 +42,7 @@ pub(super) fn derive(
                 }
             }
         }
+
         for &link in &calls.links {
             let wanted = routes
                 .iter()
@@ -91,6 +93,7 @@ fn connection_plan(calls: &Calls, connection: &Connection) -> ConnectionPlan {
         plan.voices = vec![echo];
         return plan;
     };
+
     let Some(seats) = calls.table.get(room) else { return plan };
     let viewing = connection.viewing;
     let camera = if viewing.is_large { Track::LargeCamera } else { Track::SmallCamera };
@@ -99,6 +102,7 @@ fn connection_plan(calls: &Calls, connection: &Connection) -> ConnectionPlan {
         .chain(viewing.cameras.map(|account| (account, camera)));
     let server_names: Vec<_> = server_names.collect();
     plan.videos = vec![None; server_names.len()];
+
     for (stream, seat, _) in streams(*room, seats) {
         if seat.account == own.account {
             plan.sends.extend(
@@ -138,6 +142,7 @@ impl Calls {
         let plan = &self.plan;
         let seats =
             self.table.iter().flat_map(|(room, seats)| seats.values().map(|entry| (*room, entry)));
+
         let describe = |(room, (seat, route)): (RoomId, &(Seat, Route))| {
             let streams = Track::ALL
                 .map(|track| StreamId::voice(room, seat.account, seat.joined_ms).with(track));

@@ -101,10 +101,12 @@ impl Calls {
         else {
             return;
         };
+
         let connecting: BTreeSet<AccountId> = postcard::from_bytes(rest).unwrap_or_default();
         for seat in &mut announcement.seats {
             seat.is_connecting = connecting.contains(&seat.account);
         }
+
         if announcement.seats.is_empty() {
             self.received.remove(&(event.room, *link));
         } else {
@@ -186,6 +188,7 @@ pub(super) fn table(chat: &Chat, node: &Node, now: Time, now_ms: u64) -> Table {
         {
             continue;
         }
+
         let can_speak = seat.can_speak && (is_allowed(Permission::Say) || bug!(ReadOnlySpeaks));
         let sending = if can_speak { seat.sending } else { Sending::default() };
         table

@@ -25,6 +25,7 @@ fn check_available(context: &RequestContext<'_>) -> Result<(), Refusal> {
             text!("calls-disabled", "calls are turned off in this chat"),
         ));
     }
+
     if !context.calls().has_capacity_for(context.id) {
         let reason = text!(
             "limit-calls",
@@ -74,6 +75,7 @@ impl FeatureHandler for JoinCall {
                 text!("call-full", "a call can have up to {max} people", max = PARTICIPANTS_MAX),
             ));
         }
+
         if self.resumes_ms.is_some() && calls.is_on_other_device(self.room, account, self.device) {
             let moved = CallConnection::new(self.attempt, Err(CallEnd::Moved));
             context.send_update(&moved);

@@ -82,6 +82,7 @@ pub(crate) fn check(
     {
         return Ok(());
     }
+
     let written_ms = |about| {
         state.written_by(&RegisterKey::Feature(feature, room, about)).map_or(0, |key| key.hlc.ms())
     };
@@ -95,6 +96,7 @@ pub(crate) fn check(
             ended += usize::from(by == requester || room != RoomId::cluster());
         }
     }
+
     if ended >= ENDED_MAX {
         return Err(too_many_changes(ENDED_MAX));
     }

@@ -191,12 +191,14 @@ fn check_capacity(
         {
             continue;
         }
+
         all += 1;
         if stored.creator == context.account() {
             own += 1;
             good += usize::from(is_active);
         }
     }
+
     let reason = if good >= ACTIVE_PER_ACCOUNT_MAX {
         text!(
             "limit-active-invitations",
@@ -254,12 +256,14 @@ pub(crate) fn create(
     if !list::pay_scan(context) {
         return Ok(());
     }
+
     check_capacity(context, audience)?;
     let Invite { room, until_ms, people: users } = *request;
     let terms = Invitation { room, until_ms, people: users, lets_in: audience };
     let id = id(&context.new_secret(), context.token_key())?;
     prepare(context, id)?;
     context.change(registers::invitation(id), &(terms, Trailing::of(context.login())))?;
+
     // The register is not on disk yet. It will be newer than everything that is.
     let stored = StoredInvitation {
         id,
@@ -355,6 +359,7 @@ impl FeatureHandler for UseInvitation {
         if let Some(link) = claim::PersonalLink::find(context, &self.secret) {
             return link.offer(context);
         }
+
         let id = id(&self.secret, context.token_key())?;
         let account = context.account();
         let invitation = Invitation::find(context.state(), id, &context.unreachable())?;
@@ -362,6 +367,7 @@ impl FeatureHandler for UseInvitation {
         if is_first {
             invitation.check(context.clock_ms(), context.invitations().uses(id))?;
         }
+
         let room = match invitation.room {
             Some(room) => Some((room, context.name_of(room)?)),
             None => None,
@@ -372,6 +378,7 @@ impl FeatureHandler for UseInvitation {
             Validator::new(context.state(), context.clock_ms())
                 .check(id, InvitationAudience::Accounts)?;
         }
+
         if let Some((room, _)) = room {
             check_not_banned(context, id, room)?;
             let state = context.state();
@@ -382,15 +389,18 @@ impl FeatureHandler for UseInvitation {
                 context.authorize(room, Permission::Join)?;
             }
         }
+
         // Written last, because the server may crash in between.
         if is_first {
             context.change(registers::invitation_use(id, account), &())?;
             context.record_invitation_use(id);
         }
+
         let Some((_, name)) = room else {
             context.done();
             return Ok(());
         };
+
         context.open(name);
         Ok(())
     }

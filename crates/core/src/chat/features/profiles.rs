@@ -35,6 +35,7 @@ pub(super) fn changed(context: &mut CommitContext<'_>) {
         CUSTOM_EMOJI => context.people_watchers().emoji_changed(),
         _ => context.people_watchers().profile_changed(account),
     }
+
     if let Some(holder) = context.state().identity_holder(account) {
         context.people_watchers().profile_changed(holder);
     }

@@ -136,6 +136,7 @@ impl RequestContext<'_> {
         if self.actor().scope == Scope::PostingBot {
             return Err((ErrorReason::Forbidden, super::posting_only()));
         }
+
         let (room, name) = self.resolve_room(room_ref)?;
         match self.check_access_of(self.account(), room, Permission::Read) {
             Ok(()) => Ok(Readable(room)),

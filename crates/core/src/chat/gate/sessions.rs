@@ -50,6 +50,7 @@ impl Chat {
         let (Some(login), None) = (credential.login, credential.api_token) else {
             return Ok(credential);
         };
+
         let record = state.active_device(account, login.device);
         let recorded = record.filter(|(_, device)| device.password == login.password);
         let known_ms = credential.device.known_ms;
@@ -65,9 +66,11 @@ impl Chat {
                     && (state.generation(account).is_some() || credential.is_of_guest(account))
             }
         };
+
         if is_lost && !bug!(UnrecordedLoginWorks) {
             return Err((ErrorReason::BadToken, Cause::LoginNotRecorded.text()));
         }
+
         let known_ms = recorded.map_or(known_ms, |(at, _)| now_ms.max(at.ms()));
         let device = DeviceClaims::new(credential.device_scope(state, account), known_ms);
         Ok(Credential { device, ..credential })

@@ -33,11 +33,13 @@ fn row<R>(name: &str, access: Access<R>) -> [String; 4] {
         | Needs::Filtered(permission) => format!("Can {}", permission.description()),
         Needs::Rule(text, _) => text.into(),
     };
+
     let (actions, separator) = match access.audit {
         Audit::None => (&[][..], ""),
         Audit::One(actions) => (actions, " or "),
         Audit::Each(actions) => (actions, ", "),
     };
+
     [
         format!("`{}`", name.rsplit(':').next().unwrap().trim()),
         scopes.map(|(_, name)| *name).collect::<Vec<_>>().join(", "),
@@ -79,6 +81,7 @@ fn reference_lists_what_an_inactive_account_can_do() {
         "API tokens",
         "Webhooks",
     ]);
+
     for state in Inactivity::ALL {
         let name = match state {
             Inactivity::Deleted => "Is deleted",
@@ -109,6 +112,7 @@ fn reference_lists_what_each_kind_of_account_can_be() {
         "Has a voice",
         "Is alerted through a user group",
     ]);
+
     let abilities = [
         Ability::LogIn,
         Ability::BeAddedToRoom,
@@ -116,6 +120,7 @@ fn reference_lists_what_each_kind_of_account_can_be() {
         Ability::HaveVoice,
         Ability::BePaged,
     ];
+
     for (name, kind) in [
         ("Member", AccountKind::Member),
         ("External member", AccountKind::External),

@@ -123,6 +123,7 @@ impl HistoryCache {
         if self.reading.contains_key(&room) {
             return false;
         }
+
         // A queued room must complete its load, which notifies those waiting for it.
         if messages == 0 && !self.queued.contains(&room) {
             self.hold(room, RoomHistory { words: self.words.last(), ..RoomHistory::default() });
@@ -180,6 +181,7 @@ impl HistoryCache {
         if !self.held.contains_key(&room) && !self.reading.contains_key(&room) {
             return;
         }
+
         let timeline_entry = Line { origin: entry.log.origin, event: entry.event.clone() };
         let read = || summarize(&timeline_entry, &self.words);
         let summary =
@@ -190,6 +192,7 @@ impl HistoryCache {
             Outcome::Alias { of } => Some(HistoryChange::Alias(of, timeline_entry.key())),
             Outcome::Expired | Outcome::Deleted | Outcome::NoMessage => None,
         };
+
         let Some(news) = news else { return };
         if let Some(reading) = self.reading.get_mut(&room) {
             if reading.changes.len() < PENDING_CHANGES_MAX {
@@ -260,6 +263,7 @@ impl HistoryCache {
         else {
             return false;
         };
+
         tail.words = words;
         tail.capacity = self.depth(room);
         let is_consistent = !is_stale && news.into_iter().all(|news| tail.apply(news));
@@ -277,6 +281,7 @@ impl HistoryCache {
         assert!(self.deep.len() <= DEEP_MAX, "rooms of which more is held over their bound");
         assert_eq!(self.order.len(), self.held.len(), "each room held has its turn to go");
         assert_eq!(self.queue.len(), self.queued.len(), "each room is queued once");
+
         for tail in self.held.values() {
             let max = MESSAGES_MAX.max(tail.capacity);
             assert!(tail.messages.len() <= max, "lines of a room over their bound");
@@ -326,6 +331,7 @@ impl Chat {
             }
             _ => RoomHistory::default(),
         };
+
         if self.tails.finish_load(room, tail) {
             self.resolve_marks(node, now, room);
             self.on_history_loaded(node, now, room);

@@ -118,6 +118,7 @@ impl Positions {
         if before.is_none() && self.buffered.len() >= BUFFERED_MAX {
             return false;
         }
+
         let due = before
             .filter(|buffered| !buffered.is_written)
             .map_or(due, |buffered| buffered.due.min(due));
@@ -179,6 +180,7 @@ pub(crate) fn save(
         chat.ephemeral_outbox.push(event(key, &position));
     }
     let is_shared = !node.links.is_empty();
+
     // Without a cursor nothing is replayed, whereas an old one only makes messages repeat.
     let due = if key.kind == DEVICE_CURSOR && !(is_shared && key.stored(&chat.state).is_some()) {
         now.time
@@ -207,6 +209,7 @@ pub(crate) fn on_remote(
     {
         return None;
     }
+
     chat.positions.hold(key, position, staggered_deadline(node, now, Duration::MAX));
     Some((key, time_ms))
 }

@@ -122,6 +122,7 @@ impl ReadMarkers {
         }
         let mut held =
             self.take(marker).unwrap_or(BufferedMarker { read: ReadState::default(), state, at });
+
         // Further reading does not postpone the write.
         held.at = if held.state == MarkerState::Written { at } else { at.min(held.at) };
         held.state = state;
@@ -237,6 +238,7 @@ impl Chat {
                 rooms.entry(*room).or_default().push(*key);
             }
         }
+
         for (room, keys) in rooms {
             self.mark_room(node, now, (account, room), &keys);
         }
@@ -250,6 +252,7 @@ impl Chat {
         if !self.tails.want(room, messages) && self.marks.defer_until_loaded(room, account, last) {
             return;
         }
+
         let long_ago = Hlc::at_ms(node.clock.client_time_ms(now).saturating_sub(LATE_MS));
         let tail = self.tails.get(room);
         let mut read = tail.map_or_else(ReadState::default, |tail| tail.upto(last, long_ago));
@@ -259,11 +262,13 @@ impl Chat {
         if read.difference(&announced).is_empty() {
             return;
         }
+
         let is_news = !read.difference(&known).is_empty();
         // The server that sent the rest may have died before reaching all the others.
         read.merge(&known);
         let read = read.difference(&announced);
         self.ephemeral_outbox.push(read_event(marker, &read));
+
         let at = self.marks.write_at(node, now);
         if !self.marks.hold(marker, &read, MarkerState::Announced, at) && node.writable().is_ok() {
             write(node, now, &self.state, marker, &read);
@@ -288,6 +293,7 @@ impl Chat {
         if read.len() > LOGS_MAX || read.difference(&known).is_empty() {
             return;
         }
+
         let at = self.marks.write_at(node, now);
         if self.marks.hold(marker, &read, MarkerState::Received, at) {
             self.changed_for(now, event.account, event.room);
@@ -311,6 +317,7 @@ impl Chat {
             if held.state == MarkerState::Written || read.is_empty() {
                 continue;
             }
+
             write(node, now, &self.state, marker, &read);
             let state = MarkerState::Written;
             let at = now.time + HOLD_FOR;

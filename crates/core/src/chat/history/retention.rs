@@ -114,6 +114,7 @@ impl RetentionState {
                 broadcast.held_by(*link).filter(|(log, _)| !broadcast.is_forked(*log)).collect();
             (peer.slot.clone(), events.without_imports())
         });
+
         let held: BTreeMap<_, _> = held.collect();
         let awaited = std::mem::take(&mut self.awaited);
         let is_caught_up = node.members().is_quorum(|server| {
@@ -122,6 +123,7 @@ impl RetentionState {
                 || targets.any(|events| broadcast.durable().covers_all(events))
         });
         self.is_postponed = !is_caught_up && node.has_quorum() && node.refuses_writes().is_none();
+
         if self.is_postponed {
             self.awaited = held;
             self.check_at = now.time + CATCH_UP_CHECK;
@@ -152,6 +154,7 @@ impl Chat {
             {
                 self.set_cutoff(node, now, AUDIT_ROOM, cutoff_ms, 0);
             }
+
             self.free_names(node, now);
             clear_deleted_rooms(self, node, now);
             clear_expired_statuses(self, node, now);
@@ -201,12 +204,14 @@ impl Chat {
             if cutoffs.get(&room).is_some_and(|held| *held >= ms) {
                 continue;
             }
+
             if node.broadcast.replicated_upto(event.log) >= event.seq {
                 cutoffs.insert(room, ms);
             } else {
                 waiting = true;
             }
         }
+
         if cutoffs != *self.retention.cutoffs {
             if self.retention.sweeping {
                 waiting = true; // another sweep follows the one that is under way
@@ -249,6 +254,7 @@ impl Chat {
             if keep.is_for_ever() || !self.is_cutoff_setter(node, now, room) {
                 continue;
             }
+
             let Retention { age_ms, messages } = keep;
             if age_ms > 0 {
                 let now_ms = node.clock.client_time_ms(now);
@@ -260,6 +266,7 @@ impl Chat {
                 // Advance the cutoff in steps of a fraction of the age, not for every message.
                 self.set_cutoff(node, now, room, cutoff, age_ms / 64);
             }
+
             // Allow some slack above the message limit.
             if messages > 0
                 && self.state.sum(room).messages > messages.saturating_add(messages / 16)
@@ -323,6 +330,7 @@ impl Chat {
             hasher.update(server_name.as_str().as_bytes());
             first_eight(&hasher.finalize())
         };
+
         node.has_quorum()
             && !node.is_departing()
             && !node.clock.is_fenced()
@@ -340,6 +348,7 @@ impl Chat {
         if ms <= self.state.cutoff_ms(room).saturating_add(step_ms) {
             return;
         }
+
         if let Err(error) = write_cutoff(node, now, room, ms) {
             node.log(Severity::Error, error.into());
         }
@@ -393,6 +402,7 @@ fn clear_expired_statuses(chat: &mut Chat, node: &mut Node, now: Now) {
     if !node.unreachable().is_empty() || bug!(StatusOutlastsPurge) {
         return;
     }
+
     let now_ms = node.clock.client_time_ms(now);
     let is_expired = |(room, about, value, by): &(RoomId, u128, &[u8], AccountId)| {
         *about == u128::from(STATUS_FIELD)
@@ -402,6 +412,7 @@ fn clear_expired_statuses(chat: &mut Chat, node: &mut Node, now: Now) {
                 .is_some_and(|ms| ms <= now_ms)
             && chat.is_cutoff_setter(node, now, *room)
     };
+
     let expired = chat.state.features_everywhere(registers::PROFILE).filter(is_expired);
     for user in expired.map(|(.., by)| by).collect::<Vec<_>>() {
         let by = Author::without_session(user);
@@ -432,12 +443,14 @@ fn clear_deleted_rooms(chat: &mut Chat, node: &mut Node, now: Now) {
         if has_section(&chat.state, room) {
             changes.push(chat.write_change(node, now, by, registers::section(room), &""));
         }
+
         let mut writes: Vec<_> =
             changes.into_iter().map(|change| change.map_err(|(_, reason)| reason)).collect();
         if had_topic && let Some(old) = chat.state.written_by(&RegisterKey::Topic(room)) {
             let empty = Body::Topic(Topic { nick: String::new(), text: String::new() });
             writes.push(node.append(now, old.hlc, (room, nobody, Mid::new(0)), &empty));
         }
+
         for write in writes {
             match write {
                 Ok(key) => chat.erase_when_replicated(now, key.event()),

@@ -126,6 +126,7 @@ impl ImportedMessage {
         if self.reactions.len() > REACTIONS_MAX {
             return Err(format!("it has more than {REACTIONS_MAX} reactions"));
         }
+
         self.reactions.iter().try_for_each(|(.., emoji)| check_reaction(emoji))?;
         self.extras.file.iter().try_for_each(|file| file.validate())?;
         check_text(&self.full_text())
@@ -170,6 +171,7 @@ impl ImportedMessage {
                 EditTrailer { extensions: self.extensions.content(), ..EditTrailer::default() };
             change.value.extend(trailer.encode(usize::MAX));
         }
+
         let body = change.encode();
         let hlc = self.timestamp();
         let wall_ms = mid.unix_ms();

@@ -133,6 +133,7 @@ impl Importer<'_> {
         if state.identity(identity).is_some() || state.is_account_deleted(identity) {
             return Ok(false);
         }
+
         let invalid =
             |reason| ImportError::Refused(format!("can't import user {:?}: {reason}", user.id));
         validate_nick(&user.name).map_err(invalid)?;
@@ -161,6 +162,7 @@ impl Importer<'_> {
         if state.is_deleted(id) {
             return without_members(RoomOutcome::Skipped("the room was deleted".into()));
         }
+
         let is_public = RoomRules::of(state, id).door == Door::Open;
         let was_chosen = state.has(registers::join_policy(id));
         let is_public_there = room.kind == ImportedRoomKind::Public;
@@ -169,6 +171,7 @@ impl Importer<'_> {
                        it private and import again";
             return without_members(RoomOutcome::Skipped(reason.into()));
         }
+
         let pending = self.chat.sessions.uncommitted.importing.get(&id);
         let outcome = match (state.name(id), pending) {
             (None, Some(name)) => return without_members(RoomOutcome::Exists(name.clone())),
@@ -183,6 +186,7 @@ impl Importer<'_> {
             room.members.iter().map(|user| AccountId::imported(self.source, &user.id)).collect();
         state.imported_members(id).iter().for_each(|known| _ = members.remove(known));
         preview.memberships += members.len();
+
         if !members.is_empty() {
             let total = state.imported_membership_count() + preview.memberships;
             check_limit(total, MEMBERSHIPS_MAX, "imported room memberships")?;
@@ -205,6 +209,7 @@ impl Importer<'_> {
             );
             return Err(ImportError::Refused(reason));
         }
+
         let name = self.candidate_names(room, id).find(|name| self.is_free(name, preview));
         let taken = || format!("can't import room {:?}: too many rooms have its name", room.id);
         let name = name.ok_or_else(|| ImportError::Refused(taken()))?;
@@ -226,6 +231,7 @@ impl Importer<'_> {
         } else {
             room.name.clone()
         };
+
         let wanted = composed(&wanted);
         let unchanged = (!is_direct && is_valid(&wanted)).then(|| wanted.clone());
         let key = &self.node.config.token_key;
@@ -282,6 +288,7 @@ pub(crate) fn import_room(
     let RoomPlan { outcome, members } =
         Importer { chat, node, now, source }.plan_room(room, &mut ImportPreview::default())?;
     let id = RoomId::imported(source, &room.id);
+
     // Until every server is upgraded, it stays an ordinary private room.
     let lacks_mark = room.kind == ImportedRoomKind::Direct
         && !matches!(outcome, RoomOutcome::Skipped(_))
@@ -290,13 +297,16 @@ pub(crate) fn import_room(
     if lacks_mark || !members.is_empty() || matches!(outcome, RoomOutcome::Created(_)) {
         check_ready(node)?;
     }
+
     for list in members.chunks(MEMBERS_PER_EVENT) {
         let about = first_sixteen(&blake3::hash(&to_bytes(&list)));
         write(chat, node, now, NOBODY, registers::imported_members(id, about), &list.to_vec())?;
     }
+
     if lacks_mark {
         write(chat, node, now, NOBODY, registers::imported_direct(id), &true)?;
     }
+
     let RoomOutcome::Created(name) = &outcome else { return Ok(outcome) };
     let is_public = room.kind == ImportedRoomKind::Public;
     write(chat, node, now, NOBODY, registers::imported_public(id), &is_public)?;
@@ -304,6 +314,7 @@ pub(crate) fn import_room(
         let topic = shortened(&room.topic, TOPIC_BYTES_MAX);
         write(chat, node, now, NOBODY, registers::imported_topic(id), &topic)?;
     }
+
     // A room's creator can join it, so one who had left it must not get it back.
     let is_member = |owner: &&String| {
         room.members.iter().any(|member| member.id == **owner) || bug!(DepartedOwnerReads)

@@ -102,10 +102,12 @@ pub(crate) fn import_user(
     if user.is_external && !chat.state.has(mark) && node.check_feature(ADMITS_EXTERNAL).is_ok() {
         write(chat, node, now, identity, mark, &())?;
     }
+
     // First, so that a deactivated user is never taken for an active one.
     if !chat.state.is_account_deleted(identity) && node.check_feature(IDENTITY_CONTACT).is_ok() {
         write_profile(chat, node, now, identity, user)?;
     }
+
     if is_new {
         let profile = IdentityProfileFields {
             name: user.name.clone(),
@@ -133,6 +135,7 @@ fn write_profile(
     if contact != stored {
         write(chat, node, now, identity, registers::identity_contact(identity), &contact)?;
     }
+
     for (field, value) in user.fields() {
         if let Some(value) = value.filter(|value| !value.is_empty())
             && !chat.state.has(registers::profile_text(identity, field))
@@ -140,6 +143,7 @@ fn write_profile(
             write(chat, node, now, identity, registers::profile_text(identity, field), &value)?;
         }
     }
+
     if let Some(image) = user.photo.as_deref().filter(|image| check_image(image).is_ok())
         && !chat.state.has(registers::photo(identity))
     {

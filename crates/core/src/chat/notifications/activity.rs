@@ -82,6 +82,7 @@ pub(super) fn query(
             Membership { joined, read_upto: joined.max(read.since()), seen: read.to_vector() },
         ))
     };
+
     let memberships = match room {
         Some(room) => membership(room).into_iter().collect(),
         None => state
@@ -90,11 +91,13 @@ pub(super) fn query(
             .filter_map(membership)
             .collect(),
     };
+
     let blocked =
         settings_of(state, account).settings.into_iter().filter_map(|setting| match setting {
             Setting::Ignored(other) => Some(other),
             Setting::Muted(_) | Setting::Word(_) => None,
         });
+
     let first_use = first_use(state).unwrap_or(Key::MAX);
     Query::Activity(Arc::new(ActivityQuery {
         account,
@@ -150,6 +153,7 @@ pub(crate) fn write_flags(
     if flags.is_empty() {
         return Ok(None);
     }
+
     Chat::check_writable(node, RequestId(0))?;
     begin_using(chat, node, now)?;
     let mut last = None;

@@ -37,6 +37,7 @@ pub(super) fn describe(
     if event.trailing_fields().manner == Manner::Done && event.message_kind() == Kind::Text {
         summary = format!("{name} {summary}").into();
     }
+
     let title = if event.room.is_conversation() {
         let others =
             group_members(state, event.room, reader).into_iter().flat_map(|group| group.others);

@@ -207,11 +207,13 @@ impl Emails {
         if !is_due(self.next_deadline()) {
             return;
         }
+
         // It may still lack deletions, read markers, and the record of another server's email.
         if !self.readiness.is_ready(node, bug!(EmailWhileBehind)) {
             self.held_until = now.time + RECHECK_DELAY;
             return;
         }
+
         while is_due(self.next_deadline()) {
             if !is_due(self.next_letter()) {
                 self.check_next(context, node, now);
@@ -229,6 +231,7 @@ impl Emails {
         let Some(web_address) = context.listeners.main_web_address().filter(|_| is_enabled) else {
             return;
         };
+
         let Draft { to, language, content, identity } = draft;
         self.last_id += 1;
         self.in_flight.insert(self.last_id, (job, failures));
@@ -263,6 +266,7 @@ impl Emails {
             }
             return None;
         }
+
         let retry = retry_delay(failures).filter(|_| outcome == EmailOutcome::Failed);
         match (job, retry.map(|delay| now.time + delay)) {
             (Job::Letter(letter), Some(due)) if self.letters.len() < LETTERS_MAX => {

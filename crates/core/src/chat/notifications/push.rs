@@ -236,6 +236,7 @@ impl Pushes {
         {
             return false;
         }
+
         self.last_id += 1;
         let id = PushId(self.last_id);
         let message = Identity::of_change(AccountId::new(0), Mid::default());
@@ -272,6 +273,7 @@ impl Pushes {
         if left > 0 {
             self.account_tasks.insert(account, left);
         }
+
         let Some(message) = self.messages.get_mut(&task.message) else { return };
         message.tasks -= 1;
         if message.tasks == 0 {
@@ -283,6 +285,7 @@ impl Pushes {
         assert!(self.messages.len() <= MESSAGES_MAX, "messages to push exceed their limit");
         assert!(self.scheduled.len() + self.in_flight.len() <= TASKS_MAX, "too many pushes");
         assert!(self.in_flight.len() <= IN_FLIGHT_MAX, "too many pushes are being sent");
+
         let tasks = || self.scheduled.iter().map(|(_, task)| task).chain(self.in_flight.values());
         let live = tasks().filter(|task| self.messages.contains_key(&task.message)).count();
         let counted: usize = self.messages.values().map(|message| message.tasks).sum();
@@ -334,15 +337,18 @@ impl Pushes {
                 self.on_new_message(context, node, now, &line, committed);
                 continue;
             }
+
             if let Some(pending) = self.messages.get_mut(&message)
                 && pending.keys.len() < KEYS_MAX
             {
                 pending.keys.push(line.key());
             }
+
             if matches!(outcome, Outcome::Moved { .. }) {
                 self.reminders.moved(&message, line);
             }
         }
+
         self.open_alerts.on_persisted(context.state, now.time, batch, committed);
         let Pushes { messages, reminders, alerts, .. } = self;
         for (message, annotations) in committed.annotated.iter().filter(|_| !bug!(PushDeleted)) {
@@ -352,6 +358,7 @@ impl Pushes {
                 pending.entry = pending.entry.refreshed(annotations);
             }
         }
+
         reminders.refresh(now.time, &committed.annotated);
         reminders.plan_load(context.state, now.time);
         alerts.refresh(&committed.annotated);
@@ -368,12 +375,14 @@ impl Pushes {
     ) {
         let message = Message::new(line);
         let now_ms = node.clock.client_time_ms(now);
+
         // An alert pages instead. It notifies others only as any message does.
         let is_alert = line.event.is_alert();
         let is_urgent = message.details.attention.is_urgent() && !is_alert;
         if message.is_too_old(now_ms, Medium::Push, is_urgent) {
             return;
         }
+
         let root = message.details.reply.map(|reply| reply.root.in_room(line.event.room));
         let followers = root.and_then(|root| committed.thread_followers.get(&root));
         let mut followers = followers.cloned().unwrap_or_default();
@@ -381,11 +390,13 @@ impl Pushes {
         if !is_alert {
             self.queue_alert(context, now_ms, &message, &followers, 0);
         }
+
         // A message that arrives late joins the round that other servers may have pushed already.
         let round = reminders::round_at(now_ms, line.key());
         if is_urgent {
             self.reminders.track(node, now, line.clone(), round);
         }
+
         if self.settings.is_some() && !self.interests.is_empty() {
             let accounts = self.interests.candidates(context.state, &message, &followers);
             let recipients =
@@ -435,6 +446,7 @@ impl Pushes {
             if is_flooded || (bug!(PushOnlyFirst) && !delay.is_zero()) {
                 continue;
             }
+
             // A server that catches up must not push what the others saw before the subscription.
             let due_ms = recipient
                 .plan
@@ -548,6 +560,7 @@ impl Pushes {
         if let Some(effects) = self.on_page_sent(node, now, id, outcome) {
             return effects;
         }
+
         let Some(task) = self.in_flight.remove(&id) else { return Vec::new() };
         let now_ms = node.clock.client_time_ms(now);
         let Task {
@@ -560,6 +573,7 @@ impl Pushes {
                 effects.push(Effect::Broadcast(notice.to_event(account)));
             }
         };
+
         let mut retry = None;
         match outcome {
             PushOutcome::Accepted => match (task.recipient.plan, round) {
@@ -598,6 +612,7 @@ impl Pushes {
             }
             _ => {}
         }
+
         match retry.filter(|delay| delay.as_millis() <= AGE_MAX_MS.into()) {
             Some(delay) => {
                 let task = Task { failures: task.failures + 1, ..task };

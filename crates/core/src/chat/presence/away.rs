@@ -70,6 +70,7 @@ impl AwayStatuses {
         if self.of(account).is_none() && reason.is_none() {
             return None;
         }
+
         let since_ms = match self.0.get(account) {
             // A status repeated after a failover keeps its original start time.
             Some((since_ms, status)) if status.reason == reason => since_ms,

@@ -36,6 +36,7 @@ impl PresenceIndex {
         if *reporters > 0 {
             return;
         }
+
         accounts.remove(&account);
         if accounts.is_empty() {
             self.reporters.remove(&room);

@@ -432,6 +432,7 @@ const _: () = {
     assert!(AUDIT == audit::AUDIT);
     assert!(PHOTO == image::PHOTO && CUSTOM_EMOJI == image::CUSTOM_EMOJI);
     assert!(DELETED_ACCOUNT == deleted_accounts::DELETED_ACCOUNT);
+
     assert!(matches!(
         deleted_accounts::PERSONAL_FEATURES,
         [

@@ -54,6 +54,7 @@ pub(crate) fn run(chat: &mut Chat, node: &mut Node, now: Now, due: &FoundPlans) 
             revisit_ms = revisit_ms.into_iter().chain([later_ms]).min();
         }
     }
+
     let Notifiers { pushes, context, .. } = Notifiers::of(chat);
     for (position, account, message) in &due.reminders {
         if let Some(line) = due.lines.iter().find(|line| line.identity() == Some(*message)) {
@@ -70,10 +71,12 @@ fn handle_due(chat: &mut Chat, node: &mut Node, now: Now, plan: &FoundScheduled)
     let message = plan.message;
     let is_of_site =
         |name| members.site(name) == plan.content.site.as_ref() || bug!(ScheduledAtEverySite);
+
     // Any server takes over from a site that was removed.
     if !is_of_site(&members.me) && members.all.iter().any(|server| is_of_site(&server.name)) {
         return Some(now_ms + WAIT_MAX_MS);
     }
+
     let own = push::rank_score(message.account, &members.me);
     let before = node
         .local_links()
@@ -83,6 +86,7 @@ fn handle_due(chat: &mut Chat, node: &mut Node, now: Now, plan: &FoundScheduled)
     if now_ms < turn_ms {
         return Some(turn_ms);
     }
+
     let failure = match check_author(chat, now_ms, plan) {
         _ if now_ms > message.mid.unix_ms() + LATE_MAX_MS => NotSent::Late,
         Err((ErrorReason::NotReady, _)) => return Some(now_ms + TURN_MS),
@@ -94,6 +98,7 @@ fn handle_due(chat: &mut Chat, node: &mut Node, now: Now, plan: &FoundScheduled)
             Some(Err(_)) => return Some(now_ms + TURN_MS),
         },
     };
+
     let written = activity::write_flags(
         chat,
         node,
@@ -161,6 +166,7 @@ fn send(
     if !extras.is_empty() {
         chat.begin_using_annotations(node, now, author)?;
     }
+
     Draft { to, author, body: &body, extras: &extras }.append(chat, node, now, mid)?;
     previews::request(chat, node, plan.message, &plan.content.text, mid);
     Ok(())
@@ -173,6 +179,7 @@ fn unsent_line(chat: &Chat, plan: &FoundScheduled) -> Line {
     let body = body(chat, plan);
     let mut details = MessageDetails::default();
     details.extensions = Extensions::marking(plan.content.extensions.mark());
+
     let trailing_fields =
         TrailingFields { manner: Manner::of(&plan.content.text).0, ..TrailingFields::default() };
     let event = Event {

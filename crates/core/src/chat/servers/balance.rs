@@ -97,6 +97,7 @@ impl Balance {
         let own = u64::from(mine.clients);
         let servers = others.len() as u64 + 1;
         let all = others.iter().map(|(_, clients)| clients).sum::<u64>() + own;
+
         // Scaled by the number of servers to avoid rounding the mean.
         let own_scaled = own * servers;
         let beyond = EXCESS_TOLERATED * servers;
@@ -109,6 +110,7 @@ impl Balance {
                 return BalanceStep::Idle;
             }
         }
+
         let moves = *self.moving.get_or_insert(0);
         let mean = all.div_ceil(servers);
         let excess = own.saturating_sub(mean);
@@ -119,11 +121,13 @@ impl Balance {
         if self.step_at > now {
             return BalanceStep::Idle;
         }
+
         self.step_at = now + STEP;
         // Each server above the mean fills a share of each deficit below it. All servers compute
         // from the same numbers.
         let above: u64 = others.iter().map(|(_, clients)| clients.saturating_sub(mean)).sum();
         others.retain(|(_, clients)| clients * servers < all);
+
         let share = |clients: u64| ((mean - clients) * excess).div_ceil(above + excess);
         let mut left: Vec<(u64, LinkId)> =
             others.iter().map(|(link, clients)| (share(*clients), *link)).collect();
@@ -147,6 +151,7 @@ impl Balance {
         if self.cooldowns.len() >= COOLDOWNS_MAX {
             self.cooldowns.retain(|_, at| now.since(*at) < MOVE_COOLDOWN);
         }
+
         let fits = self.cooldowns.len() < COOLDOWNS_MAX;
         if fits {
             self.cooldowns.insert(account, now);

@@ -74,20 +74,24 @@ pub(crate) fn advance(chat: &mut Chat, node: &mut Node, now: Time) {
         }
         chat.servers_changed();
     }
+
     let members = node.members().all.len();
     if std::mem::replace(&mut chat.handover.members, members) != members && chat.handover.has_sites
     {
         chat.servers_changed();
     }
+
     let is_leaving =
         !matches!(node.membership.status(), MemberStatus::Member(stage) if stage != Stage::Leaving);
     if !is_leaving && chat.handover.drained_at.take().is_some() {
         node.set_departure(None);
         chat.broadcast_load(node);
     }
+
     if chat.handover.step_at.is_some_and(|at| now < at) {
         return;
     }
+
     let is_done = !is_leaving || depart(chat, node, now);
     request_reconnect(chat, node, now, if is_leaving { LEAVING_GROUP } else { GROUP });
     chat.handover.step_at = (!is_done || !chat.handover.outdated.is_empty()).then_some(now + STEP);

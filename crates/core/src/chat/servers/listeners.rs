@@ -69,6 +69,7 @@ impl Listeners {
             }
             origins.push(origin);
         }
+
         // Without TLS, a server is only reachable from its own machine.
         if origins.iter().any(|origin| origin.starts_with("https://")) {
             origins.retain(|origin| origin.starts_with("https://"));
@@ -88,6 +89,7 @@ impl Listeners {
         if self.web.is_empty() && !self.tcp.contains_key(me) {
             return None;
         }
+
         let tcp = self.tcp.get(me).map_or(&[][..], Vec::as_slice);
         let payload = crate::types::to_bytes(&(tcp, self.web_address(me)));
         Some(RawEphemeral {

@@ -35,6 +35,7 @@ impl Readiness {
         } else {
             false
         };
+
         ((has_caught_up && node.state() == ServerState::Ready) || may_be_behind)
             && node.writable().is_ok()
             && broadcast.durable().upto(node.own_log()) >= self.written

@@ -58,18 +58,21 @@ impl SiteBatch {
                 }
             }
         }
+
         let entries = self.presence.len() + self.markers.len() + self.events.len();
         if entries == 0
             || entries < ENTRIES_MAX && now < *self.due.get_or_insert(now + SITE_PING_PERIOD)
         {
             return;
         }
+
         let Self { presence, markers, events, .. } = std::mem::take(self);
         let links: Vec<_> =
             node.links.keys().copied().filter(|link| node.broadcast.is_remote(*link)).collect();
         if links.is_empty() {
             return;
         }
+
         let (here, gone): (Vec<_>, Vec<_>) =
             presence.keys().partition(|key| presence.get(key) == Some(&true));
         for update in updates(&here, &gone, false) {

@@ -121,6 +121,7 @@ impl AddressBanIndex {
                 self.0.remove(&(room, from));
             }
         }
+
         if let Some(from) = address_of(now) {
             self.0.entry((room, from)).or_default().insert(account);
         }

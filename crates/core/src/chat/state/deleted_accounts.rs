@@ -74,6 +74,7 @@ impl ReplicatedState {
             let personal = RegisterKey::all_of(feature, RoomId::own(account));
             self.registers.extract_if(personal, |_, _| true).for_each(drop);
         }
+
         let mut rooms: BTreeSet<RoomId> = self.memberships(account).collect();
         rooms.iter().for_each(|room| self.reindex_member(*room, account));
         self.set_visitor(account, None);
@@ -108,6 +109,7 @@ impl ReplicatedState {
         if current.is_some_and(|heir| heir.account == account) {
             return self.choose_heir(room).then_some(room);
         }
+
         // Only this user has changed, so a large room need not be scanned.
         let candidate = self.candidate(room, account, self.founder_deletion(room)?)?;
         let wins = current.is_none_or(|heir| candidate < heir);
@@ -135,12 +137,14 @@ impl ReplicatedState {
         if !self.is_member(room, account) || joined > deletion || bug!(RoomsOrphaned) {
             return None;
         }
+
         // An external member who becomes a full member later must not displace the heir.
         if !self.can_hold_role(account)
             || self.winner(&registers::external(account).raw()) > Some(deletion)
         {
             return None;
         }
+
         let was_moderator = self.role(room, account) == Rank::Op
             && self.winner(&RegisterKey::Role(room, account)) < Some(deletion);
         let precedence = if members::is_quiet(self, room, account) {

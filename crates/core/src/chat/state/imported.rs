@@ -140,9 +140,11 @@ impl ReplicatedState {
             held.entry(previous).or_default().remove(&identity);
             held.extract_if(previous..=previous, |_, left| left.is_empty()).for_each(drop);
         }
+
         if let Some(holder) = holder {
             held.entry(holder).or_default().insert(identity, key);
         }
+
         previous.into_iter().chain(holder).for_each(|who| self.reindex_profile(who));
         for room in self.identity_rooms(identity).collect::<Vec<_>>() {
             previous.into_iter().chain(holder).for_each(|who| self.reindex_member(room, who));

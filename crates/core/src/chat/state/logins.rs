@@ -117,6 +117,7 @@ impl ReplicatedState {
         let password = self
             .stored_password(account)
             .map(|password| Generation { id: password.event, since: password.set_at });
+
         CredentialChanges {
             password: password.unwrap_or_default(),
             factor: factor.unwrap_or_default(),

@@ -73,6 +73,7 @@ pub(crate) fn is_matched(
     if masks.peek().is_none() {
         return false;
     }
+
     let nick = state.display_name(account);
     let host = mask::host(account);
     masks.any(|(_, stored)| {

@@ -95,6 +95,7 @@ impl ReplicatedState {
         if is_there && !self.room_names.changed.contains_key(&released) {
             return Some(released); // the common case
         }
+
         self.resolve_at(name, NOW).or_else(|| {
             let (name, end) = name.rsplit_once('~')?;
             let claims = self.claims(&fold(name), NOW);
@@ -181,6 +182,7 @@ impl ReplicatedState {
         if self.find(name).is_some_and(was_there) {
             return None;
         }
+
         let deleted = claims.iter().filter_map(|claim| match claim.holds {
             ClaimState::Deleted(at, _) if at.hlc > opened => Some((at, claim.room)),
             _ => None,
@@ -193,6 +195,7 @@ impl ReplicatedState {
         if about != DELETED && !is_name(about) {
             return BTreeSet::new();
         }
+
         if about == DELETED {
             for account in self.members(room).into_iter().collect::<Vec<_>>() {
                 self.reindex_member(room, account);
@@ -209,6 +212,7 @@ impl ReplicatedState {
             self.room_names.deleted_names.extend(names.iter().cloned());
             self.room_names.shared.insert(room);
         }
+
         let mut rooms = BTreeSet::from([room]);
         for name in names {
             // This room's claim to the name may affect another room's name.
@@ -218,6 +222,7 @@ impl ReplicatedState {
             if named.len() > 1 {
                 self.room_names.shared.extend(&named);
             }
+
             rooms.extend(named);
             if RoomId::public(&name) != room {
                 self.room_names.by_name.insert((name, room));
@@ -232,6 +237,7 @@ impl ReplicatedState {
         let Some(Register::Room { name, .. }) = self.registers.get(&RegisterKey::Room(room)) else {
             return false;
         };
+
         let now = self.last_name(room);
         let otherwise = (now.as_ref() != Some(name)).then_some(now);
         let before = self.room_names.changed.remove(&room);
@@ -261,6 +267,7 @@ impl ReplicatedState {
         if has_name && self.deletion_at(released, at_ms).is_none() {
             return Some(released);
         }
+
         let claims = self.claims(&fold(name), at_ms);
         let now = claims.iter().filter(|claim| claim.holds == ClaimState::Current);
         let last = claims.iter().max_by_key(|claim| claim.since);
@@ -302,6 +309,7 @@ impl ReplicatedState {
                 }
                 _ => None,
             });
+
         let mut names = vec![(*key, name.as_str())];
         names.extend(given);
         names.sort_unstable();

@@ -33,6 +33,7 @@ impl RoomRulesSource for ReplicatedState {
         let is_private =
             room.is_group() && !self.was_imported_public(room) && !bug!(GroupsBeginOpen);
         let mut join_policy = if is_private { Door::Invited } else { Door::Open };
+
         let mut listing = None;
         let mut writers = Writers::All;
         for (about, value, _) in self.features(ROOM, room) {
@@ -53,6 +54,7 @@ impl RoomRulesSource for ReplicatedState {
                 _ => {}
             }
         }
+
         let default_listing =
             if join_policy == Door::Open { Listing::Listed } else { Listing::Hidden };
         RoomRules { door: join_policy, listing: listing.unwrap_or(default_listing), writers }

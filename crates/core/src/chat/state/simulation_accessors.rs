@@ -15,6 +15,7 @@ impl ReplicatedState {
         for rooms in rest.directs.values_mut() {
             rooms.retain(|room| !empty(room));
         }
+
         rest.directs.retain(|_, rooms| !rooms.is_empty());
         let is_direct = |key: &&RegisterKey| matches!(key, RegisterKey::Direct(_));
         rest.conversations = rest.registers.keys().filter(is_direct).count();

@@ -122,6 +122,7 @@ impl ReplicatedState {
             }
             (None, _) => {}
         }
+
         self.names.on_visitor_change(account, &before, &after);
         for visit in before.visits.iter().chain(&after.visits) {
             self.reindex_member(visit.room, account);

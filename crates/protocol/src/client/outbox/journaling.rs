@@ -91,6 +91,7 @@ impl Outbox {
             extras: journal.extras(theirs),
             ..OutboxMessage::new(nth, Ticket::restored(nth), at, message.level)
         };
+
         match message.mid {
             Some(mid) => {
                 queued.maybe_accepted = true;

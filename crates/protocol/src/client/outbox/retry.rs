@@ -41,6 +41,7 @@ impl Outbox {
         if self.retained.contains_key(&mid) {
             self.unsent.insert(mid);
         }
+
         // The following messages are rejected too, so shrink the window only once.
         if self.paused_until.is_none() {
             self.window = (self.window / 2).max(1);

@@ -90,6 +90,7 @@ impl NotificationPreferences {
             let offsets = self.time_zone.offsets.iter().map(|(from_ms, _)| *from_ms);
             daily.chain(offsets).chain([self.paused_until_ms]).filter(|ms| ms > at).min()
         };
+
         let from_ms = unix_ms.max(self.paused_until_ms);
         let is_quiet = self.is_quiet(unix_ms);
         std::iter::successors(Some(from_ms), next)

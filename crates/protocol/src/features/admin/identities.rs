@@ -97,6 +97,7 @@ impl FeatureUpdate for IdentityList {
         if update.number != Self::NUMBER {
             return None;
         }
+
         let (mut list, trailer) = postcard::take_from_bytes::<Self>(&update.what).ok()?;
         let trailer: Vec<IdentityDetails> = postcard::from_bytes(trailer).unwrap_or_default();
         for (identity, details) in list.identities.iter_mut().zip(trailer) {

@@ -110,6 +110,7 @@ impl InvitationInfo {
             Some(room) => text!("invitation-to-room", "by {creator} to {room}", creator, room),
             None => text!("invitation-to-private-room", "by {creator} to a private room", creator),
         };
+
         if self.admits_newcomers {
             text!("invitation-summary", "{origin}, {used} of {people} used", origin, used, people)
         } else {

@@ -63,6 +63,7 @@ impl RevokeInvitations {
         if let Ok(id) = text.parse() {
             return Ok(Self::Id(id));
         }
+
         let secret = match parts(text) {
             Some((_, LinkPurpose::Own, _)) => {
                 return Err(text!(
@@ -77,6 +78,7 @@ impl RevokeInvitations {
         if secret.bytes().is_some_and(|bytes| bytes.len() == SECRET_BYTES) {
             return Ok(Self::Link(secret));
         }
+
         Err(text!(
             "revoke-not-an-invitation",
             "That is not an invitation. Use an ID from the list, or paste the whole link."

@@ -43,6 +43,7 @@ impl FeatureUpdate for ConversationsUpdate {
         }
         let known = postcard::take_from_bytes::<(Vec<Conversation>, Vec<RoomId>)>(&update.what);
         let ((conversations, gone), more) = known.ok()?;
+
         // An older server ends here.
         let more = postcard::from_bytes::<(Vec<ReadUpto>, Vec<RoomId>)>(more);
         let (read_upto, later) = more.unwrap_or_default();

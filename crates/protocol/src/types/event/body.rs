@@ -265,6 +265,7 @@ impl TrailingFields {
         let Ok((mut mentions, rest)) = postcard::take_from_bytes::<Vec<AccountId>>(bytes) else {
             return Self::default();
         };
+
         mentions.truncate(MENTIONS_MAX + GROUP_MENTIONS_MAX);
         let (mut access, rest) =
             postcard::take_from_bytes::<Vec<EventId>>(rest).unwrap_or_default();

@@ -15,6 +15,7 @@ pub(super) fn of(text: &str) -> String {
     for range in code_and_urls(text) {
         mask.get_mut(range).unwrap_or_default().fill(WORD);
     }
+
     // Only whole characters are replaced.
     let text = String::from_utf8(mask.clone()).unwrap_or_default();
     let mut at = 0;
@@ -30,6 +31,7 @@ pub(super) fn of(text: &str) -> String {
             ),
             _ => false,
         };
+
         if is_inert {
             mask[at..end].fill(INERT);
         }

@@ -55,6 +55,7 @@ fn cells<'a>(line: &Line<'a>) -> Option<Vec<&'a str>> {
         }
     }
     cells.push(line.text.get(start..)?);
+
     // There may be an empty cell on either side.
     ((2..=COLUMNS_MAX + 2).contains(&cells.len()) && !line.text.contains('\n')).then_some(cells)
 }

@@ -197,9 +197,11 @@ impl Event {
             (details.file, rest) = postcard::take_from_bytes(rest)
                 .map_or((None, &[][..]), |(file, rest)| (Some(file), rest));
         }
+
         if let [TAGS_START, additions @ ..] = rest {
             details.decode_additions(additions);
         }
+
         let text = details.caption(text);
         if let Some(Annotations { edit: Some(edit), .. }) = &mut details.annotations {
             text.clone_into(&mut edit.text);

@@ -43,6 +43,7 @@ impl Tokens {
                 is_in_token = tokens.push(first.to_ascii_lowercase(), &source, is_in_token);
                 continue;
             }
+
             for folded in fold(&text[source.clone()]) {
                 is_in_token = tokens.push(folded, &source, is_in_token);
             }
@@ -59,6 +60,7 @@ impl Tokens {
         if !is_retained {
             return false;
         }
+
         let start = self.folded.len();
         self.folded.push(c);
         let end = self.folded.len();

@@ -11,6 +11,7 @@ pub fn decode_text(bytes: Vec<u8>) -> Result<String, String> {
         [0xfe, 0xff, ref rest @ ..] => return utf16(rest, u16::from_be_bytes),
         _ => String::from_utf8(bytes),
     };
+
     let (text, wrong_from) = match text {
         // Nobody types a NUL: this is UTF-16 without a byte order mark.
         Ok(text) => match text.find('\0') {

@@ -48,6 +48,7 @@ pub fn check_direction(name: &str) -> Result<(), Text> {
     if !name.chars().any(is_letter) {
         return Ok(());
     }
+
     let has = |digit: fn(char) -> bool| name.chars().any(digit);
     let has_both_digits =
         has(|c| c.is_ascii_digit()) && has(|c| matches!(c, '\u{660}'..='\u{669}'));

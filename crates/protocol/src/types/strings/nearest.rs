@@ -4,6 +4,7 @@
 pub fn nearest<'a>(typed: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     let letters = |name: &str| name.to_lowercase().chars().collect::<Vec<char>>();
     let typed = letters(typed);
+
     // Allow one typo, plus one for every four letters.
     let near = 1 + typed.len() / 4;
     let distances = names.filter_map(|name| {

@@ -71,6 +71,7 @@ impl Matcher for Search<'_> {
             if self.looks == STEPS_MAX || self.found.len() == FOUND_MAX {
                 return None;
             }
+
             self.looks += 1;
             begun.extend(folded(c));
             let from: (Bound<&str>, Bound<&str>) = (Bound::Included(&begun), Bound::Unbounded);
@@ -78,6 +79,7 @@ impl Matcher for Search<'_> {
             if !word.starts_with(&begun) {
                 return None;
             }
+
             if *word == begun && !word_continues(c, text[at + c.len_utf8()..].chars()) {
                 self.found.insert(*number);
             }

@@ -83,6 +83,7 @@ impl Matcher for &MentionMatcher {
                 let Some(next) = self.next.get(&(index, letter)) else { return found };
                 index = *next;
             }
+
             let end = at + c.len_utf8();
             if let Some(mentioned) = self.ends.get(&index)
                 && !word_continues(c, text[end..].chars())

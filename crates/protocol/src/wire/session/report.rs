@@ -106,6 +106,7 @@ impl Report {
             messages: room.messages,
             digest: format!("{:016x}", room.digest),
         };
+
         let vector = status.vector.iter().map(|(log, upto)| (log.origin.to_string(), upto));
         Self {
             disk: status.disk.to_string(),

@@ -27,6 +27,7 @@ pub fn validate_text(text: &str) -> Result<(), Text> {
     if text.is_empty() {
         return Err(text!("text-empty", "the text is empty"));
     }
+
     if text.len() > TEXT_BYTES_MAX {
         return Err(text!(
             "text-too-long",
@@ -52,6 +53,7 @@ pub fn validate_room(name: &str) -> Result<(), Text> {
     if chars == 0 {
         return Err(text!("room-name-empty", "the room name is empty"));
     }
+
     if chars > ROOM_CHARS_MAX {
         return Err(text!(
             "room-name-too-long",
@@ -60,6 +62,7 @@ pub fn validate_room(name: &str) -> Result<(), Text> {
             max = ROOM_CHARS_MAX
         ));
     }
+
     if let Some(mark) = name.chars().next().filter(|c| matches!(c, '#' | '@' | '/' | '-')) {
         let rest = &name[mark.len_utf8()..];
         if mark == '@' {
@@ -70,6 +73,7 @@ pub fn validate_room(name: &str) -> Result<(), Text> {
                 name
             ));
         }
+
         return Err(text!(
             "room-name-bad-start",
             "a room name can't start with '{mark}'; try {rest:?}",
@@ -114,6 +118,7 @@ pub fn validate_nick(nick: &str) -> Result<(), Text> {
     if chars == 0 {
         return Err(text!("nick-empty", "the nick is empty"));
     }
+
     if chars > NICK_CHARS_MAX {
         return Err(text!(
             "nick-too-long",
@@ -122,6 +127,7 @@ pub fn validate_nick(nick: &str) -> Result<(), Text> {
             max = NICK_CHARS_MAX
         ));
     }
+
     if nick.contains('~') {
         return Err(text!(
             "nick-has-tilde",

@@ -81,6 +81,7 @@ impl FileLedger {
                 .get(known.partition_point(|range| range.last < *key))
                 .is_some_and(|range| range.first <= *key)
         };
+
         let mut keys = self
             .own
             .whole
@@ -109,6 +110,7 @@ impl FileLedger {
             receiving,
             ..Default::default()
         }));
+
         if !self.unannounced_fetches.is_empty() && now >= self.fetch_report_at {
             self.fetch_report_at = now + FETCH_REPORT_GAP;
             let fetches: Vec<_> =

@@ -21,6 +21,7 @@ impl Broadcast {
         else {
             return false;
         };
+
         let (is_whole, is_rolled_back) = if disk == self.server() {
             (self.files.is_whole(key), self.disk_health() == DiskHealth::RolledBack)
         } else {

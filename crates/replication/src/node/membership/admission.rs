@@ -66,6 +66,7 @@ impl Membership {
         if !signed.is_signed(&state.key, peer.server) && !bug!(RosterUnverified) {
             return Err("a roster that this cluster's authority did not sign".into());
         }
+
         // A roster doesn't say which side has a majority.
         let sides = Side::new(&state.view, self.me.server, false).zip(Side::new(
             &signed.view,
@@ -78,6 +79,7 @@ impl Membership {
             sides.into_iter().for_each(|(ours, theirs)| self.add_rival(ours, theirs));
             return Err(message);
         }
+
         if let Some((ours, theirs)) = sides
             && (ours.outlasts(theirs) || theirs.outlasts(ours))
         {
@@ -90,6 +92,7 @@ impl Membership {
         if was_removed(ours, peer.server, peer.generation) {
             return Ok(());
         }
+
         self.unadopted.remove(&peer.server);
         self.learn(broadcast, now, &signed.view);
         let has_our_removal =
@@ -117,10 +120,12 @@ impl Membership {
                  `chatty-server join` on its machine."
             ));
         }
+
         if roster.member(self.me.server).is_none() && self.state == self.saved {
             // Its hellos are enough to pass on the roster.
             return Err(format!("{} has been removed from this cluster", self.me.slot));
         }
+
         // A server with a fixed list would go on counting by that list.
         let is_outdated = |voters: &BTreeSet<ServerName>| {
             (*voters != roster.voters || roster.next_voters.is_some()) && !bug!(FixedListTrusted)

@@ -135,6 +135,7 @@ impl Membership {
         let is_busy = roster.next_voters.is_some() || accepted.is_some();
         let silent_joiner = self.silent_joiner(now, roster);
         let abandoned = accepted.filter(|_| now.since(self.changing.voted_at) >= TAKEOVER_AFTER);
+
         let next = if let Some(next_voters) = &roster.next_voters {
             self.close_or_revert(broadcast, now, roster, next_voters)
         } else if me.stage == Stage::Joining {
@@ -148,6 +149,7 @@ impl Membership {
         if let Some(next) = next.or(abandoned) {
             self.propose(broadcast, now, next);
         }
+
         if is_busy || me.stage == Stage::Joining || self.voting.is_proposing() {
             self.schedule_check(now);
         } else if !self.changing.joiners.is_empty() {
@@ -178,6 +180,7 @@ impl Membership {
                     .durable()
                     .covers_all(&self.marks.events(broadcast, |holder| holder == voter))
         };
+
         let has_caught_up = roster.members.iter().any(|member| has_mark_of(member.disk))
             && broadcast.claimed_by_relied().without_imports().ahead_of(broadcast.durable())
                 <= PROMOTION_LAG_MAX
@@ -187,6 +190,7 @@ impl Membership {
         {
             return None;
         }
+
         let mut next = roster.clone();
         if roster.voters.len() < VOTERS_MAX && self.may_vote(self.me.server) {
             let voters = roster.voters.iter().chain([&self.me.slot]);
@@ -220,11 +224,13 @@ impl Membership {
             }
             false => !counts(disk),
         };
+
         let awaited = roster.members.iter().filter(|member| is_awaited(member.disk));
         let awaited: Vec<ServerName> = awaited.map(|member| member.name.clone()).collect();
         if !has_majorities || !awaited.is_empty() {
             return Awaited::Marks(awaited);
         }
+
         let marked = self.marks.events(broadcast, |_| !bug!(ClosedBeforeCopying));
         let missing = marked.iter().map(|(log, upto)| {
             let copied = reached_by_majority(next_voters, |name| broadcast.on_disk_of(name, log));
@@ -255,6 +261,7 @@ impl Membership {
         if missing < progress.0 {
             *progress = (missing, now);
         }
+
         let takes_over = roster.is_voter(self.me.server) && now.since(*since) >= TAKEOVER_AFTER;
         let is_stalled = now.since(progress.1) >= STALL_LIMIT && !bug!(NeverReverted);
         let mut next = Roster { next_voters: None, ..roster.clone() };

@@ -86,6 +86,7 @@ impl Membership {
         if self.marks.files.pending.is_empty() {
             return;
         }
+
         // Until then, a message that this server lacks may still arrive.
         let has_all_events =
             broadcast.durable().covers_all(&self.marks.events(broadcast, |_| true))

@@ -99,12 +99,14 @@ impl Membership {
     pub(super) fn send_marks(&mut self, broadcast: &mut Broadcast) {
         let Some(roster) = self.settled_roster() else { return };
         let has_joiner = roster.members.iter().any(|member| member.stage == Stage::Joining);
+
         // A leaving server marks last, so that everything that it ever accepted is copied.
         let is_leaving = self.status() == MemberStatus::Member(Stage::Leaving);
         let is_done = self.changing.has_handed_over && broadcast.is_own_log_durable();
         if roster.next_voters.is_none() && !has_joiner || is_leaving && !is_done {
             return;
         }
+
         let is_healthy = broadcast.is_healthy();
         let forked = broadcast.forked_logs();
         let is_current = |own: &ServerMark| own.is_healthy == is_healthy && own.forked == forked;
@@ -116,6 +118,7 @@ impl Membership {
             self.marks.files.add(broadcast.files.whole_on(None));
             self.marks.sent.clear();
         }
+
         for link in self.peers.keys() {
             let lacks_claims = broadcast.files.is_listing(*link) && !bug!(MarkBeforeFileList);
             if lacks_claims || !self.marks.sent.insert(*link) {

@@ -76,11 +76,13 @@ impl Proposal {
             (VoteStep::Accepted, true) => {}
             _ => return ProposalStep::Wait,
         }
+
         self.agreed.insert(from);
         let is_majority = current.has_majority(&current.voters, |disk| self.agreed.contains(&disk));
         if !is_majority && !bug!(MinorityDecides) {
             return ProposalStep::Wait;
         }
+
         self.agreed.clear();
         if std::mem::replace(&mut self.is_prepared, true) {
             ProposalStep::Decided(self.value.clone())

@@ -129,6 +129,7 @@ impl Membership {
         if self.saved.as_ref().is_some_and(|saved| change.is_reached(&saved.view)) {
             return Progress::Done;
         }
+
         let step = if change.is_reached(&state.view) {
             Ok("saving the server list".into())
         } else if state.view.roster.member(self.me.server).is_none() {
@@ -211,6 +212,7 @@ impl Membership {
                 Roster { public_name: name.clone(), ..roster.clone() }
             }
         };
+
         self.check_adopted(&next)?;
         self.check_quorum(broadcast, &next)?;
         self.propose(broadcast, now.time, next);
@@ -229,6 +231,7 @@ impl Membership {
         else {
             return Ok(without(roster, disk));
         };
+
         let name = &leaver.name;
         if self.changing.was_reverted(now, disk) {
             return Err(format!(
@@ -236,6 +239,7 @@ impl Membership {
                  stays; check them with `chatty health`, then try again"
             ));
         }
+
         // Voters keep their vote, and a free one goes to a server that is available.
         let remains = |member: &&Member| member.stage == Stage::Full && member.disk != disk;
         let mut remaining: Vec<&Member> = roster.members.iter().filter(remains).collect();
@@ -245,12 +249,14 @@ impl Membership {
         if remaining.is_empty() {
             return Err(format!("{name} is the only server; add another one first"));
         }
+
         remaining.retain(|member| roster.is_voter(member.disk) || self.may_vote(member.disk));
         if remaining.is_empty() {
             return Err(format!(
                 "{name} is the only voter; first give another server a vote with `chatty-server set-site`"
             ));
         }
+
         let voters = remaining.iter().take(VOTERS_MAX).map(|member| member.name.clone()).collect();
         let mut next = Roster { next_voters: Some(voters), ..roster.clone() };
         set_stage(&mut next, disk, Stage::Leaving);
@@ -272,6 +278,7 @@ impl Membership {
                     .into(),
             );
         }
+
         let mut members = roster.members.clone();
         for Member { name, disk, .. } in &members {
             match (lost.contains(disk), self.is_linked(*disk)) {
@@ -283,6 +290,7 @@ impl Membership {
                 (true, false) | (false, true) => {}
             }
         }
+
         members.retain(|member| !lost.contains(&member.disk));
         let has_full = members
             .iter()
@@ -290,6 +298,7 @@ impl Membership {
         let promoted =
             members.iter_mut().filter(|member| member.stage == Stage::Leaving || !has_full);
         promoted.for_each(|member| member.stage = Stage::Full);
+
         let present = members
             .iter()
             .filter(|member| member.stage == Stage::Full && self.is_linked(member.disk));
@@ -297,6 +306,7 @@ impl Membership {
         let voters =
             present.filter(|member| self.may_vote(member.disk) || !has_voter).take(VOTERS_MAX);
         let voters: BTreeSet<ServerName> = voters.map(|member| member.name.clone()).collect();
+
         let era = Era { counter: roster.id.era.counter.saturating_add(1), id: self.rng.bits() };
         let next = Roster {
             id: RosterId { era, number: 1 },
@@ -362,6 +372,7 @@ impl Membership {
         if roster.has_majority(voters, is_available) {
             return None;
         }
+
         let lacking = roster.members.iter().filter(|member| voters.contains(&member.name));
         let lacking = lacking.filter(|member| !is_available(member.disk)).map(
             |Member { name, disk, .. }| match self.is_linked(*disk) {
@@ -416,6 +427,7 @@ fn with_candidate(
     if next.link_uses.len() >= LINK_USES_MAX {
         return Err("too many servers joined today; run `chatty-server invite --revoke`".into());
     }
+
     check_address_free(view, *disk, addr)?;
     let mut usual = (1..=MEMBERS_MAX).filter_map(|n| ServerName::new(format!("s{n}")).ok());
     let name = name.clone().or_else(|| usual.find(|name| roster.named(name).is_none()));
@@ -426,6 +438,7 @@ fn with_candidate(
              `chatty-server join --replace {name}`"
         ));
     }
+
     next.generation = roster.generation.saturating_add(1).max(generation_min);
     next.link_uses.push(LinkUse { id: ticket.id, expires_ms: ticket.expires_ms });
     next.members.push(Member {

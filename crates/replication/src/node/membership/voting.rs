@@ -64,6 +64,7 @@ impl Membership {
         if self.voting.is_proposing() || now < self.voting.paused_until {
             return;
         }
+
         next.id = RosterId { number: current.id.number.saturating_add(1), ..current.id };
         let promised = self.state.as_ref().map_or(0, |state| state.vote.promised.round);
         let voting = &mut self.voting;
@@ -103,6 +104,7 @@ impl Membership {
         let Some(state) = self.state.clone().filter(|state| state.view.roster.id == after) else {
             return;
         };
+
         let from = match link.map(|link| self.peers.get(&link)) {
             None => self.me.server,
             Some(Some(peer)) if peer.is_healthy.is_some() => peer.peer.server,
@@ -112,10 +114,12 @@ impl Membership {
         let Some(step) = respond(&mut vote, ballot, &step) else {
             return self.on_response(broadcast, now, &state.view.roster, from, ballot, step);
         };
+
         let is_healthy = broadcast.is_healthy() || bug!(UnhealthyVotes);
         if !is_healthy || !state.view.roster.is_voter(self.me.server) {
             return;
         }
+
         if vote != state.vote {
             self.store(broadcast, StoredRoster { vote, ..StoredRoster::clone(&state) });
             self.changing.voted(now);
@@ -137,6 +141,7 @@ impl Membership {
         if proposal.ballot != ballot || broadcast.is_rolled_back(from) && !bug!(UnhealthyVotes) {
             return;
         }
+
         match proposal.on_response(current, from, step) {
             ProposalStep::Wait => {}
             ProposalStep::Request(step) => {

@@ -44,6 +44,7 @@ impl ActivityRecord {
                 .into_iter()
                 .collect::<BTreeSet<_>>();
         }
+
         let newest = self.newest_replies.values().max().copied();
         let has_unread = self.newest_replies.iter().any(|(log, key)| *key > self.position(*log));
         let flagged = self.flags.iter().filter_map(|(flag, key)| match flag {
@@ -78,6 +79,7 @@ impl ActivityList {
             | Self::Saved(account)
             | Self::MarkedUnread(account) => (account, None),
         };
+
         let mut found = BTreeSet::new();
         for (message, record) in store.activity_of(account, room, usize::MAX)? {
             let listings = record.listings(account, message.room).into_iter();
@@ -125,6 +127,7 @@ impl Merged {
             if let Some((last, _)) = entries.get(STEP - 1) {
                 self.rest.insert((*last, list, from));
             }
+
             let is_thread =
                 matches!(list, ActivityList::Threads(_) | ActivityList::UnreadThreads(_));
             self.ahead.extend(entries.into_iter().map(|(key, message)| Listed {
@@ -133,6 +136,7 @@ impl Merged {
                 message,
             }));
         }
+
         let key = self.ahead.last().map(|next| next.key);
         let mut newest = Vec::new();
         while self.ahead.last().is_some_and(|next| Some(next.key) == key) {

@@ -213,6 +213,7 @@ impl<S: StoreReader> Reading<'_, S> {
             let root =
                 details.reply.filter(|_| details.attention.is_thread_only).map(|reply| reply.root);
             self.marks.insert((message.room, root), key);
+
             let later =
                 Timeline::stored(message.room).after(self.store, just_before(key), COUNT_MAX)?;
             let membership = self.query.memberships.get(&message.room);
@@ -251,11 +252,13 @@ impl<S: StoreReader> Reading<'_, S> {
             _ => vec![mentions, threads],
         };
         wanted.into_iter().for_each(|list| lists.add(list, Key::MIN, before));
+
         if filter == ActivityFilter::Unread {
             for ((_, root), from) in &self.marks {
                 lists.add(if root.is_some() { threads } else { mentions }, *from, before);
             }
         }
+
         if filter != ActivityFilter::Threads {
             for (room, membership) in &self.query.memberships {
                 lists.add(ActivityList::RoomMentions(*room), membership.joined, before);
@@ -272,6 +275,7 @@ impl<S: StoreReader> Reading<'_, S> {
         if !self.is_in_scope(&message) || is_thread && membership.is_none() {
             return Ok(None);
         }
+
         let record = self.record(&message)?;
         if is_thread {
             let newest_replies = self.unread_logs(message.room, &record);
@@ -280,6 +284,7 @@ impl<S: StoreReader> Reading<'_, S> {
             let thread = item(ActivityKind::Thread, message, key, is_unread);
             return Ok(Some(FoundItem { newest_replies, ..thread }));
         }
+
         let is_addressed = membership.is_some_and(|membership| key > membership.joined)
             && message.account != query.account;
         let kind = record.mention.map(|(_, kind)| kind);
@@ -295,6 +300,7 @@ impl<S: StoreReader> Reading<'_, S> {
         if item.kind != ActivityKind::Thread {
             return self.is_visible(&item.message);
         }
+
         item.new_replies = 0;
         for (_, reply) in self.unread_replies(&item.message, &item.newest_replies)? {
             item.new_replies += usize::from(!self.is_unread_mention(&reply)?);
@@ -315,6 +321,7 @@ impl<S: StoreReader> Reading<'_, S> {
                 let Some(mut item) = self.candidate(*listed)?.filter(|item| item.is_unread) else {
                     continue;
                 };
+
                 if *count >= limit {
                     found.next = Some(item.key);
                 } else if self.confirm(&mut item)? && item.is_unread {
@@ -334,6 +341,7 @@ impl<S: StoreReader> Reading<'_, S> {
         let mut found = Vec::new();
         let mut flagged = self.store.activity_list(list, Key::MAX, FLAGGED_MAX)?;
         flagged.retain(|(_, message)| self.is_in_scope(message));
+
         for (_, message) in &flagged {
             let key = self
                 .store
@@ -373,6 +381,7 @@ impl<S: StoreReader> Reading<'_, S> {
             if newest.is_empty() && items.is_empty() {
                 break;
             }
+
             for listed in newest {
                 items.extend(self.candidate(listed)?.filter(passes));
             }
@@ -380,12 +389,14 @@ impl<S: StoreReader> Reading<'_, S> {
                 found.next = found.items.last().map(|last| last.key);
                 break;
             }
+
             let has_mention = filter == ActivityFilter::All
                 && items.iter().any(|item| item.kind != ActivityKind::Thread);
             for mut item in items {
                 if !self.confirm(&mut item)? || !passes(&item) {
                     continue;
                 }
+
                 let entry = match item.kind {
                     // The mention in its newest reply stands for it.
                     ActivityKind::Thread if !item.is_unread && has_mention => None,

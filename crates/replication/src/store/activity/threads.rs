@@ -70,6 +70,7 @@ impl<S: StoreReader> Reading<'_, S> {
                 );
             }
         }
+
         for (log, newest) in logs {
             let position = self.record(root)?.position(*log);
             let mut below = just_after(*newest);
@@ -79,6 +80,7 @@ impl<S: StoreReader> Reading<'_, S> {
                     if *key <= position || unread.len() >= COUNT_MAX {
                         break 'scan;
                     }
+
                     below = *key;
                     if key.event().log == *log
                         && !self.was_read_before(root.room, *key)
@@ -89,6 +91,7 @@ impl<S: StoreReader> Reading<'_, S> {
                         unread.insert(*key, reply);
                     }
                 }
+
                 if keys.len() < KEYS_STEP {
                     break;
                 }
@@ -134,12 +137,14 @@ impl<S: StoreReader> Reading<'_, S> {
                 latest.push(reply);
             }
         }
+
         // An expired message has no record that counts its replies.
         let replies = self.annotations.reply_count(&root)?.max(shown);
         let mut record = self.record(&root)?;
         record.is_party |= root.account == self.query.account;
         record.newest_replies =
             self.store.activity(super::THREADS, &root)?.unwrap_or_default().newest_replies;
+
         let is_following = record.follows();
         let newest_replies = self.unread_logs(root.room, &record);
         let unread = if is_following {
@@ -147,6 +152,7 @@ impl<S: StoreReader> Reading<'_, S> {
         } else {
             BTreeMap::new()
         };
+
         Ok(FoundThread {
             root,
             replies,

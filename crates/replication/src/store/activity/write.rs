@@ -77,18 +77,22 @@ impl<S: StoreReader> WriteBatch<'_, S> {
                 thread.removed.insert(key);
             }
         }
+
         if key.origin.is_import() {
             return Ok(());
         }
+
         if message.mid.is_scheduled() {
             // Its plan is over.
             self.activity_mut(event.actor, message)?;
         }
+
         let named = event
             .trailing_fields()
             .mentions
             .into_iter()
             .map(|account| (account, ActivityKind::Mention));
+
         let urgent =
             attention.urgent_for.iter().map(|(account, _)| (*account, ActivityKind::Urgent));
         for (account, kind) in named.chain(urgent) {
@@ -101,19 +105,23 @@ impl<S: StoreReader> WriteBatch<'_, S> {
                 replies.remove(&message.into())
             };
         }
+
         if attention.room_mention == Some(RoomMention::Channel) {
             self.activity_mut(EVERYONE, message)?.mention =
                 is_added.then_some((key, ActivityKind::RoomMention));
         }
+
         if attention.is_urgent() || details.extensions.alert().is_some() {
             let row = if is_added { Row::AddToTimeline } else { Row::RemoveFromTimeline };
             self.rows.push(row(timeline::urgent(), key));
         }
+
         let Some(root) = root.filter(|_| is_added) else { return Ok(()) };
         let newest =
             self.activity_mut(THREADS, root)?.newest_replies.entry(key.event().log).or_insert(key);
         *newest = key.max(*newest);
         self.activity_mut(event.actor, root)?.has_replied = true;
+
         let parties = match (event.kind == Direct::KIND).then(|| event.body()).flatten() {
             Some(Body::Direct(direct)) => [event.actor, direct.to],
             _ => [root.account; 2],
@@ -184,6 +192,7 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         let mut messages: BTreeSet<_> =
             self.activity.records.keys().map(|(message, _)| *message).collect();
         messages.extend(threads.keys().chain(&gone));
+
         for message in messages {
             let thread = threads.get(&message);
             let accounts = if thread.is_some() || gone.contains(&message) {
@@ -198,12 +207,14 @@ impl<S: StoreReader> WriteBatch<'_, S> {
             {
                 continue;
             }
+
             let removal = self.annotations.deletion(&message)?.or(self.expiry(&message)?);
             for (account, _) in
                 accounts.into_iter().filter(|(_, follows)| *follows || removal.is_some())
             {
                 self.activity_mut(account, message)?;
             }
+
             let has_replies = match thread {
                 Some(changes) => self.move_first_reply(message, changes)?,
                 None if removal.is_some() => {
@@ -215,6 +226,7 @@ impl<S: StoreReader> WriteBatch<'_, S> {
                 true => self.held_keys(message)?.0.first().copied(),
                 false => None,
             };
+
             let state = MessageState {
                 removal,
                 sent,
@@ -227,16 +239,19 @@ impl<S: StoreReader> WriteBatch<'_, S> {
                     _ => None,
                 },
             };
+
             let records: Vec<_> = self.activity.records.extract_if(all, |_, _| true).collect();
             for ((_, account), (stored, mut record)) in records {
                 self.settle(account, &mut record, &state)?;
                 if thread.is_some_and(|changes| !changes.added.is_empty()) && record.follows() {
                     committed.thread_followers.entry(message).or_default().push(account);
                 }
+
                 // A message's deletion may change an item although its record stays the same.
                 if account != THREADS && (record != stored || thread.is_some()) {
                     committed.activity.insert((account, message.room));
                 }
+
                 if record != stored {
                     scheduled::index(
                         (account, &message),
@@ -266,11 +281,13 @@ impl<S: StoreReader> WriteBatch<'_, S> {
             {
                 self.supersede(key, by);
             }
+
             if is_all {
                 *record = ActivityRecord::default();
                 return Ok(());
             }
         }
+
         if let Some(by) = state.sent {
             for (_, key) in record
                 .flags
@@ -279,9 +296,11 @@ impl<S: StoreReader> WriteBatch<'_, S> {
                 self.supersede(key, by);
             }
         }
+
         if let Some(repliers) = &state.repliers {
             record.has_replied = record.has_replied && repliers.contains(&account);
         }
+
         if account == THREADS || record.follows() {
             record.newest_replies.clone_from(&state.newest_replies);
         } else {
@@ -301,6 +320,7 @@ impl<S: StoreReader> WriteBatch<'_, S> {
             Timeline::thread(&root).after(self.store, Key::MIN, changes.removed.len() + 1)?;
         let kept = stored.iter().find(|key| !changes.removed.contains(key));
         let before = stored.first();
+
         let first = kept.into_iter().chain(changes.added.keys().next()).min();
         if before != first {
             let listed = timeline::first_replies(root.room);
@@ -315,6 +335,7 @@ impl<S: StoreReader> WriteBatch<'_, S> {
             {
                 self.rows.push(Row::RemoveFromTimeline(listed, *key));
             }
+
             if let Some(key) = first
                 && stays_in_thread(key)?
             {

@@ -20,6 +20,7 @@ impl<S: StoreReader> AnnotationReader<'_, S> {
                 .iter()
                 .filter_map(|reaction| Some((reaction, MessageNote::parse(&reaction.emoji)?)))
         };
+
         let closed =
             all().filter(|(_, note)| *note == MessageNote::Close).map(|(by, _)| by.key).min();
         let mut notes = Notes::default();
@@ -39,9 +40,11 @@ impl<S: StoreReader> AnnotationReader<'_, S> {
                 _ => {}
             }
         }
+
         let mut votes: Vec<_> =
             latest.into_iter().filter(|(_, (_, choices, _))| *choices != 0).collect();
         votes.sort_by_key(|(_, (mid, ..))| *mid);
+
         let chosen = votes.iter().fold(0, |all, (_, (_, choices, _))| all | choices);
         for option in 0..u16::BITS - chosen.leading_zeros() {
             let users = votes.iter().filter(|(_, (_, choices, _))| choices >> option & 1 == 1);
@@ -51,6 +54,7 @@ impl<S: StoreReader> AnnotationReader<'_, S> {
                 users.map(|(user, (.., nick))| (*user, *nick)),
             ));
         }
+
         notes.voters = u32::try_from(votes.len()).unwrap_or(u32::MAX);
         notes.is_closed = closed.is_some();
         Ok(notes)

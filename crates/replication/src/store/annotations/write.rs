@@ -61,6 +61,7 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         if record.is_some() || deletion.is_some() {
             self.annotated.insert(message);
         }
+
         let deletion = deletion.filter(|_| !bug!(ResendUndeletes));
         deletion.into_iter().for_each(|by| self.supersede(key, by));
         Ok(deletion.is_some())
@@ -75,6 +76,7 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         if let AnnotationKind::Tombstone { root: Some(root) } = annotation.kind {
             self.annotated.insert(root.in_room(message.room));
         }
+
         let mut obsolete = self.expiry(&message)?.filter(|_| !bug!(LateAnnotationStays));
         if !is_tombstone {
             let erasures = [message.account, event.actor].map(|who| self.annotations.erasure(who));
@@ -82,13 +84,16 @@ impl<S: StoreReader> WriteBatch<'_, S> {
                 obsolete = obsolete.or(erasure?);
             }
         }
+
         if let Some(by) = obsolete {
             self.supersede(key, by);
             return Ok(());
         }
+
         if matches!(annotation.kind, AnnotationKind::Edit { .. }) {
             self.annotations.edits.insert(key, Arc::clone(event));
         }
+
         let record = self.record_mut(message)?;
         record.require(key, &annotation.access);
         for (lost, by) in record.merge(event, key, nick, annotation.kind) {
@@ -125,6 +130,7 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         if self.expiry(&root)?.is_some() {
             return Ok(());
         }
+
         let record = self.record_mut(root)?;
         record.require(key, &event.trailing_fields().access);
         let count = record.replies.entry(event.actor).or_default();
@@ -163,13 +169,16 @@ impl<S: StoreReader> WriteBatch<'_, S> {
             let record = self.annotations.record(message)?;
             let has_reacted = (record.iter().flat_map(|record| &record.reactions))
                 .any(|reaction| reaction.account == account);
+
             // The retention sweep erases expired messages.
             if !(is_own || has_reacted) || self.expiry(message)?.is_some() {
                 continue;
             }
+
             if is_own {
                 self.remove_message(*message, by)?;
             }
+
             if record.is_some() {
                 let record = self.record_mut(*message)?;
                 let lost: Vec<Key> = if is_own {

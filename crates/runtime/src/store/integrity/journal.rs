@@ -68,6 +68,7 @@ pub(crate) fn check(folder: &Path) -> Result<(), StoreError> {
             let reason = format!("{} is corrupt after byte {}", path.display(), whole.bytes);
             return Err(StoreError::Corrupt(reason));
         }
+
         tracing::info!("{}: discarding an incomplete write at the end", path.display());
         // This also runs when the disk is full, and the server must open its database then.
         match save_tail(folder, &behind) {
@@ -91,6 +92,7 @@ fn save_tail(folder: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
         files::remove(&path)?;
         return Err(error);
     }
+
     files::sync_folder(folder)?;
     earlier.iter().rev().skip(TAILS_MAX - 1).try_for_each(|old| files::remove(old))?;
     Ok(path)
@@ -109,10 +111,12 @@ pub(crate) fn drop_broken_batches(folder: &Path) -> Result<(), StoreError> {
         if behind.is_empty() {
             continue;
         }
+
         let copy = path.with_extension("copy");
         let mut file = File::create(&copy).map_err(io)?;
         let before = File::open(&path).map_err(io)?;
         io::copy(&mut before.take(whole.bytes), &mut file).map_err(io)?;
+
         let mut rest = behind.as_slice();
         while let Some(start) = next_intact(rest, whole.number) {
             let (broken, next) = rest.split_at(start);
@@ -122,6 +126,7 @@ pub(crate) fn drop_broken_batches(folder: &Path) -> Result<(), StoreError> {
             file.write_all(intact).map_err(io)?;
             rest = after;
         }
+
         file.sync_all().map_err(io)?;
         fs::rename(&path, path.with_extension(BROKEN)).map_err(io)?;
         fs::rename(&copy, &path).map_err(io)?;
@@ -177,6 +182,7 @@ fn scan(path: &Path) -> io::Result<(IntactRun, Vec<u8>)> {
     let whole = read_intact(&mut BufReader::new(File::open(path)?));
     let mut file = File::open(path)?;
     file.seek(SeekFrom::Start(whole.bytes))?;
+
     let mut behind = Vec::new();
     let mut zeroes = 0;
     let mut piece = vec![0; 64 * 1024];
@@ -184,6 +190,7 @@ fn scan(path: &Path) -> io::Result<(IntactRun, Vec<u8>)> {
         // Most of a journal is preallocated space: 64 MiB at each start.
         let Some(skipped) = skip_hole(&mut file)? else { return Ok((whole, behind)) };
         zeroes += skipped;
+
         let length = file.read(&mut piece)?;
         let read = piece.get(..length).unwrap_or_default();
         match read.iter().rposition(|byte| *byte != 0) {
@@ -240,6 +247,7 @@ fn next_intact(behind: &[u8], last: Option<u64>) -> Option<usize> {
                 return Some(start);
             }
         }
+
         let skipped =
             behind.get(end..)?.iter().skip(1).position(|byte| *byte == Tag::Begin as u8)?;
         start = end + 1 + skipped;
@@ -267,6 +275,7 @@ fn batch(from: &mut impl Read, entry: &mut Vec<u8>) -> io::Result<IntactRun> {
     if tag != Tag::Begin as u8 {
         return Err(broken());
     }
+
     let rows = u32::from_le_bytes(read(from, entry)?);
     let number = u64::from_le_bytes(read(from, entry)?);
     let mut bytes = entry.len() as u64;
@@ -281,6 +290,7 @@ fn batch(from: &mut impl Read, entry: &mut Vec<u8>) -> io::Result<IntactRun> {
         sum.update(entry);
         bytes += entry.len() as u64;
     }
+
     entry.clear();
     let [tag] = read(from, entry)?;
     let checksum = u64::from_le_bytes(read(from, entry)?);
@@ -296,11 +306,13 @@ fn row(from: &mut impl Read, bytes: &mut Vec<u8>) -> io::Result<()> {
     let key = u16::from_le_bytes(read(from, bytes)?);
     let value = u32::from_le_bytes(read(from, bytes)?);
     let here = u32::from_le_bytes(read(from, bytes)?);
+
     // The uncompressed length is unused for an uncompressed value.
     let unpacked = if compression == COMPRESSED { value } else { 0 };
     if here.max(unpacked) > ROW_BYTES_MAX {
         return Err(broken());
     }
+
     let rest = u64::from(key) + u64::from(here);
     let is_whole = from.take(rest).read_to_end(bytes)? as u64 == rest;
     is_whole.then_some(()).ok_or_else(|| io::ErrorKind::UnexpectedEof.into())

@@ -41,6 +41,7 @@ pub(crate) fn check(folder: &Path) -> Result<(), StoreError> {
              version of chatty-server that wrote them"
         )));
     }
+
     // The database itself reports files that cannot be listed or read.
     for keyspace in fs::read_dir(folder.join(KEYSPACES)).into_iter().flatten().flatten() {
         let Some((number, checksum)) = current(&keyspace.path()) else { continue };
@@ -63,6 +64,7 @@ fn other_format(folder: &Path) -> Option<u8> {
     };
     let keyspaces = fs::read_dir(folder.join(KEYSPACES)).ok()?.flatten().filter_map(newest);
     let keyspaces: Vec<u8> = keyspaces.collect();
+
     // If there are none, a power cut interrupted the creation of the database.
     let is_other = !keyspaces.is_empty() && !keyspaces.contains(&FORMAT);
     (*format != FORMAT && is_other).then_some(*format)

@@ -30,6 +30,7 @@ pub(in crate::store) fn step(tables: &Tables, from: (u64, u64)) -> Result<ScrubS
     else {
         return Ok(ScrubStep::default());
     };
+
     let found = checksum(&table.path).map_err(|error| store_error(error.into()))?;
     let damage = (found != table.checksum().into_u128())
         .then(|| format!("table {number} of keyspace {keyspace} does not match its checksum"));

@@ -58,6 +58,7 @@ fn announced(path: &Path) -> io::Result<Option<(u64, u64)>> {
     let Some(offset) = offset.filter(|_| trailer.starts_with(TRAILER_MAGIC)) else {
         return Ok(None);
     };
+
     let offset = u64::from_le_bytes(*offset);
     let mut head = [0; 8];
     file.seek(SeekFrom::Start(offset.min(length)))?;

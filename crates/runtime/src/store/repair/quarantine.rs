@@ -64,9 +64,11 @@ pub(crate) fn quarantine(folder: &Path) -> io::Result<PathBuf> {
     if !folder.exists() {
         return Ok(last.map_or_else(|| folder.with_extension(EXTENSION), |(_, aside)| aside));
     }
+
     for (aside, _) in recovered(folder) {
         files::remove_folder(&aside)?;
     }
+
     let aside = match all(folder).last() {
         None => folder.with_extension(EXTENSION),
         Some((number, _)) => folder.with_extension(format!("{EXTENSION}-{}", number + 1)),

@@ -98,11 +98,13 @@ fn rebuild(
     let io = |error: io::Error| StoreError::Io(format!("{}: {error}", folder.display()));
     files::remove_folder(fresh).map_err(io)?;
     let mut store = FjallStore::open_unchecked(fresh, stagger)?.0;
+
     // The database may panic on damaged files.
     let copied = catch_unwind(AssertUnwindSafe(|| copy(aside, &mut store)));
     let opened = copied.unwrap_or(Ok(false))?;
     let disk_health = Some(DiskHealth::Lossy.max(store.load()?.disk_health));
     store.commit(&Batch { disk_health, ..Batch::default() })?;
+
     let retained = event_count(&store.heads);
     store.high_water.lower(retained).map_err(io)?;
     drop(store);
@@ -131,11 +133,13 @@ fn copy(from: &Path, to: &mut FjallStore) -> Result<bool, StoreError> {
     let disk_health = disk_health.and_then(|row| read_health(&row).ok());
     let time = tables.meta.get(tag::TIME).ok().flatten().and_then(|row| read_time(&row).ok());
     to.commit(&Batch { slots: slots.collect(), disk_health, time, ..Batch::default() })?;
+
     if let Ok(Some(run)) = tables.meta.get(tag::RUN)
         && read_run(&run).is_ok()
     {
         to.put_run(&run)?;
     }
+
     let snapshot = SnapshotReader::now(&tables);
     for log in logs(&tables) {
         copy_log(&snapshot, log, to)?;
@@ -153,6 +157,7 @@ pub(crate) fn heads(tables: &Tables) -> BTreeMap<Log, u64> {
 pub(crate) fn logs(tables: &Tables) -> BTreeSet<Log> {
     let snapshot = tables.db.snapshot();
     let mut logs: BTreeSet<Log> = heads(tables).into_keys().collect();
+
     // The `meta` rows may be the damaged ones, so also seek to the start of each log. A key of
     // unexpected length is skipped individually, wherever it sorts.
     let mut from = Vec::new();
@@ -178,6 +183,7 @@ fn copy_log(
     loop {
         let next = walk.next;
         let read = snapshot.events(log, next, next.saturating_add(COPY_EVENTS - 1), COPY_BYTES);
+
         // If the range cannot be read, read one event at a time up to the damage.
         let read = read.or_else(|_| snapshot.events(log, next, next, COPY_BYTES));
         let entries = match read {

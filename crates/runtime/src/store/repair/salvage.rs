@@ -46,10 +46,12 @@ pub fn salvage_events(
     while let Some(entry) = next(&old, &mut first_look) {
         damaged.add(&entry);
     }
+
     let is_missing = |entry: &Entry| {
         with_tables(&now.shared, |tables| damaged.is_missing(&SnapshotReader::now(tables), entry))
     };
     let mut behind = cursors(&old, &held);
+
     let mut count = 0;
     loop {
         let mut piece: Vec<Entry> = Vec::new();
@@ -60,6 +62,7 @@ pub fn salvage_events(
                 piece.push(entry);
             }
         }
+
         let Some(last) = piece.last().cloned() else { return Ok(count) };
         count += piece.len() as u64;
         give(piece);

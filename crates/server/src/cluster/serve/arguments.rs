@@ -168,14 +168,17 @@ impl Serve {
             )
             .into());
         }
+
         if self.site.site().is_some() && list.first().is_none_or(|first| *first == address) {
             return Err(
                 "with CHATTY_SITE, list the main site's servers first in CHATTY_PEERS".into()
             );
         }
+
         if let Some(file) = self.peers.secret_file.as_ref().filter(|_| self.generate_secret) {
             create_once(file).map_err(|error| format!("CHATTY_SECRET_FILE: {error}"))?;
         }
+
         let is_alone =
             self.create != Creation::OnRequest && list.iter().all(|listed| *listed == address);
         let secret = match self.peers.secret()? {
@@ -219,6 +222,7 @@ impl PeerOptions {
             }
             (None, None) => return Ok(None),
         };
+
         if secret.trim().chars().count() < SECRET_CHARS_MIN {
             return Err(too_short(source));
         }
@@ -239,6 +243,7 @@ fn create_once(file: &Path) -> Outcome {
     if files::exists(file)? {
         return Ok(());
     }
+
     let secret = random::hex_key()?;
     let write = || {
         let mut new = tempfile::NamedTempFile::new_in(file.with_file_name("."))?;

@@ -37,6 +37,7 @@ impl Candidate<'_> {
                 other.address, through.address
             ));
         }
+
         let view = &through.view;
         let roster = &through.view.roster;
         let old = roster.members.iter().find(|member| {
@@ -48,6 +49,7 @@ impl Candidate<'_> {
                 members.iter().any(|member| member.disk == disk && counts(member))
             })
         };
+
         let name = &old.name;
         let address = self.address;
         let seconds = self.replace_after;
@@ -100,6 +102,7 @@ impl Candidate<'_> {
                 Err(reason) => Some(format!("{address}: {reason}")),
             })
             .collect();
+
         let reason = match self.may_create {
             true if unknown.is_empty() => return Decision::Create,
             true => {

@@ -56,6 +56,7 @@ impl EmptyListener {
             authority_pem: authority.cert_pem().to_owned(),
             reset_secret: random::bytes()?,
         })?;
+
         let responder =
             Arc::new(Responder { peers, founder: OnceLock::new(), creation: OnceLock::new() });
         tokio::spawn(responder.clone().accept(endpoint.clone()));
@@ -113,6 +114,7 @@ impl Responder {
         if caller.founder.is_some_and(|id| *self.founder.get_or_init(|| id.clone()) != id) {
             return Err("it waits for another server with this CHATTY_ADDRESS; if that one is gone, restart it".into());
         }
+
         if caller.requests_creation {
             self.creation.get_or_init(|| caller.settings);
         }

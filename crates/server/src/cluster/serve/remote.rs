@@ -77,6 +77,7 @@ pub(crate) fn create(options: &Create) -> Outcome {
         if newest_member(&answers).is_some() {
             return Attempt::Done("The cluster exists.");
         }
+
         // A request outlives this command, so it is only made when it can be fulfilled.
         if answers.values().any(Result::is_err) {
             return Attempt::Waiting(describe(
@@ -84,6 +85,7 @@ pub(crate) fn create(options: &Create) -> Outcome {
                 &answers,
             ));
         }
+
         let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
 if options.until.is_some_and(|until| now > until) {
 return Attempt::Failed("the time for creating a chat has passed; restore a backup, or run `chatty-server create` for an empty chat");
@@ -108,6 +110,7 @@ pub(crate) fn scale_down(remote: &Remote, addresses: &[Address]) -> Outcome {
                 false => Attempt::Done("None of these addresses is in use."),
             };
         };
+
         let member_at = |address: &Address| {
             let members = &through.view.roster.members;
             members.iter().find(|member| through.view.address(member) == address.to_string())
@@ -115,6 +118,7 @@ pub(crate) fn scale_down(remote: &Remote, addresses: &[Address]) -> Outcome {
         let Some(leaver) = addresses.iter().rev().find_map(member_at) else {
             return Attempt::Done("No member is left at these addresses.");
         };
+
         Attempt::Waiting(match peers.remove(&through.address, leaver.disk).await {
             Ok(()) => format!("{} has been removed; checking the others", leaver.name),
             Err(error) => format!("cannot remove {}: {error}", leaver.name),

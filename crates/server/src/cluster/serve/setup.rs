@@ -32,6 +32,7 @@ const NOT_REQUESTED: &str = "no peer answers as a member. If all servers have lo
 pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> Outcome {
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
+
     // The first process of a container ignores signals that it does not handle.
     runtime.block_on(async { Signals::install() })?;
     if folder == Folder::Removed {
@@ -42,20 +43,24 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
         let name =
             config::name_in(&home.config_file()).map_or_else(|| serve.preferred_name(), Ok)?;
         set_problem(&home.data(), Some(&Problem::new("left_out", name.as_str(), summary, action)))?;
+
         // After an exit, it would only be restarted.
         while !pause::is_requested(home) {
             std::thread::sleep(RETRY_INTERVAL);
         }
         return Ok(());
     }
+
     service::prepare(home).map_err(|error| format!("CHATTY_DIR: {error}"))?;
     let lock = File::open(&home.dir)?;
     lock.try_lock()
         .map_err(|_| "CHATTY_DIR: another server is using this folder; give each its own")?;
+
     let is_first = peers.list.first().is_none_or(|first| *first == peers.address);
     let backups = serve.backups.as_ref().filter(|folder| !backups_in(folder).is_empty());
     let mut is_new =
         folder == Folder::Empty && serve.create != Creation::Never && backups.is_none();
+
     let mut is_wanted = serve.create == Creation::AtOnce;
     let mut settings = Vec::new();
     let mut listener = None;
@@ -68,6 +73,7 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
         let may_create = is_new && is_first && is_wanted;
         let founder = may_create.then(|| folder_id(home)).transpose()?;
         let answers = runtime.block_on(peers.ask_all(Caller { founder, ..Caller::default() }));
+
         // Once a cluster was seen, this server helps to create no other.
         is_new &= members(&answers).is_empty();
         if !is_new || may_create {
@@ -80,12 +86,14 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
             );
             listener = Some(start.map_err(|error| format!("CHATTY_ADDRESS: {error}"))?);
         }
+
         let candidate = Candidate {
             address: &peers.address,
             may_create,
             pending: enrol::pending_disk(home)?,
             replace_after: serve.replace_after,
         };
+
         let reason = match candidate.decide(&answers) {
             // A new container's name can take a while to appear in DNS.
             Decision::Create => match serve.address.resolve() {
@@ -117,6 +125,7 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
                 Err(error) => error.to_string(),
             },
         };
+
         if reason != logged {
             print_err(format!("Waiting: {reason}"));
             let name = serve.preferred_name()?;
@@ -148,6 +157,7 @@ fn create(serve: &Serve, home: &Home, settings: &[SettingChange]) -> Outcome {
     as_owner_of(&home.dir, || {
         files::write(&home.data().join(super::SETTINGS_FILE), &settings, Readable::ByOwner)
     })?;
+
     new::found(
         home,
         ClusterId::new(random::uuid_v4()?),
@@ -180,6 +190,7 @@ fn enrol(
         &serve.options,
     );
     join.site = serve.site.clone();
+
     // Joining may write a new configuration.
     files::remove(&home.data().join(HOSTING_FILE))?;
     enrol::enrol(&join, home, &link, &through.view)?;

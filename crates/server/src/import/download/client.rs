@@ -121,6 +121,7 @@ impl<C: Connector> Client<C> {
         if self.outages.get() >= OUTAGES_MAX {
             return Err(NotTried);
         }
+
         let mut retries = 0;
         loop {
             let delay = self.first_retry_delay * (1 << retries);
@@ -141,10 +142,12 @@ impl<C: Connector> Client<C> {
                 Err(error @ (Interrupted | Unreachable(_) | Status(500..))) => error,
                 Err(error) => return Err(error),
             };
+
             if retries == RETRIES_MAX {
                 self.outages.update(|count| count + 1);
                 return Err(error);
             }
+
             retries += 1;
             sleep(delay).await;
         }
@@ -211,6 +214,7 @@ impl<C: Connector> Client<C> {
         if let Some(token) = bearer {
             request = request.header(AUTHORIZATION, token.authorization());
         }
+
         let request = request.body(Full::default()).map_err(|_| DownloadError::OtherHost)?;
         let stream = timeout(IDLE_LIMIT, self.connector.open(url.authority())).await;
         let stream =
@@ -221,6 +225,7 @@ impl<C: Connector> Client<C> {
                 sleep(IDLE_LIMIT).await;
             }
         };
+
         let read = |response| receive(response, download, path, &has_progressed);
         tokio::select! {
             hop = exchange(stream, request, read) => hop.unwrap_or(Err(DownloadError::Interrupted)),
@@ -249,6 +254,7 @@ async fn receive(
         }
         status => return Err(DownloadError::Status(status)),
     }
+
     let mut file = File::create(path)?;
     let mut start = Vec::<u8>::new();
     let mut size = 0_u64;
@@ -263,6 +269,7 @@ async fn receive(
         size += bytes.len() as u64;
         file.write_all(&bytes)?;
     }
+
     // The login page can come with status 200. A page that a user has shared is told apart by its
     // size, or by being an attachment.
     let is_page = header(CONTENT_TYPE).starts_with("text/html")
@@ -273,6 +280,7 @@ async fn receive(
     {
         return Err(DownloadError::Denied);
     }
+
     file.sync_data()?;
     Ok(Hop::Saved)
 }

@@ -123,6 +123,7 @@ impl<'a> IrcHost<'a> {
                 () = abandoned => true,
             };
         }
+
         if let Some(session) = &self.session {
             session.on_sent(std::mem::take(&mut self.cost));
         }
@@ -146,6 +147,7 @@ impl<'a> IrcHost<'a> {
         if self.timer.deadline() != deadline {
             self.timer.as_mut().reset(deadline);
         }
+
         let queue = self.session.as_ref().map(|session| &session.queue);
         let queued = async move {
             match queue {
@@ -153,6 +155,7 @@ impl<'a> IrcHost<'a> {
                 None => pending().await,
             }
         };
+
         tokio::select! { biased;
             bytes = poll_fn(|context| self.transport.poll_read(context)), if reads => {
                 self.unread = Some(bytes.map_or(Input::Disconnected, Input::Bytes));

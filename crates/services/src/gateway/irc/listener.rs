@@ -57,6 +57,7 @@ async fn admit(gateway: IrcGateway, certificates: Certificates, stream: TcpStrea
             Err(_) => return,
         },
     };
+
     let (transport, peer) = match timeout(limit, handshake(&certificates, stream, from)).await {
         Ok(Ok(connection)) => connection,
         Ok(Err(error)) => return tracing::debug!(%from, "IRC handshake failed: {error}"),
@@ -80,6 +81,7 @@ async fn handshake(
     web::tune(&stream)?;
     let socket = SockRef::from(&stream);
     web::limit_send_buffer(&socket);
+
     // IRC has its own pings, which wake a phone less often.
     socket.set_keepalive(false)?;
     let mut first = [0; 5];
@@ -89,10 +91,12 @@ async fn handshake(
     if HTTP_REQUESTS.contains(&&first[..]) {
         return Err(io::Error::other("the client sent an HTTP request"));
     }
+
     let peer = Peer { address, is_proxy: false, uses_tls: false, certificate: None };
     if first[0] != TLS_HANDSHAKE {
         return Ok((Transport::stream(stream), peer));
     }
+
     let stream = Box::pin(certificates.accept_irc(stream)).await?;
     let certificate = stream.get_ref().1.peer_certificates().and_then(<[_]>::first);
     let peer = Peer { uses_tls: true, certificate: certificate.map(Fingerprint::of), ..peer };

@@ -75,10 +75,12 @@ impl AcmeOrder {
                 account.renewal_info(&CertificateIdentifier::try_from(&leaf)?).await?;
             let start = SystemTime::from(info.suggested_window.start);
             let end = SystemTime::from(info.suggested_window.end);
+
             // The point in the window is arbitrary, but the same on all servers that share the certificate.
             let step = end.duration_since(start)? / 256;
             Ok::<_, Failure>((start + step * blake3::hash(&leaf).as_bytes()[0].into(), wait))
         };
+
         let advice = timeout(ORDER_LIMIT, request).await.ok()?;
         advice
             .inspect_err(|error| tracing::debug!("no advice on renewing the certificate: {error}"))
@@ -97,6 +99,7 @@ impl AcmeOrder {
         {
             wanted = wanted.profile(ADDRESS_PROFILE);
         }
+
         let mut order = match account.new_order(&wanted).await {
             Err(error) if is_unknown_account(&error) => {
                 self.account(&mut file, None).await?.new_order(&wanted).await?
@@ -104,6 +107,7 @@ impl AcmeOrder {
             order => order?,
         };
         self.validate(&mut order).await?;
+
         let key = KeyPair::generate()?;
         let mut params = CertificateParams::new([host.clone()])?;
         params.distinguished_name = DistinguishedName::new();
@@ -129,6 +133,7 @@ impl AcmeOrder {
         {
             return Ok(builder.from_credentials(stored.credentials).await?);
         }
+
         let contact = email.as_ref().map(|email| format!("mailto:{email}"));
         let contact = contact.as_deref();
         let new = NewAccount {
@@ -149,6 +154,7 @@ impl AcmeOrder {
             if authorization.status == AuthorizationStatus::Valid {
                 continue;
             }
+
             let challenge = authorization.challenge(ChallengeType::TlsAlpn01);
             let mut challenge = challenge.ok_or("the authority does not offer TLS-ALPN-01")?;
             let digest = Challenge::try_from(challenge.key_authorization().digest().as_ref())?;
@@ -157,9 +163,11 @@ impl AcmeOrder {
             let _ = timeout(SHARE_LIMIT, is_installed).await;
             challenge.set_ready().await?;
         }
+
         if order.poll_ready(&POLLING).await? == OrderStatus::Ready {
             return Ok(());
         }
+
         // The reason is in the challenge.
         let mut authorizations = order.authorizations();
         while let Some(authorization) = authorizations.next().await {

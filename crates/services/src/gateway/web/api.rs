@@ -74,6 +74,7 @@ pub(super) async fn respond(
             Err(ApiError::new(StatusCode::FORBIDDEN, "forbidden", reason))
         }
     };
+
     let mut response = response.unwrap_or_else(ApiError::into_response);
     add_security_headers(&mut response, HeaderValue::from_static(POLICY));
     response
@@ -90,6 +91,7 @@ async fn dispatch(
     if slack::has_route(head.uri.path()) {
         return Ok(slack::respond(gateway, head, body, (from, caller.exposure), deadline).await);
     }
+
     let path = head.uri.path().strip_prefix(BASE).unwrap_or_default();
     if path == DESCRIPTION {
         if head.method != Method::GET {
@@ -97,6 +99,7 @@ async fn dispatch(
         }
         return Ok(streamed(json(openapi::DOCUMENT.as_str())));
     }
+
     let mut matching: Vec<_> =
         ROUTES.iter().filter_map(|route| Some((route, route.match_path(path)?))).collect();
     if matching.is_empty() {
@@ -107,6 +110,7 @@ async fn dispatch(
         let methods: Vec<&str> = matching.iter().map(|(route, _)| route.method.as_str()).collect();
         return Ok(method_not_allowed(&methods.join(", ")));
     };
+
     let (route, path) = matching.swap_remove(index);
     let call = Call::open(gateway.clone(), head, path, from, deadline).await?;
     (route.handler)(call, body).await

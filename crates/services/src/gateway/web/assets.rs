@@ -58,6 +58,7 @@ impl Assets {
                 Vec::new()
             }),
         };
+
         let contents = |(name, bytes): (String, Bytes)| {
             let tag = format!("\"{}\"", blake3::hash(&bytes).to_hex());
             (name, Contents { bytes, tag })
@@ -72,6 +73,7 @@ impl Assets {
             "/live" => "live.html",
             _ => path.strip_prefix('/')?,
         };
+
         let smaller =
             ENCODINGS.iter().filter(|(_, encoding)| accepts_encoding(request_headers, encoding));
         let mut smaller = smaller.filter_map(|(end, encoding)| {
@@ -91,9 +93,11 @@ impl Assets {
             }
             answer
         };
+
         if let Ok(tag) = HeaderValue::from_str(&contents.tag) {
             answer.headers_mut().insert(ETAG, tag);
         }
+
         set_header(&mut answer, VARY, "accept-encoding");
         if has_content_hash(name) {
             set_header(&mut answer, CACHE_CONTROL, "max-age=31536000, immutable");
@@ -186,6 +190,7 @@ pub(super) fn policy(pages: &[String]) -> HeaderValue {
         // `http` and `ws`, `https` and `wss`.
         connect.push_str(&format!(" {page} {}", page.replacen("http", "ws", 1)));
     }
+
     let servers: String = pages.iter().flat_map(|page| [" ", page.as_str()]).collect();
     let policy = format!(
         "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; \
@@ -193,6 +198,7 @@ pub(super) fn policy(pages: &[String]) -> HeaderValue {
          manifest-src 'self'; worker-src 'self'; connect-src {connect}; base-uri 'none'; \
          form-action 'none'; frame-ancestors 'none'"
     );
+
     // The configuration only accepts addresses that are valid in a header.
     HeaderValue::try_from(policy).unwrap_or(HeaderValue::from_static("default-src 'none'"))
 }

@@ -118,6 +118,7 @@ impl AutomaticHttps {
                 (DIRECT_FILE, Announcements::default(), Duration::ZERO)
             }
         };
+
         let (file, credential) = StateFile::open(&config.data, name);
         let mut this = Self {
             name: config.name.clone(),
@@ -155,6 +156,7 @@ impl AutomaticHttps {
             if let Some(credential) = &self.credential {
                 self.file.save(credential).await;
             }
+
             tokio::select! {
                 Some((challenge, installed)) = self.requests.1.recv() => {
                     self.challenge = Some((challenge, Some(installed)));
@@ -173,6 +175,7 @@ impl AutomaticHttps {
         if self.host.is_empty() {
             return self.certificates.set_https_error(None);
         }
+
         let topic = if self.scope == Scope::Previous {
             Topic::PreviousWebCertificate
         } else {
@@ -187,6 +190,7 @@ impl AutomaticHttps {
         for (name, status) in &peers {
             self.adopt(name, status);
         }
+
         let has_waited = self.has_waited_for(&linked);
         let validity = self.credential.as_ref().and_then(Credential::validity);
         let is_advised = self.is_renewal_advised();
@@ -196,6 +200,7 @@ impl AutomaticHttps {
         } else if self.is_own_turn(&peers) && has_waited {
             self.obtain();
         }
+
         if let Err(error) = self.install() {
             let error = Some(format!("cannot use the web app's certificate: {error}"));
             self.certificates.set_https_error(error);
@@ -203,6 +208,7 @@ impl AutomaticHttps {
             let elsewhere = || peers.iter().find_map(|(_, status)| status.error.clone());
             self.certificates.set_https_error(self.error.clone().or_else(elsewhere));
         }
+
         self.answer_challenge(&peers);
         let status = Status {
             subject: self.subject.clone(),
@@ -252,10 +258,12 @@ impl AutomaticHttps {
         };
         self.host = bare(origin_host(origin.as_deref().unwrap_or_default()));
         self.certificates = self.certificates.of(self.scope, &self.host);
+
         let subject = match &self.mode {
             Https::Acme(acme) => format!("{} {} {}", self.authority, self.host, acme.directory),
             Https::Private => root_subject(self.authority),
         };
+
         if subject != self.subject {
             // When the public name changes, its certificate moves from one task to the other.
             let stored = [ACME_FILE, PREVIOUS_FILE]
@@ -267,6 +275,7 @@ impl AutomaticHttps {
                 .into_iter()
                 .chain(stored)
                 .find(|candidate| candidate.subject == subject && candidate.is_intact());
+
             self.order = JoinSet::new();
             self.challenge = None;
             self.backoff = Backoff::default();
@@ -364,6 +373,7 @@ impl AutomaticHttps {
         let validity = new.validity().filter(|_| new.is_intact());
         let validity = validity.ok_or("the authority sent an unusable certificate")?;
         self.credential = Some(Credential { created_ms: unix_ms(validity.not_before()), ..new });
+
         // Counting this as a failure prevents a loop of orders.
         if is_due(validity, SystemTime::now()) {
             return Err("the new one is already due for renewal; check this machine's clock".into());
@@ -394,6 +404,7 @@ impl AutomaticHttps {
             } else if site.direct.is_some() {
                 others.push((Scope::Direct, own));
             }
+
             others.extend(
                 site.previous.as_deref().map(|origin| (Scope::Previous, bare(origin_host(origin)))),
             );
@@ -404,6 +415,7 @@ impl AutomaticHttps {
                 }
             }
         }
+
         let is_outdated = |credential| is_due(credential, now) || now < credential.not_before();
         let needs_reissue = is_root && self.certificates.validity().is_none_or(is_outdated);
         let source = (
@@ -413,6 +425,7 @@ impl AutomaticHttps {
         if self.installed.as_ref() == Some(&source) && !needs_reissue {
             return Ok(());
         }
+
         if is_root {
             // It may have been dropped.
             self.certificates.of(Scope::Previous, "");
@@ -421,6 +434,7 @@ impl AutomaticHttps {
                     .map_err(|error| error.to_string())?;
                 self.certificates.of(*scope, host).set_for_browsers(&leaf, &key, None)?;
             }
+
             let issued = private_root::issue(credential, &hosts, now);
             let (leaf, key) = issued.map_err(|error| error.to_string())?;
             let root = chain(&credential.chain)?.swap_remove(0);
@@ -446,6 +460,7 @@ impl AutomaticHttps {
             }
             self.answering = wanted;
         }
+
         if let Some((_, installed)) = &mut self.challenge
             && peers.iter().all(|(_, status)| status.answering == own)
             && let Some(installed) = installed.take()

@@ -60,6 +60,7 @@ impl Dashboard {
         {
             return Ok(report.clone());
         }
+
         let endpoint = match state.endpoint.clone() {
             Some(endpoint) => endpoint,
             None => {
@@ -74,6 +75,7 @@ impl Dashboard {
             let trust = self.trust.clone();
             requests.spawn(async move { (at, query(&endpoint, &trust, server).await) });
         }
+
         let mut servers: Vec<(usize, ServerReport)> = requests.join_all().await;
         servers.sort_by_key(|(at, _)| *at);
         let servers: Vec<ServerReport> = servers.into_iter().map(|(_, server)| server).collect();
@@ -102,6 +104,7 @@ async fn status(endpoint: &Endpoint, trust: &Trust, address: &str) -> Result<Sta
     let put = |to: &mut bytes::BytesMut| to.extend_from_slice(&body);
     to.push(request.kind(), put).map_err(|error| error.to_string())?;
     to.flush().await.map_err(|error| error.to_string())?;
+
     let mut rooms = Vec::new();
     loop {
         let frame = from.next().await.map_err(|error| error.to_string())?;

@@ -43,12 +43,14 @@ impl Deadline {
             () = self.passed() => return,
             _ = extended.changed() => {}
         }
+
         let moved = transfers.spawn(async move {
             tokio::select! {
                 _ = connection => {}
                 () = self.passed() => {}
             }
         });
+
         // This fails only when the server stops.
         let _ = moved.await;
     }

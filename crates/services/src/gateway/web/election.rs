@@ -61,6 +61,7 @@ impl Backoff {
         if failures > self.failures {
             self.delay(failures, now);
         }
+
         for candidate in candidates {
             // The name may have pointed to the new server all along.
             if self.candidates.insert(candidate.name.clone()) {

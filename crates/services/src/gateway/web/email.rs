@@ -71,6 +71,7 @@ impl WebGateway {
         else {
             return response(StatusCode::OK, "application/json", "{}");
         };
+
         let general = format!("why-{}", cause.word());
         let (status, code) = match cause {
             ErrorReason::BadLink => (StatusCode::FORBIDDEN, "mail-link-ended"),

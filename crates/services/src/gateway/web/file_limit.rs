@@ -12,6 +12,7 @@ pub(super) fn raise(clients: usize) {
     if current.is_none_or(|current| current >= wanted) {
         return;
     }
+
     let most = maximum.map_or(wanted, |maximum| maximum.min(wanted));
     let allowed = match setrlimit(Resource::Nofile, Rlimit { current: Some(most), maximum }) {
         Ok(()) => most,

@@ -116,6 +116,7 @@ impl WebGateway {
             Ok(_) => self.route_file(&request, &mut body, caller, deadline).await,
             Err(error) => Err(TransferRefusal::new(RefusalCode::Forbidden, error.to_string())),
         };
+
         let mut response = match routed {
             Ok(response) => response,
             Err(refusal) => {
@@ -129,6 +130,7 @@ impl WebGateway {
             let exposed = "accept-ranges, content-disposition, content-range, etag";
             set_header(&mut response, ACCESS_CONTROL_EXPOSE_HEADERS, exposed);
         }
+
         // Also without an origin, or a script would get the response that was cached for an image.
         set_header(&mut response, VARY, "origin");
         add_security_headers(&mut response, HeaderValue::from_static(POLICY));
@@ -172,10 +174,12 @@ impl WebGateway {
             deadline.extend();
             return self.download_image(ticket, id, &request.headers).await;
         }
+
         let (ticket, route) = Route::parse(&request.method, request.uri.path())
             .ok_or_else(|| invalid("a file has no such path; check that the link is complete"))?;
         let transfer = self.0.transfers.files().transfer(ticket).await?;
         deadline.extend();
+
         let from =
             origin::client_address(caller.from, &request.headers, &self.0.web.trusted_proxies);
         let admit = || self.admit_file_request(from);
@@ -198,6 +202,7 @@ impl WebGateway {
                 if bytes.len() < len {
                     return Err(wrong_length(len));
                 }
+
                 transfer.write(part, bytes).await?;
                 Ok(streamed(empty(StatusCode::NO_CONTENT)))
             }
@@ -220,6 +225,7 @@ async fn read_body(
     if body.size_hint().lower() > max as u64 {
         return Err(wrong_length(max));
     }
+
     let mut left = max;
     while let Some(frame) = timeout(STALL_LIMIT, body.frame()).await.map_err(|_| interrupted())? {
         let data = frame.map_err(|_| interrupted())?.into_data().unwrap_or_default();
@@ -252,6 +258,7 @@ fn status_response(status: TransferStatus) -> StreamedResponse {
         state: &'static str,
         replicas: u16,
     }
+
     let state = match status.state {
         FileState::Replicated => "replicated",
         FileState::Stored => "stored",

@@ -126,6 +126,7 @@ impl SendWindow {
         if mark > self.pinged {
             return;
         }
+
         self.answered = self.answered.max(mark);
         self.is_hidden |= self.requested_at.is_some_and(|at| now >= at + PING_EVERY);
         while let Some(timed) = self.pending.pop_front_if(|timed| timed.mark <= mark) {

@@ -78,6 +78,7 @@ impl HookError {
             let seconds = self.retry_ms.div_ceil(1000).max(1);
             response.headers_mut().insert(RETRY_AFTER, seconds.into());
         }
+
         match self.status {
             StatusCode::METHOD_NOT_ALLOWED => set_header(&mut response, ALLOW, "POST"),
             // A retry on the same connection would only ever reach this server.
@@ -122,10 +123,12 @@ impl WebGateway {
             // Senders compare the body exactly, and some versions of Grafana the type too.
             return response(StatusCode::OK, "text/html", "ok");
         };
+
         if error.status == StatusCode::SERVICE_UNAVAILABLE {
             // If this server takes no clients, this sends the retry to another with the same name.
             let _ = self.ready().await;
         }
+
         // Unread data would reset the connection, and the sender would not see the reason.
         tokio::spawn(timeout(DISCARD_LIMIT, async move {
             let mut body = Limited::new(body, DISCARD_BYTES_MAX);
@@ -146,6 +149,7 @@ impl WebGateway {
             let reason = "this URL was sent unencrypted; replace the webhook, and use https://";
             return Err(HookError::new(StatusCode::FORBIDDEN, "https_required", reason));
         }
+
         if request.method != Method::POST {
             let reason = r#"send a POST request with a body such as {"text":"Hello"}"#;
             return Err(HookError::new(
@@ -154,10 +158,12 @@ impl WebGateway {
                 reason,
             ));
         }
+
         let secret = secret_in(request.uri.path());
         let from =
             origin::client_address(caller.from, &request.headers, &self.0.web.trusted_proxies);
         let mut session = LocalSession::open(&self.0.sessions, from).await?;
+
         // Check the secret first, so that strangers can't make the server hold and parse bodies.
         let check = PostWebhook::new(secret.clone(), String::new(), None);
         let checked = session.call_feature(Mid::default(), &check).await?;
@@ -168,6 +174,7 @@ impl WebGateway {
             let body = read_body(body, ALERTS_BYTES_MAX, "send fewer alerts at once").await?;
             return post_alerts(&mut session, secret, body, &request.headers).await;
         }
+
         let body = read_body(body, BODY_BYTES_MAX, "send a shorter message").await?;
         let Message { text, layout, is_urgent } = payload::message(&body)?;
         let retry = retry_ids(&mut session, &request.headers).await?;
@@ -201,6 +208,7 @@ async fn post_alerts(
         session.call(|request| session::Request::Ping(Plain { request })).await?;
         Ok(())
     };
+
     posted.await.map_err(|error: HookError| match error.status {
         // Alertmanager would give up.
         StatusCode::TOO_MANY_REQUESTS => Rejection::unavailable(&error.reason).into(),
@@ -249,6 +257,7 @@ async fn read_body(
     if body.size_hint().lower() > bytes_max as u64 {
         return Err(too_large());
     }
+
     match timeout(BODY_LIMIT, Limited::new(body, bytes_max).collect()).await {
         Ok(Ok(body)) => Ok(body.to_bytes()),
         Ok(Err(error)) if error.is::<LengthLimitError>() => Err(too_large()),

@@ -47,6 +47,7 @@ impl WebGateway {
                 Ok::<_, Infallible>(response)
             }
         });
+
         let connection = http2::Builder::new(TokioExecutor::new())
             .max_concurrent_streams(STREAMS_MAX)
             .initial_connection_window_size(RECEIVE_BYTES)
@@ -54,6 +55,7 @@ impl WebGateway {
             .max_send_buf_size(SEND_BYTES)
             .max_header_list_size(HEAD_BYTES_MAX as u32)
             .serve_connection(TokioIo::new(stream), service);
+
         let served = async move {
             tokio::pin!(connection);
             tokio::select! {
@@ -76,6 +78,7 @@ impl WebGateway {
         {
             request.headers_mut().insert(HOST, host);
         }
+
         // A browser may reuse a connection for another name in its certificate. With this status, it opens a new one.
         if request.headers().contains_key("sec-fetch-mode")
             && let Err(reason) = self.site().allowed.host(request.headers(), caller.local)

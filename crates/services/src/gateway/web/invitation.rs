@@ -29,6 +29,7 @@ pub(super) async fn preview(inbox: &InboxSender, headers: &HeaderMap) -> HttpRes
         set_header(&mut answer, WWW_AUTHENTICATE, "Bearer");
         return answer;
     };
+
     let secret = Secret::new(secret);
     let read = inbox.request(move |replica, now| Response {
         preview: replica.preview_link(now, &secret),

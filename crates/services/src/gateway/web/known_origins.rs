@@ -68,6 +68,7 @@ impl KnownOrigins {
                 self.servers.push(record);
                 continue;
             };
+
             known.member_on = known.member_on.max(record.member_on);
             if record.disk == peer.disk {
                 known.origin = record.origin;

@@ -45,6 +45,7 @@ pub(crate) fn bind(address: SocketAddr, all: &[SocketAddr]) -> io::Result<StdLis
         let is_of_ipv4 = |other: &SocketAddr| other.is_ipv4() && other.port() == address.port();
         socket.set_only_v6(all.iter().any(is_of_ipv4))?;
     }
+
     // Connections of an earlier process may still be closing.
     socket.set_reuse_address(true)?;
     socket.bind(&address.into())?;

@@ -51,6 +51,7 @@ pub(super) async fn health(monitor: &Monitor, audience: Audience) -> HttpRespons
             json!({ "healthy": false, "action": "Run `chatty health` to see what to do." })
         }
     };
+
     let mut response = assets::json(format!("{body}\n"));
     if !is_healthy {
         *response.status_mut() = StatusCode::SERVICE_UNAVAILABLE;
@@ -88,6 +89,7 @@ pub(crate) async fn serve_monitoring(config: Monitoring, gateway: WebGateway) {
         };
         while connections.try_join_next().is_some() {}
         let audience = if config.allows(from.ip()) { Audience::Operator } else { Audience::Public };
+
         // The public cannot use up all connections.
         let limit =
             if audience == Audience::Public { CONNECTIONS_MAX / 2 } else { CONNECTIONS_MAX };
@@ -118,10 +120,12 @@ async fn serve(stream: TcpStream, gateway: WebGateway, audience: Audience) {
             ),
         })
     });
+
     let connection = http1::Builder::new()
         .keep_alive(false)
         .max_buf_size(HEAD_BYTES_MAX)
         .serve_connection(TokioIo::new(stream), service);
+
     // A client that has left is not told why.
     let _ = tokio::time::timeout(CONNECTION_LIMIT, connection).await;
 }

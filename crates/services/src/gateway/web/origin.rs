@@ -49,6 +49,7 @@ impl Origins {
         if is_local || is_loopback(&name) && local.is_loopback() || self.hosts.contains(&name) {
             return Ok(host);
         }
+
         Err(format!(
             "{} does not serve the host {name:?}; to allow it, set address in the [web] section of its server.toml",
             self.name
@@ -84,6 +85,7 @@ impl Origins {
         if self.contains(page, host) {
             return Ok(Some(page));
         }
+
         Err(format!(
             "the origin {page:?} does not belong to this cluster; to allow it, set it as page under \
              [[servers]] in the server.toml of {}",
@@ -97,6 +99,7 @@ pub(super) fn client_address(peer: IpAddr, headers: &HeaderMap, trusted: &Proxie
     let mut client = peer.to_canonical();
     let values = headers.get_all(FORWARDED_FOR).iter().filter_map(|value| value.to_str().ok());
     let list: Vec<&str> = values.flat_map(|value| value.split(',')).collect();
+
     // Each proxy appends its peer, so read from the end. Anything that the client supplied comes
     // first.
     for hop in list.into_iter().rev() {

@@ -66,6 +66,7 @@ fn sign_root(
     let mut params = CertificateParams::default();
     params.distinguished_name =
         common_name(&format!("chatty {}", hex::encode(&id.as_bytes()[..4])));
+
     // Browsers refuse two certificates with the same issuer and serial number.
     let version = blake3::keyed_hash(id.as_bytes(), names.join(" ").as_bytes());
     params.serial_number = Some(SerialNumber::from_slice(&version.as_bytes()[..16]));
@@ -78,6 +79,7 @@ fn sign_root(
         permitted_subtrees: permitted.map(subtree).collect(),
         excluded_subtrees: Vec::new(),
     });
+
     let chain = params.self_signed(key)?.pem();
     Ok(Credential {
         subject: subject.to_owned(),
@@ -96,6 +98,7 @@ pub(super) fn issue(
 ) -> Result<(String, String), rcgen::Error> {
     let issuer = Issuer::from_ca_cert_pem(&root.chain, KeyPair::from_pem(&root.key)?)?;
     let mut params = CertificateParams::new(hosts)?;
+
     // With a space in it, no verifier checks it against the name constraints.
     params.distinguished_name = common_name("chatty web app");
     params.not_before = (now - BACKDATE).into();

@@ -30,11 +30,13 @@ impl RenewalAdvice {
         if self.chain != chain {
             *self = Self { chain: chain.to_owned(), ask_at: self.ask_at, ..Self::default() };
         }
+
         let now = Instant::now();
         if let Some(Ok(Some((renew_at, wait)))) = self.request.try_join_next() {
             self.renew_at = Some(renew_at);
             self.ask_at = Some(now + wait.clamp(INTERVAL_MIN, INTERVAL_MAX));
         }
+
         if self.ask_at.is_none_or(|at| at <= now) {
             self.ask_at = Some(now + INTERVAL_MIN);
             self.request.spawn(client.renewal_advice(self.chain.clone()));

@@ -122,11 +122,13 @@ impl WebGateway {
         if requires >= Requires::Tls && caller.exposure == Exposure::Plaintext {
             return Err(Blocked::Plaintext);
         }
+
         let allowed = &self.site().allowed;
         let mut admitted = Admitted::default();
         if requires >= Requires::OwnHost {
             admitted.host = allowed.host(headers, caller.local).map_err(Blocked::Foreign)?.into();
         }
+
         if requires >= Requires::OwnOrigin {
             let origin = allowed.origin(headers, &admitted.host).map_err(Blocked::Foreign)?;
             admitted.origin = origin.and_then(|origin| HeaderValue::from_str(origin).ok());

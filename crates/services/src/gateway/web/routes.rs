@@ -106,6 +106,7 @@ fn redirect_to_https(origin: Option<&str>, uri: &Uri) -> HttpResponse {
         let reason = "this server only serves the web app over TLS; open it with https://";
         return plain_text(StatusCode::FORBIDDEN, reason);
     };
+
     let mut answer = empty(StatusCode::TEMPORARY_REDIRECT);
     answer.headers_mut().insert(LOCATION, there);
     answer
@@ -137,12 +138,14 @@ impl WebGateway {
             deadline.renew();
             async move { Ok::<_, Infallible>(gateway.respond(request, caller, deadline).await) }
         });
+
         let answered = http1::Builder::new()
             .timer(TokioTimer::new())
             .header_read_timeout(if may_idle { IDLE_LIMIT } else { HELLO_LIMIT })
             .max_buf_size(HEAD_BYTES_MAX)
             .serve_connection(TokioIo::new(stream), answer)
             .with_upgrades();
+
         // A client that has left is not told why.
         deadline.run(answered, self.0.transfers.files().runtime()).await;
         // If the connection is still open, it has been upgraded to a WebSocket.
@@ -194,6 +197,7 @@ impl WebGateway {
         let uri = request.uri();
         let headers = request.headers();
         let from = origin::client_address(caller.from, headers, &self.0.web.trusted_proxies);
+
         let not_found = || plain_text(StatusCode::NOT_FOUND, "not found");
         let answer = match route {
             Route::Email => self.respond_to_email(request, from).await?,
@@ -269,6 +273,7 @@ impl WebGateway {
         let Err(error) = self.accepts_clients().await else {
             return Ok(plain_text(StatusCode::OK, self.0.name.as_str()));
         };
+
         let mut refused = plain_text(StatusCode::SERVICE_UNAVAILABLE, error);
         if self.site().shares_name {
             self.0.suspend.notify_waiters();

@@ -177,6 +177,7 @@ pub(crate) fn own_origin(config: &Config, cluster: &ClusterState) -> Option<Stri
         let public = public.map(|name| https_origin(web, name));
         return public.or_else(|| configured_origin(config, &config.name));
     }
+
     // An address that just repeats the server's own host follows `set-address`.
     let first = roster(cluster).and_then(|roster| roster.named(&config.name));
     let first = first.map(|member| host_of(&member.first_address).to_ascii_lowercase());
@@ -194,6 +195,7 @@ fn direct_origin(config: &Config, cluster: &ClusterState) -> Option<String> {
         return Some(direct.clone())
             .filter(|direct| Some(direct) != own_origin(config, cluster).as_ref());
     }
+
     let can_be_certified = match &web.https {
         Some(Https::Acme(_)) => public_name(cluster).is_some() && is_public_host(host),
         Some(Https::Private) => public_name(cluster).is_some(),
@@ -278,6 +280,7 @@ impl SiteUpdater {
                 for peer in announcements.read(Topic::WebOrigins) {
                     self.known.merge(peer);
                 }
+
                 self.known.set(self.disk, own_origin(&self.config, &cluster));
                 self.known.set_direct(self.disk, direct_origin(&self.config, &cluster));
                 let today = unix_ms(SystemTime::now()) / DAY_MS;
@@ -288,6 +291,7 @@ impl SiteUpdater {
                     site.inform(&self.inbox);
                     self.site.send_replace(Arc::new(site));
                 }
+
                 let url = self.site.borrow().cluster_url.clone();
                 if let Some((signed, authority)) = cluster.roster.as_ref().zip(self.authority)
                     && let Some(own) =
@@ -298,6 +302,7 @@ impl SiteUpdater {
                 url_file.save(&url).await;
                 self.file.save(&self.known).await;
             }
+
             tokio::select! {
                 changed = self.cluster.changed() => if changed.is_err() { return },
                 () = peers.changed() => {}
@@ -408,6 +413,7 @@ pub(super) mod tests {
         let mut view = view(&[(1, Stage::Full)], Some("chat.example.org"));
         view.addresses
             .insert(ServerId::new(1), Address { version: 1, addr: "s1.example.org:7400".into() });
+
         let members = Members::of(config.name.clone(), &view);
         let signed = SignedRoster::new(&RosterKey::derive(b""), ServerId::new(1), view, true);
         let site =

@@ -34,6 +34,7 @@ where
             // away.
             () = idle.expired() => None,
         };
+
         // The reason goes after the queued items, since this transport has no close message.
         if let Some(ended) = ended {
             session.finish(ended.as_item());

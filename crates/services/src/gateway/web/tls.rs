@@ -142,12 +142,14 @@ impl Certificates {
                 "the web app has no certificate"
             }
         };
+
         let wrong = |what: String| format!("{what}; {}", goes_on());
         let read = |path: &Path| files::read(path).map_err(|error| wrong(error.to_string()));
         let read = (read(&paths.chain)?, read(&paths.key)?);
         if self.configs().read.as_ref() == Some(&read) {
             return Ok(None);
         }
+
         let web = for_browsers(&read.0, &read.1)
             .map_err(|cause| wrong(format!("{}: {cause}", paths.chain.display())))?;
         self.change(|shown| {
@@ -267,6 +269,7 @@ impl Certificates {
         } else {
             (shown.web.map(|web| web.browser), TlsClient::Browser)
         };
+
         let config = config.ok_or("there is no certificate for this kind of client")?;
         let stream = hello.into_stream(config).await.map_err(|error| error.to_string())?;
         Ok(client(Box::new(stream)))

@@ -22,15 +22,18 @@ pub(crate) fn trust_problem(web: &Web) -> Option<String> {
     if web.https.is_some() {
         return None;
     }
+
     let is_near = web.listen.iter().all(|address| address.ip().is_loopback());
     let Some(certificate) = &web.certificate else {
         let reason = "browsers on other machines cannot open it: set https, or certificate and key, in [web]";
         return (!is_near).then(|| reason.to_owned());
     };
+
     let file = certificate.chain.display();
     let Some(address) = &web.address else {
         return Some("browsers do not trust it: set address in [web]".to_owned());
     };
+
     let read = [&certificate.chain, &certificate.key].map(|path| files::read(path));
     let reason = match read {
         [Ok(chain), Ok(key)] => {
@@ -52,6 +55,7 @@ fn check_certificate(pem: &str, key: &str, address: &str, now: SystemTime) -> Re
     if !matches_host(leaf, address) {
         return Err(format!("the certificate is not for {address}"));
     }
+
     let validity = Validity::of(leaf).map_err(|error| error.to_string())?;
     if now < validity.not_before() {
         return Err("the certificate is not valid yet; is this machine's clock right?".to_owned());
@@ -59,6 +63,7 @@ fn check_certificate(pem: &str, key: &str, address: &str, now: SystemTime) -> Re
     if validity.remaining(now).is_zero() {
         return Err("the certificate has expired".to_owned());
     }
+
     let (_, parsed) =
         X509Certificate::from_der(leaf).map_err(|_| "it is not a certificate".to_owned())?;
     if parsed.issuer().as_raw() == parsed.subject().as_raw() {

@@ -23,9 +23,11 @@ impl WebGateway {
         if !is_proxied {
             return None;
         }
+
         let advice = format!(
             "the reverse proxy at {from} is not trusted; add that address to CHATTY_PROXY, or to trusted_proxies in server.toml"
         );
+
         // Anyone can send such headers, so only the first is logged, and only a private address is a problem.
         let is_first = !self.0.has_logged_proxy.swap(true, std::sync::atomic::Ordering::Relaxed);
         let is_new = self.0.monitor.proxy.send_if_modified(|state| {
@@ -38,6 +40,7 @@ impl WebGateway {
         if is_first || is_new {
             tracing::warn!("{advice}");
         }
+
         Some(plain_text(
             StatusCode::FORBIDDEN,
             format!("This chat is not set up correctly: {advice}."),

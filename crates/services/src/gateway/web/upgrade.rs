@@ -34,6 +34,7 @@ pub(super) fn upgrade(
     let from =
         origin::client_address(caller.from, request.headers(), &gateway.0.web.trusted_proxies);
     let arrived_at = crate::calls::arrival(caller.local.ip(), from);
+
     let runtime = &gateway.0.runtime;
     let gateway = gateway.clone();
     let upgraded = hyper::upgrade::on(request);
@@ -73,6 +74,7 @@ pub(super) fn upgrade_to_irc(
         uses_tls: caller.exposure == Exposure::Encrypted,
         certificate: None,
     };
+
     let upgraded = hyper::upgrade::on(request);
     gateway.0.runtime.spawn(async move {
         // The client may have disconnected meanwhile.
@@ -127,6 +129,7 @@ fn accept(headers: &HeaderMap, required: Option<&str>) -> Result<HeaderValue, &'
     if required.is_some_and(|required| !has(SEC_WEBSOCKET_PROTOCOL, required)) {
         return Err("this server requires the subprotocol chatty-c.1");
     }
+
     let key = headers.get(SEC_WEBSOCKET_KEY).ok_or("the header Sec-WebSocket-Key is missing")?;
     let proof = digest(&SHA1_FOR_LEGACY_USE_ONLY, &[key.as_bytes(), MAGIC].concat());
     HeaderValue::try_from(STANDARD.encode(proof)).map_err(|_| "this server cannot answer")

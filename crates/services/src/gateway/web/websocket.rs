@@ -60,6 +60,7 @@ pub(super) async fn serve<S>(
             SessionEnd::new(PROTOCOL, "timed out after 10 seconds without a response")
         }
     };
+
     // This cannot fail, because the halves come from one socket.
     if let Ok(socket) = to.reunite(from.from) {
         close(socket, &ended).await;
@@ -145,6 +146,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for Incoming<'_, S> {
                 self.state.idle.on_waiting(Instant::now() + self.state.window().extra_silence());
                 return Poll::Pending;
             };
+
             self.state.idle.on_received();
             match message {
                 Some(Ok(Message::Binary(bytes))) => {
@@ -165,6 +167,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for Incoming<'_, S> {
                 Some(Err(error)) => return Poll::Ready(Err(into_io_error(error))),
             }
         }
+
         let fits = self.unread.len().min(to.remaining());
         to.put_slice(&self.unread.split_to(fits));
         Poll::Ready(Ok(()))
@@ -201,9 +204,11 @@ where
             to.send(Message::Ping(payload)).await?;
             continue;
         };
+
         if ping_due.deadline() != next_ping {
             ping_due.as_mut().reset(next_ping);
         }
+
         let has_room = state.window().has_room();
         let piece = tokio::select! { biased;
             piece = pieces.next(), if has_room => piece,

@@ -95,6 +95,7 @@ impl Search<'_> {
             );
             self.add(Code::SecretRetired, summary, HOW_TO_REPLACE_SECRET);
         }
+
         if host.backups.has_old_keys {
             let summary = format!(
                 "The backup folder shows that the keys of {me} were replaced, so it takes no backups."
@@ -105,6 +106,7 @@ impl Search<'_> {
             );
             self.add(Code::OldKeys, summary, action);
         }
+
         for name in &host.with_old_keys {
             let summary = format!(
                 "{name} has not joined since the keys were replaced, and may go on with the old ones."

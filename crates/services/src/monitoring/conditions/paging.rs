@@ -18,12 +18,14 @@ impl Search<'_> {
             self.add(Code::NobodyOnCall, summary.into(), action).about(first).grace =
                 RECONNECTION_GRACE;
         }
+
         if host.paging.has_broken_webhook {
             let summary =
                 "A paging webhook is paused, has lost its room or its group, or predates the keys.";
             let action = "Run `chatty paging status` as an administrator. Create a new webhook, and run `chatty paging revoke ID`.";
             self.add(Code::PagingBroken, summary.into(), action).about(first);
         }
+
         if host.paging.has_unacknowledged {
             let summary = "Nobody has acknowledged an alert for 30 minutes.";
             let action = "Run `chatty paging status` to find its room, and acknowledge it.";

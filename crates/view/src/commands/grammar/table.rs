@@ -253,6 +253,7 @@ pub fn commands(rank: Rank) -> impl Iterator<Item = &'static str> {
         _ => true,
     };
     let forms = forms().filter(move |(word, _, row)| may(word, row.group));
+
     // A command with two forms has two adjacent rows.
     let mut last = "";
     let forms = forms.filter(move |&(word, ..)| std::mem::replace(&mut last, word) != word);

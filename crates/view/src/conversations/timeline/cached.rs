@@ -25,6 +25,7 @@ impl Timeline {
         }
         self.forget(|key| cached.contains(&key));
         self.above = OlderEntries::Unloaded;
+
         // Newer messages would hide the notes, so `lower_notes` must find them.
         let notes = self.positioned.iter().filter(|(_, entry)| entry.key.is_none());
         for position in notes.map(|(position, _)| *position).collect::<Vec<_>>() {

@@ -60,6 +60,7 @@ impl View {
         ) {
             self.require_activity()?;
         }
+
         let now = self.session.now();
         let conv = self.conversations.active_id().unwrap_or_default();
         let panel = self.attention.panel.as_ref();
@@ -98,6 +99,7 @@ impl View {
                     {
                         self.attention.items.flags.set(room, FlagChange::ClearUnread);
                     }
+
                     self.attention.items.flags.set(room, change);
                     self.composer.save_later(&self.session);
                     self.attention.items.flags.flush(&mut self.session);
@@ -160,6 +162,7 @@ impl View {
                         "Quiet hours must start and end at two different times of day."
                     ));
                 }
+
                 let zone = self.preferences.notifications.time_zone.clone();
                 self.change_notifications(|settings| {
                     settings.quiet_hours = hours;
@@ -209,6 +212,7 @@ impl View {
         if !self.session.can_use_activity() {
             return Err(offline_text());
         }
+
         let me = self.session.me();
         let active = self.conversations.active_id();
         for (conv, conversation) in self.conversations.iter_mut() {
@@ -216,6 +220,7 @@ impl View {
             if scope != MarkAllRead::Everything && scope != MarkAllRead::Conversation(room) {
                 continue;
             }
+
             if self.attention.items.marked_unread(room).is_some() {
                 self.attention.items.flags.set(room, FlagChange::ClearUnread);
             }
@@ -224,6 +229,7 @@ impl View {
                 self.navigation.release_reading();
             }
         }
+
         self.attention.items.flags.flush(&mut self.session);
         self.session.request_feature(active.unwrap_or_default(), RequestPurpose::Nothing, &scope);
         Ok(())
@@ -237,6 +243,7 @@ impl View {
                 "An imported message can't be marked as unread. Save it for later instead."
             ));
         }
+
         let (Some(key), thread) = (entry.key, entry.only_in_thread()) else { return Ok(()) };
         let Some(conversation) = self.conversations.get_mut(&conv) else { return Ok(()) };
         let count = if let Some(root) = thread {
@@ -246,6 +253,7 @@ impl View {
             let is_counted =
                 |entry: &&RawEntry| entry.mid.is_some() && self.preferences.is_wanted(entry);
             let later = conversation.timeline.newest_first().filter(|entry| entry.key >= Some(key));
+
             // The conversation's own count has the rest.
             let count =
                 later.filter(is_counted).count().saturating_sub(conversation.counts.unread.into());
@@ -253,10 +261,12 @@ impl View {
             self.navigation.hold_as_unread();
             capped(count.max(1))
         };
+
         if thread.is_some() {
             // It would be read again at once.
             self.messages.close_thread(conv, &mut self.conversations);
         }
+
         self.composer.save_later(&self.session);
         let marked = MarkedUnread::new(message, key, count);
         self.attention.items.flags.mark_unread(room_of(conv, self.session.me()), marked);
@@ -295,6 +305,7 @@ impl View {
             }),
             (Err(problem), _) => Err(problem),
         };
+
         if is_accepted != Ok(true) {
             self.composer.set_draft(draft.to_owned(), &mut self.conversations, &self.session);
         }

@@ -77,6 +77,7 @@ impl View {
                 name
             )),
         };
+
         if let Some(reason) = reason {
             self.composer.set_draft(draft.to_owned(), &mut self.conversations, &self.session);
             return self.show_in_active(
@@ -84,6 +85,7 @@ impl View {
                 tr!("view-read-only-not-sent", "{reason}. Your message was not sent.", reason),
             );
         }
+
         self.go_to(conv);
         if !self.send_message(conv, &text) {
             self.composer.set_draft(
@@ -103,6 +105,7 @@ impl View {
         if nick.is_empty() || rest.is_empty() || is_match(self.session.client().called()) {
             return None;
         }
+
         self.conversations
             .completion_names(&self.session)
             .into_iter()

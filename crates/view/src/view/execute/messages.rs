@@ -107,6 +107,7 @@ impl View {
                     &self.conversations,
                     &self.session,
                 )?;
+
                 let (conv, message, _) = self.conversations.target(id).ok_or_else(no_match)?;
                 let request = ClearReaction::new(self.session.identity(conv, message), emoji);
                 self.session.request_feature(conv, RequestPurpose::Nothing, &request);

@@ -83,6 +83,7 @@ impl View {
                 last_reply_ms: summary.map_or(0, |summary| summary.last_reply_ms),
                 new_replies: items.new_replies(room, root),
             });
+
             if shown.is_placeholder {
                 let counted = summary.map(|summary| summary.replies).filter(|count| *count > 0);
                 shown.reply_count = counted.unwrap_or(entry.replies);
@@ -98,6 +99,7 @@ impl View {
         if room.is_none() && !requires_at {
             return;
         }
+
         let name = self.session.my_name();
         if let Some(room) = room {
             let words =
@@ -115,6 +117,7 @@ impl View {
                 None => spans(&entry.text, &names).into_iter().map(Into::into).collect(),
             };
         }
+
         let stays = |word: &str| {
             let is_room =
                 RoomMention::NAMES.iter().any(|(name, _)| name.eq_ignore_ascii_case(word));
@@ -124,6 +127,7 @@ impl View {
         if let Some(rich) = &mut shown.rich_text {
             retain_highlights(rich, &stays);
         }
+
         let has_highlight = retain_highlights(&mut shown.text, &stays);
         let is_mine = shown.author.as_ref().is_some_and(|author| author.is_me);
         shown.mentions_me = !is_mine

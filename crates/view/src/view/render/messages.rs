@@ -32,6 +32,7 @@ impl View {
             shown.can_delete = is_unsent;
             return;
         };
+
         let is_blocked = |user: &&(AccountId, String)| self.preferences.is_ignored(user.0);
         let summary = |reaction: &Reaction| ReactionSummary {
             emoji: reaction.emoji.clone(),
@@ -49,6 +50,7 @@ impl View {
         };
         shown.mid = Some(message.mid);
         shown.link = Some(link::format(self.session.identity(conv, message)));
+
         // The edit of a call is its ending, which no user wrote.
         shown.is_edited = entry.is_edited && !shown.is_call;
         shown.reactions =
@@ -59,11 +61,13 @@ impl View {
             self.messages.can_delete(conv, message, &self.conversations, &self.session);
         shown.can_react = self.conversations.removal_reason(conv).is_none();
         shown.can_reply = self.conversations.read_only_reason(conv).is_none();
+
         if self.rooms.is_archived(conv) {
             shown.can_edit = false;
             shown.can_react = false;
             shown.can_reply = false;
         }
+
         shown.is_pinned = self
             .conversations
             .get(&conv)
@@ -125,10 +129,12 @@ impl View {
         let first_unread =
             thread.position.divider.map(|key| thread.replies.first_from(key, wanted));
         let is_in_thread = |entry: &&RawEntry| entry.reply.is_some_and(|r| r.root == thread.root);
+
         let render = |entry: &RawEntry| {
             let mut shown = self.render_entry(conv, entry, names);
             shown.quote.take_if(|_| entry.reply.is_some_and(|reply| reply.parent == thread.root));
             shown.is_first_unread = first_unread == Some(EntryLocation::Here(entry.id));
+
             // Acknowledgements go to the conversation's timeline.
             if let Some(message) = entry.message() {
                 let state = timeline.message(message).map(|sent| sent.state.clone());
@@ -136,12 +142,14 @@ impl View {
             }
             shown
         };
+
         let replies = window.lines.into_iter().chain(timeline.unsent().filter(is_in_thread));
         let root = self.referenced(conv, thread.root);
         let mut draft = conversation.thread_drafts.get(thread.root).cloned().unwrap_or_default();
         if self.composer.awaits().is_some() {
             self.composer.draft(&self.conversations).clone_into(&mut draft.text);
         }
+
         let is_note = |entry: &RawEntry| {
             matches!(entry.kind, EntryKind::Info | EntryKind::Error) || entry.private.is_some()
         };
@@ -149,6 +157,7 @@ impl View {
             let notes = timeline.newest_first().filter(|entry| entry.id > after && is_note(entry));
             notes.collect::<Vec<_>>().into_iter().rev()
         });
+
         Some(Thread {
             notes: notes.map(|entry| self.render_entry(conv, entry, names)).collect(),
             composer_mode: draft

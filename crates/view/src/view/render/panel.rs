@@ -24,6 +24,7 @@ impl View {
                 ..RoomPanel::default()
             });
         }
+
         let look_up = |message: &MessageRef| self.referenced(conv, *message);
         let listed: Vec<_> = conversation.in_panel.iter().rev().map(look_up).collect();
         let is_loading = conversation.status != ConversationStatus::Open
@@ -37,6 +38,7 @@ impl View {
             RequestStatus::Idle => RequestStatus::Done,
             status => status.clone(),
         };
+
         let entries =
             listed.into_iter().flatten().map(|entry| self.render_entry(conv, entry, names));
         Some(RoomPanel { tab, status, entries: entries.collect(), has_more: panel.has_more() })

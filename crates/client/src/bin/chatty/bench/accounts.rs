@@ -63,6 +63,7 @@ impl Accounts {
         {
             return Ok(stored);
         }
+
         let name = format!("login-{:08x}", chatty_client::chat::seed()? >> 32);
         let password = format!("{:016x}", chatty_client::chat::seed()?);
         let accounts = Self { authority, count, name, password };
@@ -91,6 +92,7 @@ impl Accounts {
         let accounts = self.clone();
         let live = move |begin, arrived| register(accounts.clone(), begin, arrived);
         printer::note(&format!("registering {} accounts: a slow hash for each", self.count));
+
         let plan = Plan { clients: self.count, ..plan.clone() };
         let mut arrivals = storm::spawn_clients(&plan, cluster, Roam::Anywhere, live);
         for done in 0..self.count {
@@ -103,6 +105,7 @@ impl Accounts {
                 }
             }
         }
+
         let accounts = self.count;
         let seconds = began.elapsed().as_secs_f64();
         let registered = Registered { kind: "registered", accounts, seconds };
@@ -137,6 +140,7 @@ async fn register(accounts: Accounts, setup: ClientSetup, arrived: ArrivalSender
     let mut driver = way.drive(Client::new(config, seed));
     let Login { name, password, device } = accounts.login(client);
     driver.ask(Ticket(1), &RegisterAccount { name, password, device });
+
     let mut server = String::new();
     let arrival = loop {
         match driver.next().await {
@@ -150,6 +154,7 @@ async fn register(accounts: Accounts, setup: ClientSetup, arrived: ArrivalSender
         }
     };
     leave(driver).await;
+
     // The receiver is gone if another client failed.
     let _ = arrived.send(arrival);
 }

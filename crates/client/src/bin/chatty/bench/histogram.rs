@@ -100,6 +100,7 @@ impl SeenNumbers {
             self.ahead.insert(number);
             return true;
         }
+
         self.next += 1;
         while self.ahead.remove(&self.next) {
             self.next += 1;

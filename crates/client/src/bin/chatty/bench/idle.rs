@@ -50,12 +50,14 @@ pub async fn run(
     let before_mib = process.memory()?;
     let mut arrivals = storm::spawn_clients(plan, cluster, Roam::Only(addr), run_client);
     let server = storm::wait_for_attach(plan, &mut arrivals, SETUP_TIMEOUT).await?;
+
     // By then the server has freed the memory that it used to admit them.
     match timeout(plan.seconds, arrivals.recv()).await {
         Err(_) => {}
         Ok(Some(Err(error))) => return Err(Trouble::Say(error)),
         Ok(_) => return Err(Trouble::Say("the clients did not stay where they were".into())),
     }
+
     let with_mib = process.memory()?;
     let clients = f64::from(u32::try_from(plan.clients).unwrap_or(u32::MAX));
     let idle = IdleReport {
@@ -67,6 +69,7 @@ pub async fn run(
         with_mib,
         each_kib: (with_mib - before_mib) * KIB_PER_MIB / clients,
     };
+
     out.print(&idle, |_| {
         let IdleReport { clients, through, each_kib, .. } = &idle;
         format!(
@@ -83,6 +86,7 @@ async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
     let mut attach_permit = Some(attach_permit);
     let request = ClientRequest::Open { room, last: 0, mode: Mode::Watch };
     driver.command(Command::Ask { ticket: Ticket(1), ask: request });
+
     let mut server = String::new();
     loop {
         let arrival = match driver.next().await {

@@ -125,6 +125,7 @@ impl LoadClient {
             timing: shared.plan.through.timing(TIMEOUT),
             ..Config::default()
         };
+
         let seed = chatty_client::chat::seed()?;
         let rooms = shared.plan.rooms_of(n);
         Ok(Self {
@@ -154,6 +155,7 @@ impl LoadClient {
         drop(permit);
         let mut start = self.shared.start.subscribe();
         self.shared.ready.fetch_add(1, Ordering::AcqRel);
+
         let start = loop {
             tokio::select! {
                 event = self.driver.next() => self.on_event(event)?,
@@ -168,12 +170,14 @@ impl LoadClient {
                 }
             }
         };
+
         let plan = &self.shared.plan;
         let from = start.duration_since(self.shared.started) + plan.warmup;
         let micros = |span: Duration| u64::try_from(span.as_micros()).unwrap_or(u64::MAX);
         self.measured = micros(from)..micros(from + plan.seconds);
         let senders = f64::from(u32::try_from(plan.senders()).unwrap_or(u32::MAX));
         let every = Duration::from_secs_f64(senders / plan.rate);
+
         // Stagger the senders over the first interval, so that they don't all send at once.
         let offset =
             |index: usize| every.mul_f64(f64::from(u32::try_from(index).unwrap_or(0)) / senders);
@@ -184,12 +188,14 @@ impl LoadClient {
                 plan.is_quiet_sender(self.n).then_some(Pace::Every(QUIET_INTERVAL, Duration::ZERO))
             }
         };
+
         if let Some(pace) = pace {
             if !self.rooms.is_empty() {
                 self.send(pace, start).await?;
             }
             self.shared.finished.fetch_add(1, Ordering::AcqRel);
         }
+
         self.drain(start).await?;
         self.report.unanswered = self.pending.values().map(|(room, n, _)| (*room, *n)).collect();
         Ok(self.report)
@@ -203,6 +209,7 @@ impl LoadClient {
             let request = ClientRequest::Open { room: name, last: 0, mode: Mode::Watch };
             self.driver.command(Command::Ask { ticket, ask: request });
         }
+
         let mut left = self.rooms.len();
         while left > 0 || self.server.is_empty() {
             match self.driver.next().await {
@@ -277,12 +284,14 @@ impl LoadClient {
         let Some(room) = self.rooms.get(self.next_room % self.rooms.len().max(1)).copied() else {
             return;
         };
+
         self.next_room += 1;
         let late = u64::try_from(late.as_micros()).unwrap_or(0);
         let number = self.report.sent.entry(room).or_insert(0);
         let n = *number;
         *number += 1;
         self.shared.sent.get(room).map(|count| count.fetch_add(1, Ordering::Relaxed));
+
         let at = self.shared.micros().saturating_sub(late);
         let mut text = format!("{:08x} {} {n} {at} {} ", self.shared.run, self.n, self.server);
         let padding = self.shared.plan.body.saturating_sub(text.len());
@@ -347,6 +356,7 @@ impl LoadClient {
                 Level::Replicated => self.report.replicated.add(latency),
             }
         }
+
         let counts = level == wanted || (level == Level::Replicated && wanted == Level::Stored);
         if counts {
             self.pending.remove(&ticket);
@@ -362,6 +372,7 @@ impl LoadClient {
     fn on_message(&mut self, message: &Line) {
         let Some(room) = self.open.get(&message.event.room).copied() else { return };
         let Some(text) = message.event.text() else { return };
+
         // Messages from an earlier run may still arrive.
         let Some((sender, number, at, server)) = parse(text, self.shared.run) else { return };
         let numbers =
@@ -370,14 +381,17 @@ impl LoadClient {
             self.report.repeated += 1;
             return;
         }
+
         *self.received.entry(room).or_insert(0) += 1;
         let now = self.shared.micros();
         if self.measured.contains(&now) {
             self.report.delivered += 1;
         }
+
         self.note_progress(now);
         let overdue = Duration::from_micros(now.saturating_sub(self.measured.end));
         self.report.late += u64::from(self.measured.end > 0 && overdue > DRAIN_TIMEOUT);
+
         if self.measured.contains(&at) {
             let latency = now.saturating_sub(at);
             if server == self.server.as_bytes() {
@@ -406,6 +420,7 @@ impl LoadClient {
         let plan = &self.shared.plan;
         let end = start + plan.warmup + plan.seconds;
         let senders = plan.all_senders();
+
         // Polling in thousands of clients would take CPU time from the measurement.
         self.until(end).await?;
         while !self.has_given_up() {

@@ -82,6 +82,7 @@ async fn run_client(accounts: Accounts, setup: ClientSetup, arrived: ArrivalSend
         }
         let Some(mut driver) = driver else { return };
         while !is_disconnect(&driver.next().await) {}
+
         // The driver is dropped, because it would reconnect with its token.
         config.roam = Roam::Anywhere;
         seed = seed.wrapping_add(1);

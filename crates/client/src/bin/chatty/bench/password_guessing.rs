@@ -92,6 +92,7 @@ pub async fn run(
     };
     let client = LoginClient { way: connector, config, login };
     client.measure(out, span, None).await?;
+
     let guessing = Guesser::start(&client, rate);
     client.measure(out, span, Some((&guessing, rate))).await?;
     Ok(guessing)
@@ -134,6 +135,7 @@ impl LoginClient {
             messages: Latency::of(&messages),
             logins: Latency::of(&logins),
         };
+
         out.print(&owner, |_| {
             let OwnerLatencies { guesses_per_s, wrong, slowed, messages, logins, .. } = &owner;
             format!(
@@ -156,6 +158,7 @@ impl LoginClient {
             let text = "hello".to_owned();
             let level = Level::Replicated;
             driver.command(Command::Send { ticket, to, text, level });
+
             loop {
                 match driver.next().await {
                     ClientEvent::Message(state) if state.level == Level::Replicated => {
@@ -198,6 +201,7 @@ impl LoginClient {
         if driver.log_in(login).is_err() {
             return;
         }
+
         let answered = async {
             let count = loop {
                 match driver.next().await {
@@ -210,6 +214,7 @@ impl LoginClient {
             };
             count.fetch_add(1, Ordering::Relaxed);
         };
+
         // An unanswered guess is not counted.
         let _ = timeout(ANSWER_TIMEOUT, answered).await;
     }

@@ -86,6 +86,7 @@ pub fn print(
     for (reason, count) in reports.iter().flat_map(|report| &report.lost_servers) {
         *reasons.entry(reason.clone()).or_insert(0) += count;
     }
+
     let found = BenchReport {
         clients: plan.clients,
         rooms: plan.rooms,
@@ -111,6 +112,7 @@ pub fn print(
         servers: used.servers.clone(),
     };
     out.print(&found, |paint| format_report(paint, plan, &found))?;
+
     let wrong = [
         (found.lost, "deliveries were lost"),
         (found.repeated, "deliveries were repeated"),
@@ -134,6 +136,7 @@ fn lost(plan: &Plan, reports: &[ClientReport]) -> u64 {
         }
         open.extend(report.unanswered.iter().map(|(room, n)| (*room, report.client, *n)));
     }
+
     let mut lost = 0;
     for report in reports {
         for room in plan.rooms_of(report.client) {
@@ -163,11 +166,13 @@ fn format_report(paint: Paint, plan: &Plan, found: &BenchReport) -> String {
         found.body,
         found.seconds
     );
+
     text += &format!(
         "acknowledged {:>10.1} /s\ndelivered    {:>10.1} /s\n",
         found.acknowledged_per_s, found.delivered_per_s
     );
     text += &paint.dim("latency, ms             p50      p90      p99      max      count\n");
+
     let quiet = Some(("quiet senders", &found.quiet_senders)).filter(|_| plan.quiet_senders > 0);
     let rows = [
         ("stored", &found.stored),
@@ -181,9 +186,11 @@ fn format_report(paint: Paint, plan: &Plan, found: &BenchReport) -> String {
             "{name:<18} {p50_ms:>8.2} {p90_ms:>8.2} {p99_ms:>8.2} {max_ms:>8.2} {count:>10}\n"
         );
     }
+
     for ProcessUsage { server, cpu_s, rss_mib } in &found.servers {
         text += &format!("{server:<12} {cpu_s:>8.2} s CPU  {rss_mib:>8.1} MiB resident\n");
     }
+
     text += &format!("clients      {:>8.2} s CPU\n", found.own_cpu_s);
     text += &format!(
         "{} said, {} unanswered, {} lost, {} repeated, {} fail-overs",
@@ -195,6 +202,7 @@ fn format_report(paint: Paint, plan: &Plan, found: &BenchReport) -> String {
             found.skipped
         );
     }
+
     if found.late > 0 {
         text += &format!("\n{:>12} deliveries were late", found.late);
     }

@@ -138,12 +138,14 @@ async fn run_client(run: u64, groups: usize, setup: ClientSetup, arrived: Arriva
         last_ticket: 0,
         list: None,
     };
+
     for room in names.clone() {
         home.command(|ticket| {
             let request = ClientRequest::Open { room, last: 0, mode: Mode::Join };
             Command::Ask { ticket, ask: request }
         });
     }
+
     // Each client posts in one of its rooms, so that every room has unread messages.
     if let Some(room) = names.into_iter().nth(client % ROOMS) {
         home.command(|ticket| {
@@ -152,6 +154,7 @@ async fn run_client(run: u64, groups: usize, setup: ClientSetup, arrived: Arriva
             Command::Send { ticket, to, text, level: Level::Stored }
         });
     }
+
     let mut attach_permit = Some(attach_permit);
     let mut was_home = false;
     loop {
@@ -160,9 +163,11 @@ async fn run_client(run: u64, groups: usize, setup: ClientSetup, arrived: Arriva
         if attach_permit.is_some() && home.rooms.values().all(|room| room.is_open) {
             attach_permit = None;
         }
+
         let is_home = home.is_synced();
         let came = is_home && !was_home;
         was_home = is_home;
+
         let arrival = match result {
             Err(error) => Err(format!("client {client}: {error}")),
             Ok(()) if came => {
@@ -235,6 +240,7 @@ impl ResyncClient {
             room.is_listed = false;
             room.is_full = false;
         }
+
         let open = self.rooms.iter().filter(|(_, room)| room.is_open);
         let open: Vec<RoomId> = open.map(|(id, _)| *id).collect();
         open.into_iter().for_each(|room| self.watch(room));

@@ -83,6 +83,7 @@ impl FailoverReport {
             *servers.entry(server.clone()).or_default() += 1;
             times.push(took.as_secs_f64() * 1e3);
         }
+
         times.sort_by(f64::total_cmp);
         let permille = |of: usize| times.get(times.len() * of / 1000).copied().unwrap_or_default();
         Self {
@@ -171,6 +172,7 @@ pub(super) async fn wait_for_attach(
             Ok(None) | Err(_) => return Err(incomplete(here.len(), plan.clients)),
         };
     }
+
     // That server's exit would not affect clients that are attached elsewhere.
     let first = here.values().next().cloned().unwrap_or_default();
     let settled = here.values().filter(|server| **server == first).count();
@@ -230,6 +232,7 @@ fn run_thread<L, F>(
             ..Config::default()
         };
         let mine: Vec<usize> = (thread..plan.clients).step_by(plan.threads()).collect();
+
         // The initial connections are paced. Only the reconnections are a storm.
         let permits = Arc::new(Semaphore::new(ATTACHING));
         for together in mine.chunks(CLIENTS_PER_SOCKET) {
@@ -243,6 +246,7 @@ fn run_thread<L, F>(
                 trust: trust.clone(),
                 custom_transport: plan.through.custom_transport(),
             };
+
             for client in together {
                 let seed = chatty_client::chat::seed().map_err(|error| error.to_string())?;
                 let permit = permits.clone().acquire_owned().await.map_err(|e| e.to_string())?;
@@ -259,6 +263,7 @@ fn run_thread<L, F>(
         arrived.closed().await;
         Ok(())
     };
+
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let result = match runtime {
         Ok(runtime) => runtime.block_on(clients),
@@ -277,6 +282,7 @@ async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
     let room = format!("storm-{}", client / PER_ROOM);
     let request = ClientRequest::Open { room, last: 0, mode: Mode::Watch };
     driver.command(Command::Ask { ticket: Ticket(1), ask: request });
+
     let mut opened = false;
     let mut location = String::new();
     loop {
@@ -287,6 +293,7 @@ async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
                 let at = Instant::now();
                 let outage = attached.outage;
                 let arrival = Arrival { client, server, at, outage };
+
                 // The first arrival is reported only once the room is open.
                 if !opened {
                     continue;

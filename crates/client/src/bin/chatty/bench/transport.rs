@@ -81,6 +81,7 @@ pub fn raise_file_limit(clients: usize, transport: BenchTransport) -> Result<(),
     if allowed > now {
         setrlimit(Resource::RLIMIT_NOFILE, allowed, most)?;
     }
+
     // Over QUIC many clients share a socket.
     if transport == BenchTransport::Web && allowed < clients.saturating_add(OTHER_FILES) {
         let reason = format!(

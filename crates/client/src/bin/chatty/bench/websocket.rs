@@ -67,6 +67,7 @@ async fn open(addr: &str, from: Option<Ipv4Addr>) -> io::Result<WebSocketIo> {
         }
     };
     stream.set_nodelay(true)?;
+
     let request = format!(
         "GET /ws HTTP/1.1\r\nHost: {addr}\r\nOrigin: http://{addr}\r\nConnection: Upgrade\r\n\
          Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: chatty-c.1\r\n\
@@ -78,6 +79,7 @@ async fn open(addr: &str, from: Option<Ipv4Addr>) -> io::Result<WebSocketIo> {
         let reason = [head, rest].concat();
         return Err(io::Error::other(String::from_utf8_lossy(&reason).into_owned()));
     }
+
     let config = WebSocketConfig::default().read_buffer_size(READ_BYTES);
     let socket =
         WebSocketStream::from_partially_read(stream, rest, Role::Client, Some(config)).await;
@@ -123,6 +125,7 @@ impl AsyncRead for WebSocketIo {
                 Some(Err(error)) => return Poll::Ready(Err(to_io_error(error))),
             }
         }
+
         let fits = self.unread.len().min(to.remaining());
         to.put_slice(&self.unread.split_to(fits));
         Poll::Ready(Ok(()))

@@ -85,6 +85,7 @@ pub async fn password(context: &CommandContext, file: Option<&Path>) -> Result<(
     chat.change_password(old, new).await?;
     super::scheduled::warn_if_any_wait(chat).await;
     super::paging::warn_if_unreachable(chat).await;
+
     let nick = chat.state().nick;
     let object = DoneObject { kind: "password", nick: Some(&nick), ..Default::default() };
     context
@@ -97,16 +98,19 @@ pub async fn devices(context: &CommandContext, revoke: Option<DeviceId>) -> Resu
     if let Some(device) = revoke {
         chat.take_back(device).await?;
     }
+
     let devices = chat.devices().await?;
     if devices.is_empty() {
         printer::note("your account has no password yet; set one with `chatty register`");
     }
+
     let resets = chat.password_resets().await?;
     let notice = |reset: &PasswordReset| {
         let at = format_time(reset.at_ms);
         let maker = sanitize::one_line(reset.maker());
         format!("\nYour password was reset at {at} with a link from {maker}.")
     };
+
     let notices: String = resets.iter().map(notice).collect();
     for (nth, device) in devices.iter().enumerate() {
         let below = if nth + 1 == devices.len() { notices.as_str() } else { "" };
@@ -117,6 +121,7 @@ pub async fn devices(context: &CommandContext, revoke: Option<DeviceId>) -> Resu
             format!("{} {name}{this} {since}{below}", device.id)
         })?;
     }
+
     if let Some(warning) = chat.wrong_codes().await? {
         printer::note(&format!(
             "At {}, someone gave your password with a wrong code. If that wasn't you, run `chatty password`.",
@@ -136,6 +141,7 @@ pub async fn approve(
             "this gives a device full access to your account; pass --yes to confirm".into(),
         ));
     }
+
     let chat = context.connect(Answers::Anywhere).await?;
     let device = chat.waiting_device(code).await?;
     let name = sanitize::one_line(&device);
@@ -146,6 +152,7 @@ pub async fn approve(
     if !is_confirmed && !confirm(warning, "Is it your device?").await? {
         return Err(Trouble::Say("the device was not approved".into()));
     }
+
     chat.approve_device(code).await?;
     context
         .out

@@ -85,6 +85,7 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
         Options { unread: true, .. } => (ActivityFilter::Unread, "no unread mentions or replies"),
         _ => (ActivityFilter::All, "no mentions or replies"),
     };
+
     let chat = context.connect(Answers::ThatServer).await?;
     let list = chat.list_activity(filter, options.before, options.limit as usize).await?;
     let external =
@@ -95,11 +96,13 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
     if options.mark_read {
         chat.mark_activity_read(&list.entries).await?;
     }
+
     match list.next {
         Some(next) => printer::note(&format!("there may be more; continue with --before {next}")),
         None if list.entries.is_empty() => printer::note(nothing),
         None => {}
     }
+
     if !list.is_complete {
         printer::note("incomplete: this server is still indexing, or may be missing messages");
     }

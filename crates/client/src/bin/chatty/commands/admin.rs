@@ -91,6 +91,7 @@ pub async fn people(context: &CommandContext) -> Result<(), Trouble> {
     let external =
         super::profile::external_among(chat, residents.iter().map(|resident| resident.account))
             .await?;
+
     for resident in residents {
         let is_external = external.contains(&resident.account);
         let is_administrator =
@@ -190,6 +191,7 @@ async fn assign_role(
     if room.is_none() && rank < Rank::Founder {
         administrators::warn_if_administrator(chat, nick).await?;
     }
+
     let what = match (room, role_name(rank)) {
         (Some(_), _) => "op",
         (None, Some(role)) => role,

@@ -119,6 +119,7 @@ pub async fn run(context: &CommandContext, command: &AppCommand) -> Result<(), T
     let done = |kind: &str, name: &str, text: &str| {
         context.out.print(&json!({ "type": kind, "name": name }), |_| text.to_owned())
     };
+
     match command {
         AppCommand::Create { name, command, url, manifest } => {
             print_credentials(
@@ -187,6 +188,7 @@ fn print_app(context: &CommandContext, app: &AppInfo) -> Result<(), Trouble> {
     let commands: Vec<_> = app.commands.iter().map(|command| format!("/{command}")).collect();
     let mut object =
         json!({ "name": app.name, "account": app.app.to_string(), "commands": commands });
+
     let mut parts = vec![[std::slice::from_ref(&app.name), &commands].concat().join(" ")];
     if let Some(details) = &app.details {
         let state = match (details.is_paused, details.is_connected) {
@@ -199,6 +201,7 @@ fn print_app(context: &CommandContext, app: &AppInfo) -> Result<(), Trouble> {
         object["missed"] = details.missed.into();
         parts.extend([state.to_owned(), format!("created by {}", details.responsible)]);
         parts.extend((details.missed > 0).then(|| format!("missed {} events", details.missed)));
+
         let limitation = String::from(posting_only());
         if details.refusal.as_ref().is_some_and(|(_, text)| *text == limitation) {
             object["can_only_post"] = true.into();

@@ -82,6 +82,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
         Some((nick, Err(_))) => Some(chat.account_of(nick).await?),
         None => None,
     };
+
     let category = arguments.category.as_deref().and_then(AuditCategory::from_code);
     let mut before = None;
     let mut remaining = arguments.last.unwrap_or(usize::MAX);
@@ -91,6 +92,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
         for entry in page.entries.iter().take(remaining) {
             context.out.print(&EntryObject::of(entry), |_| line(entry))?;
         }
+
         before = page.next;
         remaining = remaining.saturating_sub(page.entries.len());
         is_complete &= page.is_complete;
@@ -98,6 +100,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
             break;
         }
     }
+
     if !is_complete {
         printer::note(
             "Entries may be missing, because this server is not up to date with all others.",

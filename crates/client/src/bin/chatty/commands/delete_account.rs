@@ -40,6 +40,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
         let reason = "deleting an account can't be undone; pass --yes to confirm";
         return Err(Trouble::Usage(reason.into()));
     }
+
     // Connecting would create an account, and deleting that one would look like success.
     let options = context.args.options(Answers::Anywhere, TIMEOUT)?;
     let stored_as = options.nick.clone().unwrap_or_else(|| nick_in(&context.cluster));
@@ -47,6 +48,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
         let reason = "no account is stored here; choose one with --nick or --identity, or run `chatty login` first";
         return Err(Trouble::Say(reason.into()));
     }
+
     let chat = context.connect(Answers::Anywhere).await?;
     let user = user.as_deref().map(|user| user.trim_start_matches('@'));
     let nick = user.map_or_else(|| chat.state().nick, str::to_owned);
@@ -57,6 +59,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
     if !yes && !confirm(warning, "Delete it?").await? {
         return Err(Trouble::Say("nothing was deleted".into()));
     }
+
     chat.delete_account(user, *messages).await?;
     let object = DeletedObject { kind: "account-deleted", nick: &nick, messages: *messages };
     context.out.print(&object, |_| deletion.result())

@@ -50,6 +50,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
         let reason = "a file could disturb your terminal; pipe it to a program, or use -o FILE";
         return Err(Trouble::Usage(reason.into()));
     }
+
     let conversation = arguments.message.conversation()?;
     let chat = context.connect_for_transfer().await?;
     let message = arguments.message.find_in(chat, &conversation).await?;
@@ -59,6 +60,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
             message.mid
         )));
     };
+
     let download = Download { chat, message: &message, file };
     let path = match output {
         _ if is_stdout => {
@@ -79,6 +81,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
             download.save(output, overwrite).await?
         }
     };
+
     let path = path.to_string_lossy();
     let object = DownloadedObject {
         kind: "downloaded",

@@ -52,10 +52,12 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
         if let Some(warning) = room.name.as_ref().and_then(|name| details.warning(name)) {
             export.spinner.suspend(|| printer::print_error(&one_line(&warning)));
         }
+
         export.writer.room(&room, &step.members, details).map_err(write_failed(folder))?;
         export.messages(room.id, &step.members).await?;
         step = chat.export_step(Some(room.id)).await?;
     }
+
     export.profiles_and_emoji().await?;
     export.spinner.finish_and_clear();
     printer::note(&export.writer.left_out());
@@ -120,6 +122,7 @@ impl Export<'_> {
                 self.writer.message(&entry.event, members).map_err(write_failed(self.folder))?;
                 self.spinner.set_message(self.writer.summary().to_string());
             }
+
             after = match page.lines.last() {
                 _ if !page.more => return Ok(()),
                 Some(last) => last.key(),
@@ -139,6 +142,7 @@ impl Export<'_> {
             }
             Err(failure) => return Err(failure.into()),
         };
+
         for profile in if_supported(chat.profiles(&self.writer.users()).await)? {
             let photo = match profile.photo {
                 Some(id) => chat.image(id).await?,
@@ -149,6 +153,7 @@ impl Export<'_> {
             self.writer.profile(user, photo).map_err(&failed)?;
             self.spinner.tick();
         }
+
         for emoji in if_supported(chat.custom_emoji().await)? {
             self.writer.emoji(emoji.name, chat.image(emoji.image).await?).map_err(&failed)?;
             self.spinner.tick();
@@ -181,6 +186,7 @@ impl Export<'_> {
         if matches!(access.state, FileState::Incomplete | FileState::Uploading) {
             return Ok(false);
         }
+
         let servers = self.chat.file_servers().await?;
         if let Some(new) = self.writer.new_file(file) {
             let sink = new.create().map_err(TransferFailure::Write)?;
@@ -188,6 +194,7 @@ impl Export<'_> {
                 servers.download(&access.ticket, file, sink, |_| self.spinner.tick()).await?;
             new.finish(&sink).map_err(TransferFailure::Write)?;
         }
+
         if let Some(new) = self.writer.new_thumbnail(file) {
             let bytes = servers.download_thumbnail(&access.ticket, file).await?;
             new.save(&bytes).map_err(TransferFailure::Write)?;

@@ -43,6 +43,7 @@ pub async fn run(args: &Args, cluster: &Cluster, out: Printer) -> Result<(), Tro
             Err(error) => silent.push((name, error)),
         }
     }
+
     // An address may be outdated, or unreachable only from here. The servers know better.
     for (name, error) in silent {
         if reports.is_empty()
@@ -54,6 +55,7 @@ pub async fn run(args: &Args, cluster: &Cluster, out: Printer) -> Result<(), Tro
             printer::note(&format!("{name} did not answer: {}", sanitize::one_line(&error)));
         }
     }
+
     reports.extend(local_problem(args).map(|problem| vec![problem]));
     if reports.is_empty() {
         let action = "Run `chatty-server start` on the servers, or check this machine's network connection. If all have lost \
@@ -75,6 +77,7 @@ pub fn report(out: Printer, problems: Vec<Problem>, warnings: Vec<Problem>) -> R
         }
         format_problems(paint, &health.problems)
     })?;
+
     match health.problems.len() as u64 {
         0 => Ok(()),
         count => {
@@ -90,11 +93,13 @@ async fn problems_at(
     if let Ok((report, more)) = query::health_with_warnings(&cluster, &address, TIMEOUT).await {
         return Ok((report.problems, more.warnings));
     }
+
     // An older server reports only its status. A current one may have started meanwhile.
     let status = query::status(&cluster, &address, TIMEOUT).await?;
     if let Ok((report, more)) = query::health_with_warnings(&cluster, &address, TIMEOUT).await {
         return Ok((report.problems, more.warnings));
     }
+
     let name = status.server.as_str();
     let summary =
         format!("{name} runs a version of chatty-server that does not report its health.");
@@ -106,6 +111,7 @@ fn format_problems(paint: Paint, problems: &[Problem]) -> String {
     if problems.is_empty() {
         return paint.text("32", "healthy");
     }
+
     let format = |problem: &Problem| {
         let [code, summary, action] =
             [&problem.code, &problem.summary, &problem.action].map(|text| sanitize::one_line(text));

@@ -107,6 +107,7 @@ async fn list(context: &CommandContext) -> Result<(), Trouble> {
     if identities.is_empty() {
         note("There are no imported identities. `chatty-server import` adds them.");
     }
+
     identities.sort_by_cached_key(|identity| fold(&identity.profile.name));
     for identity in &identities {
         context.out.print(&IdentityObject::of(identity, None), |_| {
@@ -139,6 +140,7 @@ async fn assign(
         let reason = "this lets the user read the identity's private rooms; pass --yes to confirm";
         return Err(Trouble::Usage(reason.into()));
     }
+
     let chat = context.connect(Answers::Anywhere).await?;
     let mut identity = find(chat.imported_identities().await?, imported).map_err(Trouble::Say)?;
     let nick = nick.trim_start_matches('@');
@@ -149,6 +151,7 @@ async fn assign(
     if !yes && !confirm(warning(&identity, &user), "Assign it?").await? {
         return Err(Trouble::Say("nothing was assigned".into()));
     }
+
     chat.assign_identity(identity.id, Some(user.account)).await?;
     let name = &identity.profile.name;
     let rooms = rooms_of(&identity);
@@ -182,6 +185,7 @@ pub fn find(mut all: Vec<ImportedIdentity>, typed: &str) -> Result<ImportedIdent
                 || (name.contains('@') && fold(&identity.details.contact.email) == name)
         });
     }
+
     if all.len() > 1 {
         let describe = |identity: &ImportedIdentity| {
             format!(
@@ -195,6 +199,7 @@ pub fn find(mut all: Vec<ImportedIdentity>, typed: &str) -> Result<ImportedIdent
         let choices = one_line(&all.iter().map(describe).collect::<Vec<_>>().join(", "));
         return Err(format!("several imported identities match {typed:?}; use one of {choices}"));
     }
+
     let none = || format!("no imported identity matches {typed:?}; see `chatty identity list`");
     all.pop().ok_or_else(none)
 }
@@ -225,6 +230,7 @@ fn warning(identity: &ImportedIdentity, user: &Resident) -> String {
         person_of(identity),
         rooms_of(identity)
     );
+
     if let Some((_, holder)) =
         identity.holder.as_ref().filter(|(holder, _)| *holder != user.account)
     {

@@ -49,6 +49,7 @@ pub async fn invite(
     if links.is_empty() {
         links.push(link(&context.cluster.url(), LinkPurpose::Join, &created.secret));
     }
+
     links.extend(created.local_link.filter(|_| context.args.server.is_some()));
     let links = links.iter().map(Secret::reveal).collect();
     let id = created.info.as_ref().map(|info| info.id);
@@ -60,12 +61,14 @@ pub async fn invite(
         printer::count(people.into(), "person", "people"),
         printer::count(days.into(), "day", "days")
     ));
+
     if admits_newcomers == Some(false) {
         printer::note(
             "Where guests are not allowed, this link works only for people who have an account. The owner can \
              invite newcomers.",
         );
     }
+
     if let Some(id) = id {
         printer::note(&format!("To revoke it: chatty invitations --revoke {id}"));
     }
@@ -112,6 +115,7 @@ async fn list(context: &CommandContext) -> Result<(), Trouble> {
     if invitations.is_empty() {
         printer::note("You have no active invitations.");
     }
+
     for info in &invitations {
         let object = ListedObject {
             id: info.id,

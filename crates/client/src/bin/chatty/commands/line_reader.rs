@@ -39,6 +39,7 @@ pub async fn read(max: usize, to: mpsc::Sender<std::io::Result<InputLine>>) {
                 return;
             }
         }
+
         if read.is_empty() {
             return;
         }
@@ -61,6 +62,7 @@ async fn read_all_from<R: AsyncRead + Unpin>(mut from: R, max: usize) -> Result<
              sends each line as its own message"
         ))
     };
+
     let mut decoder = Decoder::default();
     let mut text = Vec::new();
     let mut chunk = vec![0; CHUNK_BYTES];
@@ -70,18 +72,21 @@ async fn read_all_from<R: AsyncRead + Unpin>(mut from: R, max: usize) -> Result<
             decoder.finish(&mut text);
             break;
         }
+
         decoder.push(chunk.get(..count).unwrap_or_default(), &mut text);
         // Allow two more bytes for the final line terminator.
         if text.len() > max + 2 {
             return Err(too_long());
         }
     }
+
     if text.pop_if(|last| *last == b'\n').is_some() {
         text.pop_if(|last| *last == b'\r');
     }
     if text.len() > max {
         return Err(too_long());
     }
+
     String::from_utf8(text).map_err(|error| {
         let good = error.as_bytes().iter().take(error.utf8_error().valid_up_to());
         let line = good.filter(|byte| **byte == b'\n').count() + 1;

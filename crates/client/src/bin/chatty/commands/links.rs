@@ -33,11 +33,13 @@ pub fn from_args(args: &Args) -> Result<Option<(Cluster, Secret)>, Trouble> {
         _ => return Ok(None),
     };
     let link = if typed == "-" { read_pasted()? } else { unbroken(typed) };
+
     // A reset link is opened by the same command as an invitation.
     let reset = split_link(&link).map(|(url, secret)| (url, LinkPurpose::Join, secret));
     if let Some((.., secret)) = &reset {
         crate::commands::password_reset::target(secret)?;
     }
+
     let (url, secret) = match reset.or_else(|| parts(&link)) {
         Some((url, purpose, secret)) if purpose == wanted => (url, secret),
         Some((_, LinkPurpose::Own, _)) => {
@@ -52,11 +54,13 @@ pub fn from_args(args: &Args) -> Result<Option<(Cluster, Secret)>, Trouble> {
             return Err(Trouble::Say(reason.into()));
         }
     };
+
     let named = args.cluster();
     if !url.starts_with("chatty://") {
         // A web link doesn't say where native clients connect.
         return Ok(Some((named?, secret)));
     }
+
     let linked = Cluster::parse_url(url)?;
     // If it is the same cluster, its folder has more details than the link.
     let named = named.ok().filter(|named| named.authority == linked.authority);
@@ -91,6 +95,7 @@ fn read(mut from: impl BufRead, goes_on: impl Fn()) -> io::Result<String> {
         if is_end || is_over || is_complete(&link) {
             return Ok(link);
         }
+
         if !link.is_empty() {
             goes_on();
         }
@@ -136,6 +141,7 @@ pub async fn own(context: &CommandContext, secret: Secret) -> Result<(), Trouble
     if chat.devices().await.is_ok_and(|devices| devices.is_empty()) {
         printer::note("Your account exists only on this computer. Set a password: chatty register");
     }
+
     remember(&context.cluster);
     if let Some(chosen) = &context.args.nick {
         let chosen = sanitize::one_line(chosen);
@@ -164,6 +170,7 @@ pub async fn accept(context: &CommandContext, secret: Secret, yes: bool) -> Resu
         remember(&context.cluster);
         return Ok(());
     }
+
     let opened = chat.accept(secret).await?;
     let nick = chat.state().nick;
     let mut object = DoneObject { kind: "accepted", nick: Some(&nick), ..Default::default() };
@@ -171,6 +178,7 @@ pub async fn accept(context: &CommandContext, secret: Secret, yes: bool) -> Resu
         object.room = Some(&opened.room.name);
         crate::commands::pins::show_on_join(chat, context.out, &opened.room.name).await?;
     }
+
     context.out.print(&object, |_| match &opened {
         Some(opened) => {
             format!(

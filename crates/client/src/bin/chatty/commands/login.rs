@@ -130,6 +130,7 @@ pub async fn with_password(
             Ok(called) => return Ok(called),
             Err(failed) => failed,
         };
+
         match failed.reason {
             Some(ErrorReason::SecondFactorRequired)
                 if credentials.change.is_none() && io::stdin().is_terminal() =>
@@ -176,6 +177,7 @@ async fn by_approval(context: &CommandContext, nick: &str) -> Result<String, Log
         );
         printer::note(&format!("  chatty approve {code}"));
         printer::note("Waiting for up to ten minutes. Press Ctrl-C to cancel.");
+
         if let Err(ConnectError::NoServer(errors)) = chat.attached().await
             && !errors.is_empty()
         {
@@ -203,6 +205,7 @@ pub async fn sign_in(
     let state = chat.state();
     chat.leave_cluster().await;
     attached.map_err(|error| LoginError { reason: chat.end_reason(), error: error.into() })?;
+
     if let Some((file, before)) = before
         && Some(before) != state.account
     {

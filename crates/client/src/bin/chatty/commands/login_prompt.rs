@@ -22,6 +22,7 @@ pub async fn offer_login(context: &CommandContext, link: Option<&Secret>) -> Res
         "If you forgot it, ask the owner for a reset link. For a new account, press Enter.",
     );
     printer::note("With single sign-on, press Ctrl-C and run `chatty login --approve`.");
+
     loop {
         let password = match PasswordSource::Prompt.next("password") {
             Ok(password) => password,

@@ -161,6 +161,7 @@ pub async fn run(context: &CommandContext, command: &MessageCommand) -> Result<(
             (message, "reaction-removed", Some(emoji.as_str()), done)
         }
     };
+
     let mid = message.mid.to_string();
     let author = message.account.to_string();
     context.out.print(&ChangedObject { kind, room: &message.room, mid, author, emoji }, |_| {

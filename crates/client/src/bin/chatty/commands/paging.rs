@@ -60,6 +60,7 @@ pub async fn run(context: &CommandContext, command: &PagingCommand) -> Result<()
             let room = require_room(chat, room).await?;
             let known = webhooks_in(chat, Some(&room)).await;
             chat.acknowledge_alerts(&room).await?;
+
             let open = known.iter().map(|webhook| u64::from(webhook.open_alerts)).sum();
             let text = match open {
                 _ if known.is_empty() => {
@@ -103,14 +104,17 @@ async fn status(context: &CommandContext) -> Result<(), Trouble> {
     if status.webhooks.is_empty() {
         printer::note("No paging webhook concerns you.");
     }
+
     for webhook in &status.webhooks {
         let mut object = json!(webhook);
         object["type"] = "paging".into();
         context.out.print(&object, |_| describe(webhook))?;
     }
+
     let NtfyStatus { host: Some(host), shows_text, has_ended, .. } = &status.ntfy else {
         return Ok(());
     };
+
     let object = json!({ "type": "ntfy", "host": host, "text": shows_text, "ended": has_ended });
     context.out.print(&object, |_| {
         one_line(&match has_ended {

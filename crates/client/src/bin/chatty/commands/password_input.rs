@@ -43,6 +43,7 @@ impl PasswordSource {
                 io::stdin().lock().take(BYTES_MAX).read_to_end(&mut bytes)?;
             }
         }
+
         let lines = lines(&bytes).map_err(|error| {
             let from =
                 file.map_or_else(|| "standard input".into(), |file| file.display().to_string());
@@ -102,6 +103,7 @@ fn prompt(what: &str) -> Result<String, Trouble> {
     terminal::enable_raw_mode()?;
     let _hidden = RawModeGuard;
     write!(io::stderr(), "{what}: ")?;
+
     let mut typed = String::new();
     loop {
         let Event::Key(key) = crossterm::event::read()? else { continue };
@@ -126,6 +128,7 @@ fn press(typed: &mut String, key: KeyEvent) -> Typing {
     if key.kind == KeyEventKind::Release {
         return Typing::Continue;
     }
+
     match key.code {
         KeyCode::Enter => return Typing::Done,
         KeyCode::Char('j' | 'm') if control => return Typing::Done,

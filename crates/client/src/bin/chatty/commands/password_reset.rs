@@ -45,6 +45,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
     if !arguments.revoke {
         return make_link(context, nick).await;
     }
+
     context.connect(Answers::Anywhere).await?.revoke_reset_link(nick).await?;
     let object = DoneObject { kind: "reset-link-revoked", nick: Some(nick), ..Default::default() };
     context
@@ -57,6 +58,7 @@ async fn list(context: &CommandContext) -> Result<(), Trouble> {
     if links.is_empty() {
         printer::note("no reset link works at present");
     }
+
     for link in links {
         let expires = sanitize::rfc3339(link.expires_ms);
         let object =
@@ -76,6 +78,7 @@ async fn make_link(context: &CommandContext, nick: &str) -> Result<(), Trouble> 
     if created.links.is_empty() {
         created.links.push(link_to(&context.cluster.url(), &created.secret));
     }
+
     let object = ResetLinkObject {
         kind: "reset-link",
         nick: &created.name,
@@ -109,6 +112,7 @@ pub async fn accept(
         Ok(Chat::reset_password(&context.cluster, options, secret, password).await?)
     };
     let key = without_suffix(&name);
+
     // The password is already changed when the server asks for a second factor.
     let (nick, next) = match sign_in(context, key, start).await {
         Err(failed) if failed.reason == Some(ErrorReason::SecondFactorRequired) => (
@@ -117,6 +121,7 @@ pub async fn accept(
         ),
         result => (result?, format!("To chat: chatty --nick {key}")),
     };
+
     let object = DoneObject { kind: "password-reset", nick: Some(&nick), ..Default::default() };
     context.out.print(&object, |_| {
         sanitize::one_line(&format!(

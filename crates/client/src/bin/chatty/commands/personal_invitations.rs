@@ -67,11 +67,13 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
         let named = options.imported.iter().map(|typed| find(identities.clone(), typed));
         identities = named.collect::<Result<_, _>>().map_err(Trouble::Say)?;
     }
+
     identities.sort_by_cached_key(|identity| (fold(name_of(identity)), identity.id));
     identities.dedup();
     if options.revoke {
         return revoke(context, chat, &identities).await;
     }
+
     if !options.imported.is_empty()
         && let Some((identity, reason)) =
             identities.iter().find_map(|identity| Some((identity, obstacle(identity)?)))
@@ -79,6 +81,7 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
         let name = one_line(&identity.profile.name);
         return Err(Trouble::Say(format!("{name} is {reason}; use `chatty identity assign`")));
     }
+
     let left_out = identities.extract_if(.., |identity| obstacle(identity).is_some()).count();
     invite(context, chat, &identities, options).await?;
     let external =
@@ -91,6 +94,7 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
             "External members among them: {external}. Check that \"Anyone can join\" is off before you send their links, or they become full members."
         ));
     }
+
     if left_out > 0 {
         note(&format!("Left out as assigned, deactivated or a bot: {left_out}."));
     }
@@ -134,6 +138,7 @@ async fn invite(
         let mark = if options.excel { "\u{feff}" } else { "" };
         print(&format!("{mark}{}", csv::row(&COLUMNS)))?;
     }
+
     for identity in identities {
         let name = name_of(identity);
         let nickname = &*identity.profile.name;
@@ -143,6 +148,7 @@ async fn invite(
             )));
             continue;
         };
+
         let links =
             [&web_url, &terminal_url].map(|url| link(url, LinkPurpose::Join, &invitation.secret));
         let [link, terminal_link] = links.each_ref().map(Secret::reveal);
@@ -155,10 +161,12 @@ async fn invite(
             .out
             .print(&object, |_| csv::row(&[name, email, link, nickname, expires, terminal_link]))?;
     }
+
     if identities.is_empty() {
         note("There is nobody to invite. See `chatty identity list`.");
         return Ok(());
     }
+
     note(&format!(
         "{}. Send each person only their own link: it gives access to their private messages.",
         count(by_identity.len() as u64, "invitation", "invitations")
@@ -210,6 +218,7 @@ pub async fn prepare(
         args.identity.clone().map(IdentityFile::new).or_else(|| stored_as(&nick_in(cluster)));
     let is_chosen = args.nick.is_some() || std::env::var_os("CHATTY_NICK").is_some();
     let Some(file) = file.filter(|file| !file.exists() && !is_chosen) else { return Ok(()) };
+
     let mut typed = String::new();
     if !yes {
         note(&one_line(&format!("This invitation is for {}.", offer.label())));
@@ -219,6 +228,7 @@ pub async fn prepare(
             return Err(Trouble::Silent);
         }
     }
+
     let nick = if typed.trim().is_empty() { offer.nick } else { typed.trim().to_owned() };
     if !stored_as(&nick).is_some_and(|file| file.exists()) {
         // That is where `chatty` looks without `--nick`.
@@ -246,6 +256,7 @@ pub async fn claim(
             "the link is still valid; for another account, run `chatty login` and accept it again";
         return Err(Trouble::Say(reason.into()));
     }
+
     chat.claim_identity(secret).await?;
     if chat.devices().await.is_ok_and(|devices| devices.is_empty()) {
         note("Your account exists only on this computer. Set a password: chatty register");

@@ -82,6 +82,7 @@ fn describe(profile: &UserProfile) -> String {
         ("until", status.expires_ms.map(sanitize::rfc3339).unwrap_or_default()),
         ("local time", local.unwrap_or_else(|_| profile.time_zone.clone())),
     ];
+
     let rows = rows.iter().filter(|(_, value)| !value.trim().is_empty());
     let lines =
         rows.map(|(label, value)| format!("{label:12}{}", sanitize::one_line(value.trim())));
@@ -100,6 +101,7 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
     update.title.clone_from(&options.title);
     update.time_zone.clone_from(&options.time_zone);
     update.status = options.status.as_deref().map(|text| parse_status(text, options.duration));
+
     if update != UpdateProfile::default() {
         if account != own {
             return Err(Trouble::Say(

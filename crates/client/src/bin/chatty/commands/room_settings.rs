@@ -141,15 +141,18 @@ pub async fn run(chat: &Chat, out: Printer, args: &RoomArgs) -> Result<(), Troub
     if let Some(section) = section {
         chat.set_section(room, section).await?;
     }
+
     // First, so that a room that is made public and given a key is never open to everyone.
     args.restrictions.apply(chat, room).await?;
     if (join_policy, listing, writers) == (None, None, None) {
         return show(chat, out, room).await;
     }
+
     chat.set_room(room, join_policy, listing, writers).await?;
     if section.is_some() || args.restrictions != RestrictionArgs::default() {
         return show(chat, out, room).await;
     }
+
     let object = rules_object(room, join_policy, listing, writers);
     out.print(&object, |_| {
         let opened = match join_policy {
@@ -195,6 +198,7 @@ async fn show(chat: &Chat, out: Printer, room: &str) -> Result<(), Trouble> {
         Err(Failure::Refused(..)) => ExportDetails::default(),
         details => details?,
     };
+
     let object = SettingsObject {
         rules: rules_object(room, Some(join_policy), Some(listing), Some(writers)),
         key: all.key.as_deref(),
@@ -207,11 +211,13 @@ async fn show(chat: &Chat, out: Printer, room: &str) -> Result<(), Trouble> {
         section: Some(details.section).filter(|name| !name.is_empty()),
         archived: details.is_archived,
     };
+
     out.print(&object, |_| {
         let mut text = format!("{} is {}", sanitize::one_line(room), describe(&object.rules));
         if object.archived {
             text += "\n  archived: nobody can post until a moderator unarchives it";
         }
+
         let section = object.section.iter().map(|name| format!("section: {name}"));
         for line in section.chain(all.lines()) {
             text += &format!("\n  {}", sanitize::one_line(&line));

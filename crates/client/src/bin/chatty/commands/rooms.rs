@@ -48,6 +48,7 @@ pub async fn new_room_warning(chat: &Chat, to: &Target) -> Option<String> {
     if !has_reader || !matches!(chat.find_room(room).await, Ok(None)) {
         return None;
     }
+
     // Without the list, only the suggestion is lost. The list may already include the new room.
     let rooms = chat.rooms().await.unwrap_or_default();
     let others =

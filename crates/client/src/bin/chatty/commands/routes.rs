@@ -22,11 +22,13 @@ pub async fn discover(cluster: &Cluster, skips_away: bool) -> (Cluster, Vec<Stri
     if !skips_away {
         return (current, away);
     }
+
     // The given addresses lead to the caller's own site.
     for (_, address) in named_addresses(cluster).chain(named_addresses(&current)) {
         let Ok(answer) = full_status(cluster, Route::Direct(&address), TIMEOUT).await else {
             continue;
         };
+
         let links = answer.network.into_iter().flat_map(|network| network.links);
         for (server, since_ms) in links.filter_map(|link| Some((link.server, link.away_since_ms?)))
         {

@@ -82,6 +82,7 @@ impl CommandContext {
             None => crate::commands::waiting::start(cluster, options).await?,
         };
         tokio::spawn(log_events(events));
+
         match (chat.attached().await, &args.server) {
             (Ok(()), _) => Ok(self.chat.get_or_init(|| chat)),
             (Err(ConnectError::NoServer(errors)), Some(server))
@@ -130,6 +131,7 @@ pub async fn last_messages(
     if messages.is_empty() || messages.len() as u64 >= last {
         return Ok(messages);
     }
+
     let newest = messages.last().map(|message| message.key);
     let history = chat.detailed_history(Target::Room(room.to_owned()), last).await?;
     let old = |message: &DetailedMessage| newest.is_none_or(|newest| message.key <= newest);
@@ -151,6 +153,7 @@ pub async fn join(
     context.out.messages(chat, &last_messages(chat, &opened, last).await?).await?;
     printer::note_complete(opened.complete, &opened.unreachable);
     crate::commands::pins::show_on_join(chat, context.out, room).await?;
+
     let room = opened.room.name.as_str();
     let topic = opened.room.topic.as_str();
     let object =
@@ -164,6 +167,7 @@ pub async fn join(
 pub async fn leave(context: &CommandContext, room: &str) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
+
     // Older servers can't say, and a user who is outside the room has nothing to lose.
     if chat
         .restrictions(room)
@@ -178,6 +182,7 @@ pub async fn leave(context: &CommandContext, room: &str) -> Result<(), Trouble> 
             return Err(Trouble::Say("you are still a member".into()));
         }
     }
+
     super::paging::warn_before_leaving(chat, &chat.state().nick, Some(room)).await;
     chat.leave(room).await?;
     let object = DoneObject { kind: "left", room: Some(room), ..Default::default() };
@@ -236,12 +241,14 @@ pub async fn history(context: &CommandContext, room: &str, last: u64) -> Result<
     let of = target(room)?;
     let chat = context.connect(Answers::ThatServer).await?;
     let history = chat.detailed_history(of.clone(), last).await?;
+
     // Scripts query rooms that have no messages yet, so this is not a failure.
     if let (Target::Room(room), true) = (&of, history.messages.is_empty())
         && chat.find_room(room).await?.is_none()
     {
         printer::print_error(&no_room_message(chat, room).await);
     }
+
     context.out.messages(chat, &history.messages).await?;
     printer::note_complete(history.complete, &history.unreachable);
     Ok(())
@@ -286,10 +293,12 @@ pub async fn who(context: &CommandContext, room: &str) -> Result<(), Trouble> {
     let chat = context.connect(Answers::ThatServer).await?;
     let found = chat.find_room(room).await?;
     let people = chat.who(room).await?;
+
     // As in `history`: someone may be waiting for the room to be created.
     if found.is_none() && people.is_empty() {
         printer::print_error(&no_room_message(chat, room).await);
     }
+
     let room = found.as_deref().unwrap_or(room);
     let external =
         super::profile::external_among(chat, people.iter().map(|person| person.account)).await?;
@@ -320,6 +329,7 @@ pub async fn kick(
     let room = &require_room(chat, room).await?;
     super::paging::warn_before_removing(chat, nick, Some(room)).await;
     chat.kick(room, nick, reason.unwrap_or_default()).await?;
+
     let object = DoneObject {
         kind: "kicked",
         room: Some(room),
@@ -341,6 +351,7 @@ pub async fn role(
     let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
     chat.role(room, nick, rank).await?;
+
     let object = DoneObject {
         kind: "role",
         room: Some(room),
@@ -370,9 +381,11 @@ pub async fn keep(
             "Messages beyond this limit are erased permanently, including those that the room already has.",
         );
     }
+
     if retention.messages > 0 || days.is_some_and(|days| (1..=2).contains(&days)) {
         super::paging::warn_about_retention(chat, room).await;
     }
+
     let object = DoneObject {
         kind: "keep",
         room: Some(room),
@@ -392,6 +405,7 @@ pub async fn topic(
     let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
     let topic = chat.topic(room, text).await?;
+
     // Servers of the first release don't report this.
     let set = match topic.as_str() {
         "" => None,
@@ -406,6 +420,7 @@ pub async fn topic(
         time,
         ..Default::default()
     };
+
     context.out.print(&object, |_| match topic.as_str() {
         "" => format!("{} has no topic", sanitize::one_line(room)),
         topic => sanitize::one_line(topic),

@@ -86,9 +86,11 @@ pub async fn run(context: &CommandContext, cancel: Option<Mid>) -> Result<(), Tr
             .out
             .print(&json!({ "type": "cancelled", "confirmed": is_confirmed }), |_| text.into());
     }
+
     if all.is_empty() {
         printer::note("You have no scheduled messages.");
     }
+
     all.iter().try_for_each(|scheduled| {
         let mid = scheduled.message.mid.to_string();
         let at_ms = scheduled.message.mid.unix_ms();

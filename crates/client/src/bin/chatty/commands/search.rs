@@ -58,10 +58,12 @@ fn period(text: &str, zone: &TimeZone) -> Result<Period, &'static str> {
             let instant = text.parse::<DateTime>()?.to_zoned_datetime(zone.clone())?.timestamp();
             return Ok((instant, instant));
         }
+
         let start = |day: Date| day.to_zoned_datetime(zone.clone()).map(|at| at.timestamp());
         let day = text.parse::<Date>()?;
         Ok((start(day)?, start(day.tomorrow()?)?))
     };
+
     let (start, end) =
         parse().map_err(|_| "expected a date such as 2026-11-23, or 2026-11-23T14:30")?;
     let ms = |at: Timestamp| u64::try_from(at.as_millisecond()).unwrap_or(0);
@@ -79,10 +81,12 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
     if search.since_ms.zip(search.until_ms).is_some_and(|(since, until)| since >= until) {
         return Err(Trouble::Usage("--since must be before --until".into()));
     }
+
     let chat = context.connect(Answers::ThatServer).await?;
     if let Some(Target::Room(room)) = &search.within {
         require_room(chat, room).await?;
     }
+
     let found = chat.search(search).await?;
     let messages: Vec<_> = found.matches.into_iter().map(|found| found.message).collect();
     context.out.messages(chat, &messages).await?;
@@ -91,6 +95,7 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
         None if messages.is_empty() => printer::note("no messages found"),
         None => {}
     }
+
     if !found.is_complete {
         printer::note("incomplete: this server is still indexing, or may be missing messages");
     }

@@ -94,6 +94,7 @@ async fn load_status(context: &CommandContext) -> Result<Option<LoginStatus>, Tr
         Err(_) if chat.end_reason() == Some(ErrorReason::SecondFactorRequired) => return Ok(None),
         attached => attached?,
     }
+
     let status = chat.login_status().await?;
     chat.leave_cluster().await;
     unavailable(&status).map_or(Ok(Some(status)), |reason| Err(Trouble::Say(reason.into())))
@@ -103,6 +104,7 @@ async fn enable(context: &CommandContext, from: &CredentialsFrom) -> Result<(), 
     let nick = login::selected_nick(context);
     let name = load_status(context).await?.map_or_else(|| nick.clone(), |status| status.name);
     let credentials = from.read(&name)?;
+
     // Check the password before the user adds a key to their app.
     let password_only = Credentials::new(&name, credentials.password.clone());
     let is_replacing = match login::attempt(context, &nick, &password_only).await {
@@ -128,12 +130,14 @@ pub async fn enrol(
             "This replaces your second factor. Keep the old entry in your app until it is done.",
         );
     }
+
     show_key(context, &setup, &credentials.name)?;
     let called = loop {
         if is_replacing && credentials.code.is_none() {
             credentials.code =
                 Some(login::ask_for_code("code of your old second factor, or a recovery code")?);
         }
+
         credentials.change =
             Some(LoginChange::Enrol { setup: setup.clone(), code: read_first_code()? });
         match login::attempt(context, nick, &credentials).await {
@@ -142,6 +146,7 @@ pub async fn enrol(
         }
         credentials.code = None;
     };
+
     printer::note("Your second factor is on, and your other devices are logged out.");
     printer::note(
         "If you had scheduled messages, schedule them again; `chatty scheduled` lists them.",
@@ -149,6 +154,7 @@ pub async fn enrol(
     printer::note(
         "Save these recovery codes now. Each works once, in place of a code from the app:",
     );
+
     let codes = setup.recovery_codes();
     context.out.print(&FactorObject::Enabled { recovery_codes: &codes }, |_| codes.join("\n"))?;
     Ok(called)
@@ -176,6 +182,7 @@ fn read_first_code() -> Result<Secret, Trouble> {
     };
     let mut line = String::new();
     io::stdin().lock().take(CODE_BYTES_MAX).read_line(&mut line)?;
+
     match line.trim() {
         "" => Err(Trouble::Say(format!("no code was entered, so nothing was changed{advice}"))),
         code => Ok(Secret::new(code)),
@@ -191,6 +198,7 @@ async fn disable(context: &CommandContext, from: &CredentialsFrom) -> Result<(),
                 .into(),
         ));
     }
+
     let mut credentials = from.read(&status.name)?;
     credentials.change = Some(LoginChange::RemoveFactor);
     login::with_password(context, &login::selected_nick(context), credentials).await?;

@@ -124,6 +124,7 @@ impl RestoredMessages {
                 let Some(left) = open.or_else(|| self.stored.remove(&state.ticket)) else {
                     return Ok(true);
                 };
+
                 out.print(&RestoredObject::of(&left, state), |_| {
                     let text = chatty_client::sanitize::one_line(&left.text);
                     format!("from last time: {} {text}", describe_state(state))
@@ -190,6 +191,7 @@ async fn send_text(
     };
     let sending = tokio::time::timeout(ACK_TIMEOUT, sending);
     tokio::pin!(sending);
+
     // Behind this many restored messages, it may not be in the outbox yet.
     let mut is_stored = chat.keeps() && chat.left().len() < DRAFTS_MAX;
     let answer = loop {
@@ -216,6 +218,7 @@ async fn send_text(
             },
         }
     };
+
     let (state, new_room) = match answer {
         Ok(sending) => sending,
         Err(error) if is_stored => {
@@ -227,6 +230,7 @@ async fn send_text(
         }
         Err(error) => return Err(Trouble::Say(error)),
     };
+
     let state = if state.level < level {
         follow_to_majority(out, state, &mut leftover, &mut events).await?
     } else {
@@ -234,6 +238,7 @@ async fn send_text(
     };
     print_receipt(out, 1, &state)?;
     new_room.iter().for_each(|new| printer::note(new));
+
     let until = Instant::now() + ACK_TIMEOUT;
     while !leftover.open.is_empty() {
         match tokio::time::timeout_at(until, events.next()).await {
@@ -242,6 +247,7 @@ async fn send_text(
             Ok(None) | Err(_) => break,
         }
     }
+
     chat.leave_cluster().await;
     match leftover.open.len() + leftover.refused {
         0 => Ok(()),
@@ -410,6 +416,7 @@ pub async fn stdin(
     });
     let (read, mut input) = mpsc::channel(64);
     tokio::spawn(line_reader::read(TEXT_BYTES_MAX, read));
+
     let mut lines = PendingLines {
         leftover: RestoredMessages::of(&chat),
         outbox_error: None,
@@ -418,6 +425,7 @@ pub async fn stdin(
         open: BTreeMap::new(),
         stored: BTreeMap::new(),
     };
+
     let mut submitting: Option<(u64, Submitting)> = None;
     let mut until: Option<Instant> = None;
     loop {
@@ -426,6 +434,7 @@ pub async fn stdin(
         if ended && submitting.is_none() && answered {
             break;
         }
+
         let idle = !ended && submitting.is_none();
         let submit = async {
             match &mut submitting {
@@ -433,6 +442,7 @@ pub async fn stdin(
                 None => std::future::pending().await,
             }
         };
+
         tokio::select! { biased;
             Some(event) = events.next() => lines.on_event(out, event)?,
             submitted = submit => {
@@ -467,10 +477,12 @@ pub async fn stdin(
             () = sleep_until(until.unwrap_or_else(Instant::now)), if ended => break,
         }
     }
+
     wait_for_replication(out, level, &mut lines, &mut events).await?;
     let missing = lines.open.len() as u64 + u64::from(submitting.is_some()) + lines.refused;
     let left = lines.leftover.open.len() + lines.leftover.refused;
     chat.leave_cluster().await;
+
     if missing > 0 || left > 0 {
         let read = lines.read;
         let errors = chat.troubles();

@@ -84,14 +84,17 @@ async fn query_all(cluster: &Cluster) -> Vec<ServerObject> {
             )
         })
         .collect();
+
     let mut routes = Routes::default();
     let mut answers = Vec::new();
     let mut objects = Vec::new();
+
     for (name, address, query) in queries {
         let answer = query.await.unwrap_or_else(|error| Err(error.to_string()));
         answer.iter().for_each(|answer| routes.learn(&address, answer));
         answers.push((name, address, answer));
     }
+
     for (name, address, mut answer) in answers {
         if let (Err(_), Some((route, limit))) = (&answer, routes.through(&name)) {
             answer = full_status(cluster, route, limit).await;
@@ -121,6 +124,7 @@ pub async fn run(
         out.print(&object, |paint| object.format(paint))?;
         all.push(object.server);
     }
+
     if all.iter().all(|server| server.state == DOWN) {
         // The given servers may all have been replaced.
         let servers = cluster.learned_servers();
@@ -129,17 +133,21 @@ pub async fn run(
         if !replacements.is_empty() {
             all.clear();
         }
+
         for object in replacements {
             out.print(&object, |paint| object.format(paint))?;
             all.push(object.server);
         }
     }
+
     if all.iter().all(|server| server.state == DOWN) {
         return Err(Trouble::Say("no server of the cluster answers".into()));
     }
+
     for report in all.iter_mut().filter_map(|server| server.report.as_mut()) {
         report.links.retain(|link| !away.contains(&link.server));
     }
+
     let missing = problems(&all);
     if needed == HealthRequirement::All && !missing.is_empty() {
         return Err(Trouble::Say(missing.join("; ")));
@@ -185,6 +193,7 @@ fn format_network(paint: Paint, network: &NetworkStatus) -> String {
         if *site != network.site {
             line += &format!(" at {}", site.as_ref().map_or(MAIN_SITE, |site| site.as_str()));
         }
+
         line += &format!(
             ": {} sent, {} received",
             format_size(*sent_bytes),
@@ -196,6 +205,7 @@ fn format_network(paint: Paint, network: &NetworkStatus) -> String {
         line.extend(away_since_ms.map(|ms| format!(", away since {}", utc_minute(ms))));
         text += &paint.dim(&line);
     }
+
     let offset_ms = network.clock_offset_ms;
     if offset_ms.unsigned_abs() > CLOCK_OFFSET_MS {
         let side = if offset_ms > 0 { "behind" } else { "ahead" };
@@ -234,6 +244,7 @@ fn format_server(paint: Paint, object: &ServerReport) -> String {
     if let Some(reason) = reason {
         text += &paint.dim(&format!("  {}", sanitize::one_line(reason)));
     }
+
     let Some(report) = report else { return text };
     let events: u64 = report.vector.values().sum();
     let rooms = report.rooms.iter().filter(|room| room.room != DIRECT_MESSAGES).count();
@@ -248,6 +259,7 @@ fn format_server(paint: Paint, object: &ServerReport) -> String {
     if let Some(days) = report.certificate_days_left {
         text += &format!("\n  {}", certificate(paint, days));
     }
+
     if report.standing != DiskHealth::Sound.to_string() {
         let what = match report.standing.as_str() {
             "lossy" => "it lost some data and is refetching it from the others",
@@ -257,11 +269,13 @@ fn format_server(paint: Paint, object: &ServerReport) -> String {
         };
         text += &paint.text("31", &format!("\n  disk is {}: {what}", report.standing));
     }
+
     let (up, not_up): (Vec<_>, Vec<_>) = report.links.iter().partition(|link| link.state == UP);
     if !up.is_empty() {
         let links: Vec<_> = up.into_iter().map(link).collect();
         text += &format!("\n  linked to {}", links.join(", "));
     }
+
     for LinkReport { server, state, .. } in not_up {
         text += &paint.text("31", &format!("\n  link to {server} is {state}"));
     }

@@ -78,6 +78,7 @@ pub async fn run(
     for room in rooms {
         chatty_protocol::session::check_room(room).map_err(Trouble::Say)?;
     }
+
     let mut stop = StopSignals::listen()?;
     let (chat, mut events, open) = tokio::select! {
         begun = open_rooms(context, rooms, last) => begun?,
@@ -86,6 +87,7 @@ pub async fn run(
     let mut tail =
         Tail { out: context.out, open, marks: Marks::default(), idle: IdleTimer::new(until_idle) };
     tail.idle.restart();
+
     let ended = tail.follow(&chat, &mut events, &mut stop).await;
     if ended.is_ok() {
         tail.marks.finish(&chat).await;
@@ -106,6 +108,7 @@ async fn open_rooms(
         crate::commands::waiting::start_unattended(&context.cluster, options).await?;
     chat.attached().await?;
     let mut open = BTreeMap::new();
+
     // A room that is named twice, in any case, is opened once.
     let mut named = BTreeSet::new();
     for room in rooms.iter().filter(|room| named.insert(RoomId::public(room))) {
@@ -114,6 +117,7 @@ async fn open_rooms(
         if open.contains_key(&opened.room.id) {
             continue;
         }
+
         // Either nobody has posted there yet, which is fine, or the name is misspelled.
         if opened.lines.is_empty()
             && matches!(chat.find_room(room).await, Ok(None))
@@ -121,6 +125,7 @@ async fn open_rooms(
         {
             printer::print_error(&reason);
         }
+
         for message in last_messages(&chat, &opened, last).await? {
             context.out.followed(&message)?;
         }

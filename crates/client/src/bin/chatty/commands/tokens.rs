@@ -76,6 +76,7 @@ pub async fn run(context: &CommandContext, command: &TokenCommand) -> Result<(),
             if tokens.is_empty() {
                 printer::note("You have no API tokens.");
             }
+
             tokens.iter().try_for_each(|info| {
                 context.out.print(&TokenObject::new(info, None), |_| {
                     let created = format_time(info.created_ms);

@@ -120,6 +120,7 @@ impl Input {
             }
             return Ok(Self::Stream(Box::new(io::stdin()), "stdin".into()));
         }
+
         // Files in `/proc` claim to be empty.
         if path.metadata().is_ok_and(|metadata| {
             !metadata.is_dir() && (!metadata.is_file() || metadata.len() == 0)
@@ -147,6 +148,7 @@ async fn spool(
     let created = File::options().read(true).write(true).create_new(true).mode(0o600).open(&path);
     let mut file = created.map_err(failed)?;
     std::fs::remove_file(&path).map_err(failed)?;
+
     let mut size = 0;
     loop {
         let step = move || {
@@ -158,6 +160,7 @@ async fn spool(
         if copied < SPOOL_STEP_BYTES {
             return LocalFile::new(file, name).map_err(failed);
         }
+
         size += copied;
         let refused = |failure| Trouble::Say(format!("stopped reading {name}: {failure}"));
         chat.check_upload(size).await.map_err(refused)?;

@@ -63,6 +63,7 @@ pub async fn run(context: &CommandContext, command: &UserGroupCommand) -> Result
     else {
         return list(context, chat).await;
     };
+
     let name = name.trim_start_matches('@');
     let kind = match command {
         UserGroupCommand::Set { members, fallback: None, no_fallback: false, .. } => {
@@ -106,9 +107,11 @@ async fn set_with_fallback(
         let hint = format!("create it first: chatty user-group set {group} NICK");
         return Err(Trouble::Say(one_line(&format!("no group is named {group:?}; {hint}"))));
     }
+
     if !exists(name) {
         chat.set_user_group(name, Some(members), None).await?;
     }
+
     chat.set_fallback(name, fallback).await?;
     if exists(name) && !members.is_empty() {
         let set = chat.set_user_group(name, Some(members), None).await;
@@ -122,6 +125,7 @@ async fn list(context: &CommandContext, chat: &Chat) -> Result<(), Trouble> {
     if groups.is_empty() {
         printer::note("There are no user groups.");
     }
+
     // An older server has none.
     let fallbacks = chat.paging().await.unwrap_or_default().fallbacks;
     for group in &groups {
@@ -131,6 +135,7 @@ async fn list(context: &CommandContext, chat: &Chat) -> Result<(), Trouble> {
         if !editors.is_empty() {
             line += &format!(" (editors: {})", editors.join(" "));
         }
+
         let mut object = json!({ "name": group.name, "members": members, "editors": editors });
         if let Some((_, fallback)) = fallbacks.iter().find(|(name, _)| *name == group.name) {
             line += &format!(" (after {} min: @{})", fallback.after_minutes, fallback.group);

@@ -67,12 +67,14 @@ impl Verdict {
         if self.difference.is_some() {
             what.push("the servers' data differs".to_owned());
         }
+
         if self.unreachable.len() == servers {
             what.push("not verified: no server of the cluster answers".to_owned());
         } else if !self.unreachable.is_empty() {
             let names = listed(self.unreachable.keys().map(String::as_str).collect());
             what.push(format!("not verified: no answer from {names}"));
         }
+
         if !self.damaged.is_empty() {
             let names = listed(self.damaged.iter().map(String::as_str).collect());
             what.push(format!("not verified: the disk of {names}"));
@@ -96,6 +98,7 @@ pub async fn run(cluster: &Cluster, to: Printer) -> Result<(), Trouble> {
                 query::verify_by(cluster, route, limit, progress).await
             }
         };
+
         let (events, reason) = match &verified {
             Ok(verified) => (verified.events, verified.damage.as_deref()),
             Err(cause) => (0, Some(cause.as_str())),
@@ -180,6 +183,7 @@ async fn agreement(
             if verdict.unreachable.contains_key(&name) {
                 continue;
             }
+
             let (route, limit) = routes.through(&name).unwrap_or((Route::Direct(&addr), TIMEOUT));
             let response = query::full_status(cluster, route, limit);
             match waiting::with_notice(&format!("{name} does not answer yet"), response).await {
@@ -195,6 +199,7 @@ async fn agreement(
                 }
             }
         }
+
         let now = tokio::time::Instant::now();
         let until = *until.get_or_insert(now + AGREEMENT_TIMEOUT);
         verdict.difference = first_difference(&all).or_else(|| missing_files(&verdict.files));
@@ -202,6 +207,7 @@ async fn agreement(
             tokio::time::sleep(POLL_INTERVAL).await;
             continue;
         }
+
         print_agreement(&verdict, &all, to)?;
         return Ok(verdict);
     }
@@ -239,6 +245,7 @@ fn print_agreement(verdict: &Verdict, all: &[Status], to: Printer) -> Result<(),
         rooms,
         reason: reason.as_deref(),
     };
+
     to.print(&object, |_| {
         let mut lines: Vec<_> = wrong.iter().map(|cause| sanitize::one_line(cause)).collect();
         if verdict.difference.is_none() && (servers > 1 || wrong.is_empty()) {

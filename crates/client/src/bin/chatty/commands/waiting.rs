@@ -69,11 +69,13 @@ async fn watch(chat: Chat) {
             // A server is answering, but first fetches what this account has seen elsewhere.
             waits = timeout(NOTICE_AFTER, chat.attached()).await.is_err();
         }
+
         if waits {
             printer::note(&format!("no server of the cluster answers yet{}", chat.troubles()));
             // `attached` times out sooner than a session that was attached before gives up.
             while matches!(chat.attached().await, Err(ConnectError::NoServer(_))) {}
         }
+
         if chat.state().ended.is_some() {
             return;
         }

@@ -107,6 +107,7 @@ async fn create(
         Some(group) => chat.create_paging_webhook(&room, name, group).await?,
         None => chat.create_webhook(&room, name).await?,
     };
+
     let object = WebhookObject {
         pages,
         urls: created.urls.iter().map(Secret::reveal).collect(),
@@ -119,6 +120,7 @@ async fn create(
     if let Some(warning) = object.warning {
         printer::note(&format!("Warning: {}", sanitize::one_line(warning)));
     }
+
     let room = sanitize::one_line(&room);
     let id = sanitize::one_line(object.id);
     printer::note(&format!("Anyone who has the URL can post in {room}. It can't be shown again."));
@@ -136,6 +138,7 @@ async fn list(context: &CommandContext, room: &str) -> Result<(), Trouble> {
     if webhooks.is_empty() {
         printer::note(&format!("{} has no webhooks.", sanitize::one_line(&room)));
     }
+
     let paging = paging::webhooks(chat).await;
     for info in &webhooks {
         let pages =

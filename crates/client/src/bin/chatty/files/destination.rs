@@ -53,6 +53,7 @@ impl Destination {
         if conflict == Conflict::Fail && path.symlink_metadata().is_ok() {
             return Err(about(&path, &io::ErrorKind::AlreadyExists.into()));
         }
+
         let random = chatty_client::chat::seed().map_err(io::Error::other)?;
         let temporary = path.with_file_name(format!(".chatty-{random:016x}.part"));
         let file = File::create_new(&temporary).map_err(|error| about(&path, &error))?;

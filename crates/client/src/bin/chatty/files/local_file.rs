@@ -72,6 +72,7 @@ impl LocalFile {
         if is_image && self.size <= IMAGE_BYTES_MAX {
             return prepare_image(&self.name, self.read_start(self.size)?.into(), metadata);
         }
+
         if metadata == Metadata::Strip {
             if is_image {
                 return Err(unstrippable("it is too large"));

@@ -64,6 +64,7 @@ impl<'a> ChangeObject<'a> {
             }
             _ => return None,
         };
+
         Some(Self {
             kind,
             room,
@@ -124,6 +125,7 @@ pub fn marks(message: &DetailedMessage, listed: &[DetailedMessage]) -> Option<St
     } else if message.attention.is_urgent() {
         marks.push("urgent".to_owned());
     }
+
     if let Some(reply) = message.reply {
         marks.push(match listed.iter().find(|other| other.account == reply.parent.author) {
             Some(other) => {
@@ -132,6 +134,7 @@ pub fn marks(message: &DetailedMessage, listed: &[DetailedMessage]) -> Option<St
             None => "reply".to_owned(),
         });
     }
+
     // The edit of a call is its ending, which no user wrote.
     if message.edited_ms.is_some() && message.content() != Content::Call {
         marks.push("edited".to_owned());
@@ -139,12 +142,14 @@ pub fn marks(message: &DetailedMessage, listed: &[DetailedMessage]) -> Option<St
     if message.replies > 0 {
         marks.push(super::printer::count(message.replies.into(), "reply", "replies"));
     }
+
     if let Some(poll) = message.poll() {
         let chosen =
             poll.options.iter().zip(&message.notes.votes).filter(|(_, votes)| votes.count() > 0);
         marks.extend(chosen.map(|(option, votes)| format!("{} for {option}", votes.count())));
         marks.extend(message.notes.is_closed.then(|| "closed".to_owned()));
     }
+
     marks.extend(message.buttons.iter().map(|button| format!("[{}]", button.label)));
     let reactions = message.reactions.iter();
     marks.extend(reactions.map(|reaction| format!("{} {}", reaction.emoji, reaction.count())));

@@ -28,6 +28,7 @@ pub(super) fn keys(message: &DetailedMessage) -> Map<String, Value> {
             message.alert.as_ref().map(|alert| ("alert", alert_object(alert, &message.reactions)))
         }
     };
+
     let preview = message.notes.preview.as_ref().map(|page| ("preview", json!(page)));
     let groups =
         message.attention.groups.iter().map(|group| &group.name).filter(|name| !name.is_empty());

@@ -104,6 +104,7 @@ impl<'a> MessageObject<'a> {
             acknowledged: message.is_acknowledged_by(*account),
             waiting: message.awaits(*account),
         });
+
         Self {
             kind: None,
             room: &message.room,
@@ -205,6 +206,7 @@ impl<'a> EventObject<'a> {
             time: rfc3339(room_event.time_ms),
             late: room_event.late,
         };
+
         match &room_event.what {
             What::Joined => {}
             What::Left => object.kind = "leave",

@@ -189,6 +189,7 @@ pub fn summary_line(paint: Paint, message: &DetailedMessage, external: &[Account
             }
         }
     };
+
     let mut shown = Message { text, ..message.message.clone() };
     if external.contains(&shown.account) && !shown.account.is_imported() {
         shown.nick = labelled_name(shown.account, &shown.nick, true).into();
@@ -228,6 +229,7 @@ pub fn room_event_line(room_event: &Happening, is_ban: bool) -> String {
         What::Created => "the room was made".to_owned(),
         What::Renamed { before } => format!("{} is now {nick}", sanitize::one_line(before)),
     };
+
     match &room_event.room {
         Some(room) => format!("{}: {what}", sanitize::one_line(room)),
         None => what,
@@ -362,6 +364,7 @@ pub fn describe_retention(retention: Retention) -> String {
         ms if ms % DAY_MS == 0 => Some(count(ms / DAY_MS, "day", "days")),
         ms => Some(format!("{} s", ms / 1000)),
     };
+
     let count = match retention.messages {
         0 => None,
         1 => Some("the last message".into()),

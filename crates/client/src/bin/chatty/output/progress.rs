@@ -22,6 +22,7 @@ impl TransferBar {
         if let Some((at, _)) = name.char_indices().nth(NAME_CHARS_MAX) {
             name.replace_range(at.., "…");
         }
+
         let bar = ProgressBar::new(size).with_prefix(name).with_finish(ProgressFinish::AndClear);
         let bar = Self(bar);
         bar.set_status(RATE);

@@ -68,6 +68,7 @@ impl Conversations {
             return room;
         }
         let mut room = RoomId::public(name);
+
         // The derived ID may belong to an open room that was renamed.
         while self.is_open(room) {
             room = room.successor();
@@ -98,6 +99,7 @@ impl Conversations {
         let Some((_, known)) = self.rooms.iter_mut().find(|(open, _)| *open == room) else {
             return;
         };
+
         name.clone_into(known);
         if let Active::Room(active, _) = &mut self.active
             && is_active

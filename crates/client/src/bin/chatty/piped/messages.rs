@@ -47,6 +47,7 @@ pub async fn act(
         Which::Id(mid) => chat.find_message(&conversation, mid, None).await?,
         Which::Last => last(chat, conversation.clone(), &action).await?,
     };
+
     match action {
         Action::Edit(text) => chat.edit(found.id(), &text).await?,
         Action::Delete => chat.delete_message(found.id()).await?,

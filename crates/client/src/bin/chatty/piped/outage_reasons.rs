@@ -30,14 +30,17 @@ impl Outage {
             *self = Self::default();
             return None;
         }
+
         let since = *self.since.get_or_insert(now);
         if now.duration_since(since) < REPORT_AFTER {
             return None;
         }
+
         let mut unreported = state.reasons();
         unreported.retain(|reason| !self.reported.contains(reason));
         unreported.truncate(REASONS_MAX.saturating_sub(self.reported.len()));
         self.reported.extend(unreported.iter().cloned());
+
         let first = !std::mem::replace(&mut self.is_announced, true);
         match unreported.as_slice() {
             [] if first => Some(format!("no server has answered yet; trying {}", tried())),

@@ -80,6 +80,7 @@ pub fn parse(line: &str) -> Command {
     if command.starts_with('/') {
         return Command::Text(command.to_owned());
     }
+
     let (command, rest) = split(command);
     let (first, more) = split(rest);
     let some = |text: &str| (!text.is_empty()).then(|| text.to_owned());
@@ -89,6 +90,7 @@ pub fn parse(line: &str) -> Command {
         Some((which, action)) => Command::OnMessage(which, action),
         None => Command::Invalid(format!("usage: /{command} MID|last{usage}")),
     };
+
     let emoji = some(more.trim_end());
     match (command, first) {
         ("join" | "j", name) => match room(name) {

@@ -12,6 +12,7 @@ pub async fn rooms(chat: &Chat) -> Result<Vec<Vec<Span>>, Failure> {
     if rooms.is_empty() {
         return Ok(vec![info("there are no rooms yet: /join ROOM makes one")]);
     }
+
     let line = |room: chatty_protocol::session::RoomInfo| {
         let people = printer::count(room.participants.into(), "person", "people");
         let counts = format!("  {people}, {}", printer::messages(room.messages));
@@ -30,6 +31,7 @@ pub async fn who(chat: &Chat, room: &str) -> Result<Vec<Vec<Span>>, Failure> {
     if people.is_empty() {
         return Ok(vec![info(format!("nobody is in {}", room_name(room)))]);
     }
+
     let line = |person: chatty_protocol::session::Participant| {
         let servers: Vec<_> = person.servers.iter().map(ToString::to_string).collect();
         let location = if servers.is_empty() { "away".to_owned() } else { servers.join(", ") };

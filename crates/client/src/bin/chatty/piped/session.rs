@@ -128,6 +128,7 @@ impl Session {
         let outcomes = mpsc::unbounded_channel();
         let (outgoing, typed) = mpsc::unbounded_channel();
         tokio::spawn(send_in_order(chat.clone(), typed, outcomes.0.clone()));
+
         let restored = chat.left().iter().map(|restored| restored.ticket).collect();
         Self {
             restored,
@@ -286,6 +287,7 @@ impl Session {
             // The room was joined again under its new name. Its messages are already printed.
             return;
         }
+
         let me = self.chat.state().account.unwrap_or_default();
         for entry in &opened.lines {
             if let Some(received) = Message::of(entry, false, Some(&room), me) {
@@ -294,6 +296,7 @@ impl Session {
                 self.line(message(&received, location));
             }
         }
+
         let chat = self.chat.clone();
         let joined = self.conversations.qualified(&room);
         self.lines(async move { queries::pins_on_joining(&chat, &joined).await });
@@ -323,6 +326,7 @@ impl Session {
         if self.late.is_settled() {
             self.flush_late();
         }
+
         let state = self.chat.state();
         let cluster = &self.cluster;
         let tried = || {

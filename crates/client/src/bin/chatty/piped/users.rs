@@ -27,12 +27,14 @@ impl Users {
                 return;
             }
         }
+
         let is_later = |(other, (seen, name)): (&AccountId, &(Option<Key>, String))| {
             *other != account && *name == nick && *seen > at
         };
         if at.is_some() && self.0.iter().any(is_later) {
             return;
         }
+
         // The previous holder's new nickname is unknown.
         self.0.retain(|other, (_, name)| *other == account || *name != nick);
         if self.0.len() >= USERS_MAX && !self.0.contains_key(&account) {

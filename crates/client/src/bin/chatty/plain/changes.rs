@@ -43,6 +43,7 @@ impl Changes {
             };
             self.known.insert(link, known);
         }
+
         // The text is not repeated, because its author wants it gone.
         for (_, gone) in before.iter().filter(|(link, _)| is_deleted(link)) {
             let time = format_time(gone.time_ms);
@@ -59,20 +60,24 @@ fn compare(old: &TimelineEntry, new: &TimelineEntry, lines: &mut Vec<String>) {
     {
         lines.push(poll);
     }
+
     if new.is_edited && old.plain_text() != new.plain_text() {
         lines.push(format!("{} edited a message: {text}", nick(new)));
     }
+
     lines.extend(old.file.as_ref().zip(new.file.as_ref()).and_then(|(a, b)| file_change(a, b)));
     let message = format!("{}'s \"{}\"", nick(new), excerpt(new.summary.as_ref().unwrap_or(&text)));
     let buttons = details::buttons(new);
     if buttons != details::buttons(old) {
         lines.push(format!("{message} now has {}.", buttons.as_deref().unwrap_or("no buttons")));
     }
+
     for reaction in &new.reactions {
         if let Some(who) = gained(&old.reactions, reaction) {
             lines.push(format!("{who} reacted with {} to {message}", reaction.emoji));
         }
     }
+
     for reaction in &old.reactions {
         if let Some(who) = gained(&new.reactions, reaction) {
             lines.push(format!("{who} removed {} from {message}", reaction.emoji));
@@ -95,12 +100,14 @@ fn file_change(old: &FileSummary, new: &FileSummary) -> Option<String> {
             _ => None,
         };
     };
+
     let Some(upload) = &new.upload else {
         return (new.state == Replicated).then(|| format!("Uploaded {name}."));
     };
     if let Some(reason) = upload.error.as_ref().filter(|_| before.error.is_none()) {
         return Some(format!("! The upload of {name} failed: {reason}; {RESUME_HINT}."));
     }
+
     let has_advanced = step(before.sent_bytes) < step(upload.sent_bytes);
     (has_advanced && new.size >= PROGRESS_BYTES_MIN)
         .then(|| format!("Uploading {name} {}%", step(upload.sent_bytes)))
@@ -114,6 +121,7 @@ fn gained(others: &[ReactionSummary], reaction: &ReactionSummary) -> Option<Stri
     if reaction.count <= other.count && other.names.len() < other.count as usize {
         return None;
     }
+
     let names = reaction.names.iter().filter(|name| !other.names.contains(name));
     match names.map(String::as_str).collect::<Vec<_>>().as_slice() {
         [] => (reaction.count > other.count).then(|| "Someone".to_owned()),

@@ -14,6 +14,7 @@ pub fn text(entry: &TimelineEntry) -> String {
         };
         return format!("{}{hint}", poll_text(poll));
     }
+
     let with_controls = entry.app.as_ref().and_then(|app| app.text.as_deref());
     let text = with_controls.map_or_else(|| entry.plain_text(), TextSpan::plain_text);
     match entry.quotation.as_ref().and_then(Quotation::plain_text) {
@@ -62,6 +63,7 @@ pub fn notes(entry: &TimelineEntry) -> impl Iterator<Item = String> {
         [] => "urgent".to_owned(),
         waiting => format!("urgent, waiting for {}", names(waiting)),
     });
+
     let preview = entry.preview.as_ref().map(|page| format!("link: {}, {}", page.title, page.site));
     let private =
         entry.app.as_ref().filter(|app| app.is_private).map(|_| "only you can see this".to_owned());

@@ -40,6 +40,7 @@ impl Listings {
         {
             lines.extend(results(search, printed, paint));
         }
+
         let Some(active) = &snapshot.active else { return lines };
         match &active.thread {
             Some(thread) => lines.extend(self.thread(thread, paint)),
@@ -58,6 +59,7 @@ impl Listings {
         {
             return Vec::new();
         }
+
         let heading = match thread.root {
             _ if thread.history != HistoryState::Complete => "Thread, without its oldest replies:",
             Some(_) => "Thread:",
@@ -83,6 +85,7 @@ impl Listings {
             let mark = if index == at { "> " } else { "" };
             lines.extend(render(entry, paint).iter().map(|line| format!("{mark}{line}")));
         }
+
         if active.has_unloaded_newer {
             lines.push("New messages are paused. Type /goto to return to them.".to_owned());
         }
@@ -95,6 +98,7 @@ fn results(search: &SearchState, printed: usize, paint: Paint) -> Vec<String> {
     if matches!(search.status, RequestStatus::Failed(_)) {
         return vec![format!("! {last}")];
     }
+
     let numbered = (1..).zip(&search.hits).skip(printed).map(|(number, hit): (usize, _)| {
         let time = format_time(hit.time_ms);
         let location = label(hit.conversation, &hit.name);
@@ -106,6 +110,7 @@ fn results(search: &SearchState, printed: usize, paint: Paint) -> Vec<String> {
         let text = text.collect::<String>();
         format!("{number}. {} {nick} in {location}: {text}", paint.dim(&time))
     });
+
     if !search.hits.is_empty() {
         last.push_str(" Type /goto and a number to open one.");
     }

@@ -97,10 +97,12 @@ impl Transcript {
             self.nick.clone_from(&snapshot.me);
             lines.push(format!("You are {}.", one_line(&self.nick)));
         }
+
         if let Some(active) = &snapshot.active {
             self.heading(active, &mut lines);
             self.entries(active, history, &mut lines);
         }
+
         self.other_conversations(snapshot, notifications, &mut lines);
         if let Some(last) = lines.last_mut().filter(|_| !notifications.is_empty()) {
             last.push(BELL);
@@ -154,6 +156,7 @@ impl Transcript {
         // A room that is joined by name may turn out to have another ID.
         self.active
             .take_if(|heading| label(heading.id, &heading.name) != label(active.id, &active.name));
+
         let heading = self.active.get_or_insert_with(|| {
             lines.push(format!("Now in {}.", label(active.id, &active.name)));
             // The next line that the user enters replaces the draft.
@@ -184,20 +187,25 @@ impl Transcript {
             entries = &entries[first.unwrap_or_default()..];
             lines.push(if first.is_some() { "History:" } else { "No messages yet." }.to_owned());
         }
+
         let mut failed = BTreeSet::new();
         let is_in_past = active.has_unloaded_newer && (self.is_jumping || active.focus.is_some());
         printed.is_reloading |= self.is_jumping;
+
         let is_stored = |entry: &TimelineEntry| {
             entry.author.is_some() && entry.delivery != DeliveryState::Sending
         };
+
         for entry in entries {
             let is_old = is_in_past || (printed.is_reloading && entry.time_ms <= printed.latest_ms);
             let is_new = Some(entry.id) > printed.newest && !(is_old && is_stored(entry));
+
             // A jump that fails ends with an error.
             self.is_jumping &= !(is_new && entry.kind == EntryKind::Error);
             if is_new || (history.is_some() && entry.author.is_some()) {
                 lines.extend(render(entry, self.paint));
             }
+
             let (status, reason) = match &entry.delivery {
                 DeliveryState::Rejected(reason) => ("Not sent", reason),
                 DeliveryState::Unconfirmed(reason) => ("May not have been sent", reason),
@@ -208,12 +216,14 @@ impl Transcript {
                 lines.push(one_line(&format!("! {status}: {reason} (\"{}\")", entry.plain_text())));
             }
         }
+
         printed.failed = failed;
         let jump = active.focus.map(|focus| focus.serial).filter(|_| self.is_jumping);
         if jump > self.last_jump {
             self.last_jump = jump;
             self.is_jumping = false;
         }
+
         let latest =
             active.entries.iter().filter(|entry| is_stored(entry)).map(|entry| entry.time_ms).max();
         if let Some(latest) = latest.filter(|_| !active.has_unloaded_newer) {
@@ -239,6 +249,7 @@ impl Transcript {
                 self.conversations.entry(*conversation).or_default().is_unread_announced = true;
             }
         }
+
         for summary in &snapshot.conversations {
             let printed = self.conversations.entry(summary.id).or_default();
             let has_unread = summary.unread > 0 || summary.mentions > 0 || summary.is_new;

@@ -43,6 +43,7 @@ pub fn draw(
         canvas.text(area.x, area.y, area.width, "Window too small", theme.dim);
         return canvas.drawn;
     }
+
     let help = u16::from(area.height >= HELP_MIN_HEIGHT);
     let columns = Columns::of(area, screen, own.sidebars);
     draw_sidebars(&mut canvas, area, &columns, help, screen, own);
@@ -52,6 +53,7 @@ pub fn draw(
         let row = Rect::new(area.x + 1, area.bottom() - 1, width, 1);
         footer::draw_hints(&mut canvas, row, screen, own);
     }
+
     if let Some(help) = own.help {
         help::draw(&mut canvas, area, help);
     }
@@ -113,6 +115,7 @@ fn draw_sidebars(
         let rows = area.height - help;
         let width = columns.list;
         header::draw_cluster(canvas, Rect::new(area.x + 1, area.y, width - 2, 1), screen);
+
         let mut list = Rect::new(area.x, area.y + 1, width, rows - 1);
         if let Some(activity) = &screen.activity {
             let row = Rect { height: 1, ..list };

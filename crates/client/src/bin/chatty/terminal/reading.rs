@@ -29,12 +29,14 @@ impl ReadReporter {
             actions.push(Action::Attention(AttentionAction::Shown(drawn.shown.clone())));
         }
         self.is_paused &= active.unread > 0;
+
         // Reading a thread says nothing about the messages around it.
         let lowest = drawn.lowest.filter(|_| active.thread.is_none());
         if !self.is_paused && lowest != self.lowest {
             self.lowest = lowest;
             actions.extend(lowest.map(Action::MarkRead));
         }
+
         self.is_interrupted = lowest.is_none();
         if !self.is_interrupted {
             self.last_seen = lowest;

@@ -120,6 +120,7 @@ impl SwitcherView {
                 SwitcherMatch { label: format!("message @{name}"), ..SwitcherMatch::default() }
             }
         };
+
         let found = open.rows().into_iter().map(row).collect();
         Self {
             placeholder: "Jump to a room or person",

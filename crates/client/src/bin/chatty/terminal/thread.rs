@@ -33,6 +33,7 @@ impl ThreadView {
             root.thread = None;
             root
         });
+
         let mut entries: Vec<_> = root.into_iter().chain(thread.replies.drain(..)).collect();
         let is_new_note = |entry: &TimelineEntry| {
             matches!(entry.kind, EntryKind::Info | EntryKind::Error)
@@ -42,11 +43,13 @@ impl ThreadView {
             let before = entries.iter().rposition(|entry| entry.time_ms <= note.time_ms);
             entries.insert(before.map_or(0, |index| index + 1), note);
         }
+
         let last = entries.iter().position(|entry| Some(entry.id) == viewport.last);
         let end = last.map_or(entries.len(), |index| index + 1);
         let start = end.saturating_sub(viewport.count);
         active.history = if start > 0 { HistoryState::Loaded } else { thread.history };
         active.newer = entries.len() - end;
+
         let first_unread = entries.iter().position(|entry| entry.is_first_unread);
         active.first_unread = first_unread.map(|index| entries[index].id);
         active.has_unread_above = first_unread.is_some_and(|index| index < start);
@@ -64,11 +67,13 @@ impl TerminalApp {
         if active.is_some_and(|active| active.thread.is_some()) == self.thread.is_some() {
             return;
         }
+
         self.focus = Focus::Composer;
         if let Some(closed) = self.thread.take() {
             self.scroll_position = closed.return_to;
             return;
         }
+
         let recent = self.view.snapshot(&RECENT).active.map(|active| active.entries);
         let opened_after = recent.unwrap_or_default().iter().map(|entry| entry.id).max();
         let return_to = self.scroll_position.take();

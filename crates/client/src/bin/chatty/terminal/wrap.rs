@@ -90,6 +90,7 @@ pub fn row_width(row: &[StyledSpan<'_>]) -> u16 {
 pub fn truncate(text: &str, room: u16) -> String {
     let mut shown = String::new();
     let mut used = 0u16;
+
     // The length in bytes that leaves one column for the ellipsis.
     let mut beside_sign = 0;
     for (cluster, width) in clusters(text) {
@@ -103,6 +104,7 @@ pub fn truncate(text: &str, room: u16) -> String {
             }
             return shown;
         }
+
         shown.push_str(cluster);
         if used < room {
             beside_sign = shown.len();
@@ -130,6 +132,7 @@ pub fn wrap<'a>(spans: &[StyledSpan<'a>], room: u16) -> Vec<Row<'a>> {
         if is_link {
             text.make_room_for_link(text_width(&piece.text));
         }
+
         for (shown, width) in clusters(&piece.text) {
             if shown == BREAK {
                 text.next_row(text.row.len());
@@ -141,6 +144,7 @@ pub fn wrap<'a>(spans: &[StyledSpan<'a>], room: u16) -> Vec<Row<'a>> {
             text.add(RowCluster { shown, width, piece: at });
         }
     }
+
     if !text.row.is_empty() || text.rows.is_empty() {
         text.next_row(text.row.len());
     }
@@ -178,6 +182,7 @@ impl<'p, 'a> Wrapper<'p, 'a> {
             }
             self.next_row(if self.end > 0 { self.end } else { self.row.len() });
         }
+
         self.row.push(bit);
         self.used = self.used.saturating_add(bit.width);
         if is_blank && self.row.iter().any(|bit| bit.shown != " ") {

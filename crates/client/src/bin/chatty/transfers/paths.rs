@@ -32,12 +32,14 @@ impl UploadArguments {
         if rest.is_empty() || rest.starts_with("--") {
             return Err(USAGE.into());
         }
+
         let (word, after) = first_word(rest);
         let spaces = rest.match_indices(char::is_whitespace).map(|(at, _)| at);
         let unquoted = spaces.take(SPACES_MAX).chain([rest.len()]).map(|end| rest.split_at(end));
         let mut readings = [(word.as_str(), after)].into_iter().chain(unquoted);
         let (path, caption) =
             readings.find(|(path, _)| expand(path).is_file()).unwrap_or((&word, after));
+
         // Users also put the flag after the path.
         let (is_also_original, caption) = without_flag(caption.trim());
         let is_original = is_original || is_also_original;
@@ -113,6 +115,7 @@ pub fn complete(before: &str) -> Option<(usize, Vec<String>)> {
     else {
         return None;
     };
+
     let arguments = before.trim_start().strip_prefix(split(before).0)?;
     let (_, typed) = without_flag(arguments.strip_prefix(char::is_whitespace)?.trim_start());
     let (path, "") = first_word(typed) else { return None };

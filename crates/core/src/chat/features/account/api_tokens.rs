@@ -66,6 +66,7 @@ pub(crate) fn check(
         let reason = "this server has not received that API token yet; try another server";
         return Err((ErrorReason::NotReady, reason.into()));
     };
+
     let reason = match stored {
         None if !bug!(RevokedApiTokenWorks) => {
             text!("token-revoked", "this API token was revoked; create a new one")
@@ -103,6 +104,7 @@ pub(crate) fn open(key: &TokenKey, token: &[u8]) -> Option<(AccountId, ApiTokenI
     let (account, rest) = bytes.split_first_chunk()?;
     let account = AccountId::from_bytes(*account);
     let id = ApiTokenId(u64::from_be_bytes(*rest.first_chunk()?));
+
     // `blake3::Hash` compares in constant time.
     let expected = blake3::hash(seal(key, prefix, account, id).reveal().as_bytes());
     (expected == blake3::hash(token)).then_some((account, id))
@@ -133,6 +135,7 @@ impl FeatureHandler for CreateApiToken {
             );
             return Err((ErrorReason::Invalid, reason));
         }
+
         let account = context.account();
         let id = new_id(context);
         if let Some(stored) = register(context.state(), account, id) {
@@ -148,12 +151,14 @@ impl FeatureHandler for CreateApiToken {
             context.done();
             return Ok(());
         }
+
         let full = text!(
             "limit-tokens",
             "you have reached the limit of {max} API tokens; revoke one",
             max = ACTIVE_MAX
         );
         context.require_capacity(registers::api_token(account, id), ACTIVE_MAX, full)?;
+
         let name = self.name.clone();
         let created_ms = context.clock_ms();
         let stored = Some(StoredApiToken { name, created_ms, login: context.login() });
@@ -193,6 +198,7 @@ impl FeatureHandler for RevokeApiToken {
             context.done();
             return Ok(());
         }
+
         context.change(registers::api_token(account, self.id), &None)?;
         context.rerun_when_settled();
         Ok(())

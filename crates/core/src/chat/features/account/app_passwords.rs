@@ -47,6 +47,7 @@ impl FeatureHandler for CreateAppPassword {
         let account = context.account();
         check_device(self.name.trim())?;
         context.require_login_features()?;
+
         let name = format!("{APP_PASSWORD_PREFIX}{}", self.name.trim());
         if context.state().devices(account).iter().any(|(.., device)| device.name == name) {
             let reason = text!(
@@ -55,6 +56,7 @@ impl FeatureHandler for CreateAppPassword {
             );
             return Err((ErrorReason::Conflict, reason));
         }
+
         let mut origin = DeviceOrigin::inherited(context.state(), account, login.device);
         origin.sources.insert(login.device);
         context.add_device(login, device_of(&new_password(context, login)), name, origin)?;

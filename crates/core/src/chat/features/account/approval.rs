@@ -105,6 +105,7 @@ impl FeatureHandler for AwaitApproval {
             context.answer_logged_in(account, claims, scope);
             return Ok(());
         }
+
         insert(&mut context.approvals_mut().waiting, device, now_ms, self.device.clone());
         context.broadcast(RawEphemeral {
             account: AccountId::new(0),
@@ -140,12 +141,14 @@ impl FeatureHandler for ApproveDevice {
         let (device, name) = waiting_device(context, &self.code)?;
         let mut origin = DeviceOrigin::inherited(context.state(), context.account(), login.device);
         origin.approvers.insert(login.device);
+
         // Older servers would ignore the approvers.
         context.require_login_features()?;
         if context.state().generation(context.account()).is_none() {
             // Servers before 0.4.0 would ignore that a guest's device is revoked.
             context.require_feature(CONVERSATION)?;
         }
+
         context.add_device(login, device, name, origin)?;
         context.done();
         Ok(())

@@ -42,6 +42,7 @@ impl FeatureHandler for AddCertificate {
                 text!("certificate-revoked", "that certificate was revoked; create a new one"),
             ));
         }
+
         let mut origin = DeviceOrigin::inherited(context.state(), account, login.device);
         origin.sources.insert(login.device);
         if origin.sources.len() > SOURCES_MAX {
@@ -53,6 +54,7 @@ impl FeatureHandler for AddCertificate {
                 ),
             ));
         }
+
         context.add_device(login, id, self.0.device_name(), origin)?;
         context.done();
         Ok(())

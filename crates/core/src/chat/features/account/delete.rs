@@ -50,6 +50,7 @@ impl FeatureHandler for DeleteAccount {
             context.done();
             return Ok(());
         }
+
         // Otherwise the first identity would be recorded instead.
         let action =
             if self.messages { AuditAction::AccountErased } else { AuditAction::AccountDeleted };
@@ -59,6 +60,7 @@ impl FeatureHandler for DeleteAccount {
             let by = Author::without_session(context.account());
             context.change_as(by, registers::account_erasure(identity), &())?;
         }
+
         // Other heirs are derived. Skipping a suspended one needs a write, because a suspension ends.
         transfer_to_heirs(context, self.account, |skips_inactive| skips_inactive)?;
         let deletion =
@@ -90,11 +92,13 @@ fn check_deletable(
             text!("no-such-account", "there is no such account"),
         ));
     }
+
     if owner(state) == Some(request.account) {
         let reason =
             text!("delete-owner", "the owner's account can't be deleted; transfer ownership first");
         return Err((ErrorReason::Forbidden, reason));
     }
+
     if state.deleted_accounts() >= DELETED_MAX {
         let reason = text!(
             "limit-deleted-accounts",
@@ -103,6 +107,7 @@ fn check_deletable(
         );
         return Err((ErrorReason::Full, reason));
     }
+
     // A server that has not heard of the current owner could still delete their account, and
     // ownership would then return to a former owner.
     let grant = granted_by(state).filter(|_| owners(state).contains(&request.account));
@@ -110,6 +115,7 @@ fn check_deletable(
     if context.is_everywhere(grant) {
         return Ok(context.has_heard_peers(grant));
     }
+
     let reason = text!(
         "delete-former-owner",
         "a former owner's account can only be deleted once every server knows the new \
@@ -129,6 +135,7 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     if context.change.feature == ERASED_ACCOUNT {
         context.hide_messages_of(account);
     }
+
     if owners(context.state()).contains(&account) {
         owner::changed(context);
         context.changed_for_all_devices();

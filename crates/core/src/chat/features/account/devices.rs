@@ -42,6 +42,7 @@ impl FeatureHandler for ListDevices {
                 whose: if this == Some(id) { Whose::This } else { Whose::Other },
             })
             .collect();
+
         hide_needless_tags(&mut devices);
         devices.sort_by_key(|device| (std::cmp::Reverse(device.since_ms), device.id));
         context.answer(DeviceList { devices }.to_item());
@@ -69,6 +70,7 @@ fn hide_needless_tags(devices: &mut [Device]) {
     for device in &*devices {
         *counts.entry(without_tag(&device.name).to_owned()).or_default() += 1;
     }
+
     for device in devices {
         let host = without_tag(&device.name);
         if counts.get(host) == Some(&1) {
@@ -110,6 +112,7 @@ impl FeatureHandler for RevokeDevice {
                 text!("no-such-device", "your account has no such device; check the device list");
             return Err((ErrorReason::Unknown, reason));
         };
+
         if device.access != DeviceAccess::TakenBack || !context.is_caught_up() {
             let device = accounts::StoredDevice { access: DeviceAccess::TakenBack, ..device };
             // The devices that it has approved depend on its origin.

@@ -134,6 +134,7 @@ pub(crate) fn email_status(
     if !is_enabled(state) {
         return state.was_ever_set(EMAIL_HOST).then(EmailStatus::default);
     }
+
     let status = EmailStatusFields {
         is_enabled: true,
         address: confirmed_address(state, account).map(|confirmed| confirmed.address),
@@ -208,6 +209,7 @@ impl FeatureHandler for SetEmail {
         let account = context.account();
         let login = context.require_login()?;
         let address = self.address.as_deref().map(parse_address).transpose()?;
+
         let hashes: Vec<_> = context
             .state()
             .password(account)
@@ -218,6 +220,7 @@ impl FeatureHandler for SetEmail {
         if context.check_password(work)? != PasswordCheck::Correct {
             return Ok(());
         }
+
         let requested_ms = context.clock_ms();
         let pending = address.map(|address| StoredAddress { address, requested_ms });
         if pending.is_some() {
@@ -225,6 +228,7 @@ impl FeatureHandler for SetEmail {
         } else if confirmed_address(context.state(), account).is_some() {
             replace_address(context, account, None)?;
         }
+
         let mut preferences = email_preferences(context.state(), account);
         preferences.language.clone_from(&self.language);
         context.store_own(registers::email_preferences(account), &preferences)?;
@@ -271,6 +275,7 @@ impl FeatureHandler for ConfirmEmail {
         if !context.has_caught_up() {
             return Ok(());
         }
+
         let state = context.state();
         let account = link.account;
         let is_its =
@@ -301,6 +306,7 @@ impl FeatureHandler for UnsubscribeEmail {
         let is_its =
             |stored: &StoredAddress| link.is_for(context.token_key(), UNSUBSCRIPTIONS, stored);
         confirmed_address(state, account).filter(is_its).ok_or_else(link_ended)?;
+
         let mut preferences = email_preferences(state, account);
         if std::mem::take(&mut preferences.sends_missed) {
             context.write_own_of(account, registers::email_preferences(account), &preferences)?;

@@ -35,6 +35,7 @@ impl FeatureHandler for SetFavourite {
         if is_favourite && is_change && current.len() >= FAVOURITES_MAX {
             return Err((ErrorReason::Full, full));
         }
+
         if is_change || !context.is_caught_up() {
             context.require_capacity(registers::favourite(account, room), FAVOURITES_MAX, full)?;
             context.change(registers::favourite(account, room), &is_favourite)?;

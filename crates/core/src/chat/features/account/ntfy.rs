@@ -71,6 +71,7 @@ fn check(context: &RequestContext<'_>, ntfy: &Ntfy) -> Result<(), Refusal> {
         );
         return Err((ErrorReason::Invalid, reason));
     };
+
     if !Endpoint::parse(ntfy.url.reveal(), &settings.extra_hosts).is_ok_and(|to| to.is_listed) {
         let reason = text!(
             "ntfy-host-unlisted",
@@ -79,6 +80,7 @@ fn check(context: &RequestContext<'_>, ntfy: &Ntfy) -> Result<(), Refusal> {
         );
         return Err((ErrorReason::Invalid, reason));
     }
+
     if !ntfy.token.reveal().bytes().all(|byte| byte.is_ascii_graphic()) {
         let reason = text!(
             "ntfy-token-invalid",
@@ -107,6 +109,7 @@ impl FeatureHandler for SetNtfy {
             check(context, ntfy)?;
             require_format_7(context)?;
         }
+
         let stored = self.ntfy.as_ref().map(|ntfy| StoredSubscription {
             subscription: Subscription::of_ntfy(ntfy),
             login: context.login(),

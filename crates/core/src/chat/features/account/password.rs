@@ -30,6 +30,7 @@ impl FeatureHandler for ChangePassword {
         self.new
             .check_new_with(context.limits().password_chars)
             .map_err(|error| (ErrorReason::Invalid, error))?;
+
         let hash =
             context.state().password(context.account()).map(|password| password.hash.to_string());
         let Some(hash) = hash else {
@@ -39,6 +40,7 @@ impl FeatureHandler for ChangePassword {
             );
             return Err((ErrorReason::Forbidden, reason));
         };
+
         let given = self.old.clone();
         let new = self.new.clone();
         if let PasswordCheck::NewHash(hash) =

@@ -54,6 +54,7 @@ impl FeatureHandler for SaveCursor {
                 text!("limit-device-names", "you have too many device names; use an earlier one"),
             ));
         }
+
         context.done();
         Ok(())
     }
@@ -100,6 +101,7 @@ impl RequestContext<'_> {
         if self.positions().rooms_read(self.state(), account).next().is_none() {
             return;
         }
+
         let newest: Vec<_> = shown.iter().copied().collect::<BTreeSet<_>>().into_iter().collect();
         for entries in newest.chunk_by(|one, other| one.0 == other.0) {
             if let Some((room, key)) = entries.last().copied()

@@ -143,6 +143,7 @@ fn chosen_account(
         AccountChoice::LinkGuest { token } => token,
         _ => return Ok(found.account),
     };
+
     let can_link = |opened: &Token| {
         let account = opened.account;
         let credential = Credential::of_token(opened, token);
@@ -183,10 +184,12 @@ impl FeatureHandler for ProviderLogin {
         if !context.has_caught_up() {
             return Ok(());
         }
+
         let found = resolve(context, proof.identity.subject);
         let account = chosen_account(self, context, &found)?;
         let state = context.state();
         proof.check_unrevoked(context, account)?;
+
         if !found.is_linked_to(state, account) {
             check_linkable(context, &found, account)?;
             link(context, &found, account, &proof)?;
@@ -224,6 +227,7 @@ impl FeatureHandler for UnlinkProvider {
                 text!("unlink-needs-password", "set a password first, or you would be locked out");
             return Err((ErrorReason::Forbidden, reason));
         }
+
         let value = (
             Mid::at(context.clock_ms(), context.random_bits()),
             None::<Subject>,

@@ -94,6 +94,7 @@ fn free_subkey(state: &ReplicatedState, account: AccountId, endpoint: &str) -> u
     if stored_subscriptions(state, account).count() < SUBSCRIPTIONS_MAX {
         return fresh;
     }
+
     let browsers = stored_subscriptions(state, account);
     let reused = browsers
         .filter(|(subkey, _)| *subkey != u128::from(super::ntfy::SUBKEY))
@@ -147,12 +148,14 @@ impl FeatureHandler for SubscribePush {
             let reason = "p256dh must be an uncompressed P-256 point, and auth must have 16 bytes";
             return Err((ErrorReason::Invalid, reason.into()));
         }
+
         let state = context.state();
         let account = context.account();
         let new = Some(StoredSubscription {
             subscription: self.subscription.clone(),
             login: context.login(),
         });
+
         if stored_subscriptions(state, account).all(|(_, stored)| stored != new)
             || !context.is_caught_up()
         {
@@ -176,12 +179,14 @@ impl FeatureHandler for UnsubscribePush {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let account = context.account();
         let mut subkeys = subkeys_of(context.state(), account, &self.endpoint);
+
         // The subscription may still be on its way to this server.
         let is_below_limit =
             stored_subscriptions(context.state(), account).count() < SUBSCRIPTIONS_MAX;
         if subkeys.is_empty() && is_below_limit && !context.is_caught_up() {
             subkeys.push(free_subkey(context.state(), account, &self.endpoint));
         }
+
         for subkey in subkeys {
             context.change(
                 registers::push_subscription(account, subkey),

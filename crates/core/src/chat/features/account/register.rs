@@ -34,6 +34,7 @@ impl FeatureHandler for RegisterAccount {
         validate_nick(&self.name).map_err(|error| (ErrorReason::Invalid, error))?;
         check_device(&self.device)?;
         context.require_free_nick(&self.name)?;
+
         let hash =
             context.state().password(context.account()).map(|password| password.hash.to_string());
         let work = match hash {
@@ -45,12 +46,14 @@ impl FeatureHandler for RegisterAccount {
                 PasswordWork::Hash(self.password.clone())
             }
         };
+
         let proved = context.check_password(work)?;
         if proved == PasswordCheck::Pending
             || context.register_name(&self.name, &proved)? == ClaimStatus::Pending
         {
             return Ok(());
         }
+
         if let PasswordCheck::NewHash(hash) = proved {
             context.set_password(hash, &self.device)?;
         }

@@ -82,10 +82,12 @@ impl StoredLink {
                 text!("reset-no-such-account", "There is no such account."),
             ));
         };
+
         state.require_account(account)?;
         if !state.account_kind(account).can(Ability::LogIn) {
             return Err(not_a_person());
         }
+
         if state.is_provider_managed(account) {
             let reason = text!(
                 "reset-user-linked",
@@ -94,6 +96,7 @@ impl StoredLink {
             );
             return Err((ErrorReason::Forbidden, reason));
         }
+
         if suspension(state, now_ms, account).is_some() {
             return Err((
                 ErrorReason::Forbidden,
@@ -104,6 +107,7 @@ impl StoredLink {
                 ),
             ));
         }
+
         if state.features(RESET_CLAIM, RoomId::own(account)).count() >= RESETS_MAX {
             let reason = text!(
                 "limit-resets",
@@ -113,6 +117,7 @@ impl StoredLink {
             );
             return Err((ErrorReason::Full, reason));
         }
+
         let name = state.registered_name(account).map_or(nick, str::to_owned);
         let target = ResetTarget { name, account };
         Ok(Self {
@@ -162,6 +167,7 @@ impl StoredLink {
         if state.is_provider_managed(account) {
             return Err(provider::password_refused());
         }
+
         let current = state.password(account).map(|password| password.event);
         if current != self.replaces && !bug!(ResetLinkReused) {
             return Err(ended(text!(
@@ -169,6 +175,7 @@ impl StoredLink {
                 "This password reset link was already used, or the password has changed since it was made."
             )));
         }
+
         let made_ms = state.written_ms(registers::reset_link(account));
         if self.is_revoked()
             || made_ms < state.credential_changes(account).factor.since.ms()
@@ -179,24 +186,28 @@ impl StoredLink {
                 "This password reset link was revoked."
             )));
         }
+
         if self.expires_ms <= now_ms {
             return Err(ended(text!(
                 "reset-link-expired",
                 "This password reset link has expired."
             )));
         }
+
         if self.by.is_some() && self.owners != owners(state) {
             return Err(ended(text!(
                 "reset-link-former-owner",
                 "This password reset link was made before the chat changed owner."
             )));
         }
+
         if is_maker_logged_out(state, account) == Some(true) {
             return Err(ended(text!(
                 "reset-link-logged-out",
                 "This password reset link was made on a device that has been logged out."
             )));
         }
+
         suspension(state, now_ms, account)
             .map_or(Ok(()), |reason| Err((ErrorReason::Forbidden, reason)))
     }
@@ -241,6 +252,7 @@ fn answer_with_link(
             text!("reset-link-replaced", "A newer reset link has replaced this one."),
         ));
     }
+
     context.answer(link.to_item());
     context.done();
     Ok(())
@@ -263,6 +275,7 @@ impl FeatureHandler for MakeResetLink {
             );
             return Err((ErrorReason::Forbidden, reason));
         }
+
         let key = context.token_key();
         let by = Some(context.account());
         let random = random_part(context);
@@ -300,6 +313,7 @@ fn valid_link(
         );
         return Err((ErrorReason::NotReady, reason));
     }
+
     let digest = digest(context.token_key(), &request.secret);
     let link = StoredLink::of(context.state(), account).filter(|link| link.digest == digest);
     if link.is_none() && email::is_enabled(context.state()) {
@@ -309,6 +323,7 @@ fn valid_link(
         );
         return emailed_link(context, &request.secret).ok_or((ErrorReason::BadLink, reason));
     }
+
     let link = link.ok_or_else(|| {
         ended(text!(
             "reset-link-unknown",
@@ -347,6 +362,7 @@ fn write_reset(
     let password = attempt_id(request, context);
     let id = state.device_named(account, &request.device);
     let id = id.ok_or_else(|| (ErrorReason::Forbidden, device_name_exhausted()))?;
+
     // A guest's name is registered too, or it would be freed after a month away.
     let name = state.wanted_nick(account).filter(|_| !state.has_registered(account));
     let name = name.filter(|name| state.is_free_for(account, name)).map(str::to_owned);
@@ -361,6 +377,7 @@ fn write_reset(
     if let Some(name) = name {
         context.write_own_of(account, registers::registered_name(account), &name.as_str())?;
     }
+
     let device = StoredDevice {
         name: request.device.clone(),
         password: changes.generation().id,
@@ -371,6 +388,7 @@ fn write_reset(
         context.write_own_of(account, registers::device(account, id), &value)?;
     }
     context.write_own_of(account, registers::password(account), &(password, hash))?;
+
     // After the password, so that the old one never works alone.
     if let Some(id) = removal {
         context.write_own_of(account, registers::second_factor(account), &(id, None))?;
@@ -388,6 +406,7 @@ fn completed_login(
     if state.password(account).is_none_or(|set| set.event != attempt_id(request, context)) {
         return Ok(None);
     }
+
     // An emailed link keeps the second factor, and a repeated reset must not bypass one that was set up since.
     if state.has_second_factor(account) {
         let maker = state.get(registers::reset_record(account, attempt_id(request, context)));
@@ -401,6 +420,7 @@ fn completed_login(
             Ok(None)
         };
     }
+
     let mut devices = state.devices(account).into_iter();
     let found = devices.find(|(.., device)| device.name == request.device);
     Ok(found.and_then(|(device, ..)| state.claims_of(account, device)))
@@ -425,6 +445,7 @@ impl FeatureHandler for ResetPassword {
             );
             return Err((ErrorReason::BadLink, reason));
         };
+
         self.password
             .check_new_with(context.limits().password_chars)
             .map_err(|reason| (ErrorReason::Invalid, reason))?;
@@ -433,10 +454,12 @@ impl FeatureHandler for ResetPassword {
             context.answer_logged_in(account, given, DeviceScope::Full);
             return Ok(());
         }
+
         // The link may have been made a moment ago, and still be on its way to this disk.
         if !context.has_caught_up() {
             return Ok(());
         }
+
         let link = valid_link(self, context, account)?;
         let attempt = attempt_id(self, context);
         let Some((claim, winner)) = claim(context.state(), account, &link) else {
@@ -448,6 +471,7 @@ impl FeatureHandler for ResetPassword {
             context.rerun_when_settled();
             return Ok(());
         };
+
         if winner != attempt && !bug!(ResetLinkReused) {
             return Err(ended(text!(
                 "reset-link-used",
@@ -457,11 +481,13 @@ impl FeatureHandler for ResetPassword {
         if !context.has_heard_peers(claim) {
             return Ok(());
         }
+
         let PasswordCheck::NewHash(hash) =
             context.check_password(PasswordWork::Hash(self.password.clone()))?
         else {
             return Ok(());
         };
+
         // A server that was cut off a moment ago still counts its links.
         if !context.is_replicated(claim) && !bug!(ResetWithoutQuorum) {
             return Err((
@@ -469,6 +495,7 @@ impl FeatureHandler for ResetPassword {
                 text!("reset-pending", "the reset has not reached a majority of servers yet"),
             ));
         }
+
         write_reset(self, context, account, &link, &hash)?;
         context.rerun_when_durable();
         Ok(())

@@ -90,6 +90,7 @@ impl Attempt {
         let Some((enrolment, factor)) = context.state().second_factor(self.account) else {
             return Ok(());
         };
+
         let typed = code.as_typed_code();
         match typed.reveal().len() {
             0 => {
@@ -140,6 +141,7 @@ impl Attempt {
             );
             return Err((ErrorReason::WrongCode, reason));
         };
+
         let now_ms = context.clock_ms();
         let failures = context.code_guard().failures.entry(self.account).or_default();
         failures.retain(|at_ms| now_ms.saturating_sub(*at_ms) < DAY_MS);
@@ -150,6 +152,7 @@ impl Attempt {
             );
             return Err((ErrorReason::WrongCode, reason));
         }
+
         totp(key).check(code.reveal(), now_ms / 1000).ok_or_else(|| {
             failures.push(now_ms);
             wrong_code()
@@ -176,6 +179,7 @@ impl Attempt {
             let reason = text!("code-used", "that code was already used; use the next one");
             return if is_retry { Ok(()) } else { Err((ErrorReason::WrongCode, reason)) };
         }
+
         let record = CodeUse { enrolment, step, attempt: self.id, at_ms };
         context.write_own_of(account, registers::code_use(account, subkey), &record)?;
         context.code_guard().used.insert((account, subkey), record);
@@ -202,6 +206,7 @@ impl Attempt {
         self.check_code(context, current_code)?;
         self.use_up(context, CURRENT, self.id, step)?;
         context.code_guard().failures.remove(&self.account);
+
         let hash = |code| recovery_hash(self.account, &Secret::new(code));
         Ok(StoredFactor {
             encrypted_key: context.token_key().encrypt(ENCRYPTION_CONTEXT, &setup.key_bytes()),

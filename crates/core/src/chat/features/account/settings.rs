@@ -71,6 +71,7 @@ impl FeatureHandler for ChangeSetting {
         if self.to == Switch::On && !is_made && settings.len() >= SETTINGS_MAX {
             return Err((ErrorReason::Full, full));
         }
+
         if is_made != (self.to == Switch::On) || !context.is_caught_up() {
             context.require_capacity(register, SETTINGS_MAX, full)?;
             // A removed word must not stay on disk, and the register's key says which it was.

@@ -82,6 +82,7 @@ fn account_page(request: &ListAccounts, context: &RequestContext<'_>) -> Account
         AccountFilter::Suspended => active_term(state, context.clock_ms(), account).is_some(),
         _ => true,
     };
+
     let mut matches = state
         .directory(request.after.as_ref().map(|cursor| (cursor.key.as_str(), cursor.account)))
         .filter(|(text, account)| text.contains(&query) && is_selected(*account));

@@ -38,6 +38,7 @@ impl FeatureHandler for SetAdministrator {
                 text!("no-such-account", "there is no such account"),
             ));
         };
+
         state.require_account(account)?;
         let is_change = state.is_appointed_administrator(account) != is_administrator;
         if is_administrator {
@@ -50,6 +51,7 @@ impl FeatureHandler for SetAdministrator {
             );
             return Err((ErrorReason::Conflict, reason));
         }
+
         if is_change || !context.is_caught_up() {
             context.change(registers::administrator(account), &is_administrator)?;
         }

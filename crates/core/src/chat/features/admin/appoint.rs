@@ -74,6 +74,7 @@ pub(super) fn require_can_administer(
     if !context.state().lacks_required_login(account) {
         return Ok(());
     }
+
     let reason = text!(
         "user-must-register",
         "this chat requires a second factor, so {nick} has to register first",
@@ -99,6 +100,7 @@ fn check_unmoderated(request: &Appoint, context: &RequestContext<'_>) -> Result<
         );
         return Err((ErrorReason::Forbidden, reason));
     }
+
     if !state.is_member(request.room, request.account) {
         let nick = context.nick_of(request.account);
         let reason = text!(

@@ -54,6 +54,7 @@ fn room_entry(state: &ReplicatedState, room: RoomId, name: &str, reader: Account
     let is_moderator = |account: &AccountId| state.rank(room, *account) > Rank::Member;
     let members = bounded(state.members(room).count());
     let moderators = bounded(state.members(room).filter(is_moderator).count());
+
     // A generated name consists of the members' nicknames.
     let is_telling = generated_name(state, room)
         .is_some_and(|generated| name.starts_with(&generated))
@@ -97,6 +98,7 @@ impl FeatureHandler for GetCensus {
         if !context.pay_list(entries) {
             return Ok(());
         }
+
         match *self {
             Self::People(after) => {
                 let seen = &*context;
@@ -116,6 +118,7 @@ impl FeatureHandler for GetCensus {
                         || directory_visibility(state, context.account(), room)
                             == DirectoryVisibility::All
                 };
+
                 let behind = state
                     .rooms()
                     .filter(|(room, _)| {

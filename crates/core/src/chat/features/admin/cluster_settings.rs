@@ -30,6 +30,7 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     if is_changed(GUESTS) || is_changed(FILE_SIZE) {
         context.changed_for_all_devices();
     }
+
     super::offline::setting_changed(context);
     login::setting_changed(context);
     email::setting_changed(context);
@@ -62,6 +63,7 @@ pub(crate) fn erasure_query(
     if !is_shorter(new.age_ms, old.age_ms) && !is_shorter(new.messages, old.messages) {
         return None;
     }
+
     let excess = |count: u64, limit: u64| if limit == 0 { 0 } else { count.saturating_sub(limit) };
     let rooms = chat
         .state
@@ -94,6 +96,7 @@ impl FeatureHandler for ListClusterSettings {
                 .build(),
             )
         };
+
         let list = ClusterSettingList::new(ALL.iter().filter_map(describe).collect());
         context.respond::<Self>(&list);
         Ok(())

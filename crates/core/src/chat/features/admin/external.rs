@@ -54,6 +54,7 @@ fn check_possible(context: &RequestContext<'_>) -> Result<(), Refusal> {
     if !context.admits_strangers() {
         return Ok(());
     }
+
     let reason = text!(
         "external-needs-closed-chat",
         "external members need a chat that strangers can't join; turn off \"Anyone can join\" first"
@@ -143,12 +144,14 @@ impl FeatureHandler for SetExternal {
                 text!("no-such-account", "there is no such account"),
             ));
         }
+
         state.require_account(account)?;
         // A write would end a full member's roles.
         if state.external(account) == external && (external.is_none() || context.is_caught_up()) {
             context.done();
             return Ok(());
         }
+
         let mut draft = Draft::new(AuditAction::MadeFullMember, context.account());
         if let Some(External { ends_ms, .. }) = external {
             if account == context.account()
@@ -162,10 +165,12 @@ impl FeatureHandler for SetExternal {
                     ),
                 ));
             }
+
             check_possible(context)?;
             draft = Draft::new(AuditAction::MadeExternal, context.account())
                 .until(ends_ms.unwrap_or(0));
         }
+
         context.audit(draft.target(account));
         if external.is_some() {
             transfer_to_heirs(context, account, |_| true)?;

@@ -37,6 +37,7 @@ impl FeatureHandler for FreeName {
                 text!("no-such-account", "there is no such account"),
             ));
         };
+
         if state.has_registered(self.account) {
             let reason = text!(
                 "release-registered-name",
@@ -45,6 +46,7 @@ impl FeatureHandler for FreeName {
             );
             return Err((ErrorReason::Forbidden, reason));
         }
+
         if context.presence().is_attached(self.account) {
             return Err((
                 ErrorReason::Forbidden,
@@ -55,6 +57,7 @@ impl FeatureHandler for FreeName {
                 ),
             ));
         }
+
         if !context.has_quorum() {
             // The guest may be attached to an unreachable server.
             let reason = text!(
@@ -63,6 +66,7 @@ impl FeatureHandler for FreeName {
             );
             return Err((ErrorReason::NotReady, reason));
         }
+
         if !state.is_freed(self.account) || !context.is_caught_up() {
             // Stored in the guest's own room, as if they had given up the name. It overrides their
             // claim to it.

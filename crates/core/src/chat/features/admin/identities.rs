@@ -47,6 +47,7 @@ pub(crate) fn imported_identity(
     listed.holder = holder;
     listed.details.full_name = state.profile_field(id, ProfileField::Name);
     listed.details.contact = state.identity_contact(id);
+
     for room in state.identity_rooms(id) {
         match RoomRules::of(state, room).door {
             Door::Open => listed.public_rooms += 1,
@@ -78,6 +79,7 @@ impl FeatureHandler for ListIdentities {
         if !context.pay_list(LIST_ENTRIES_MAX) {
             return Ok(());
         }
+
         let state = context.state();
         let all = state.identities_after(self.after);
         let page = all.filter_map(|id| imported_identity(state, id)).take(LIST_ENTRIES_MAX);
@@ -86,6 +88,7 @@ impl FeatureHandler for ListIdentities {
         for identity in &mut page {
             identity.details.invitations = validator.pending_for(identity.id);
         }
+
         let guests = page
             .iter()
             .filter(|identity| state.has(registers::admits_external(identity.id.bits())));
@@ -113,11 +116,13 @@ impl FeatureHandler for AssignIdentity {
                 text!("no-such-identity", "there is no such imported identity"),
             ));
         }
+
         let is_unchanged = state.identity_holder(self.identity) == self.account;
         if is_unchanged && context.is_caught_up() {
             context.done();
             return Ok(());
         }
+
         if let Some(account) = self.account {
             if state.nick(account).is_none() {
                 return Err((
@@ -125,12 +130,14 @@ impl FeatureHandler for AssignIdentity {
                     text!("no-such-account", "there is no such account"),
                 ));
             }
+
             state.require_account(account)?;
             if !is_unchanged {
                 context.require_able(account, Ability::LogIn)?;
                 check_held_limit(state, account)?;
             }
         }
+
         context.change(registers::assignment(self.identity), &self.account)?;
         context.rerun_when_settled();
         Ok(())
@@ -142,6 +149,7 @@ pub(crate) fn check_held_limit(state: &ReplicatedState, account: AccountId) -> R
     if state.identities_of(account).count() < HELD_MAX {
         return Ok(());
     }
+
     let reason = text!(
         "limit-identities",
         "{nick} has reached the limit of {max} imported identities",

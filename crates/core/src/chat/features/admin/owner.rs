@@ -92,6 +92,7 @@ impl FeatureHandler for ClaimOwnership {
         if is_redeemed(context.state(), pass) {
             return answer_claim(context);
         }
+
         check_unexpired(pass, context.clock_ms())?;
         if !context.has_quorum() {
             let reason = text!(
@@ -100,6 +101,7 @@ impl FeatureHandler for ClaimOwnership {
             );
             return Err((ErrorReason::NotReady, reason));
         }
+
         context.check_owner_limit(OWNERS_STORED_MAX)?;
         let about = context.token_key().sign(REDEEMED_HASH_CONTEXT, &bytes);
         let grant = Grant { since_ms: pass.made_ms, account: context.account() };
@@ -160,6 +162,7 @@ fn answer_claim(context: &mut RequestContext<'_>) -> Result<(), Refusal> {
     if !context.is_settled(&registers::ownership(about).raw()) {
         return Err(not_replicated_yet());
     }
+
     context.done();
     Ok(())
 }

@@ -31,6 +31,7 @@ pub(crate) fn network_status(node: &Node) -> NetworkStatus {
     let peers = members
         .stages()
         .filter(|(server, _)| server.name != members.me && members.links_with(&server.name));
+
     let links = peers.map(|(server, stage)| {
         let peer = node.observe_peer(server, stage);
         LinkDetailsFields {
@@ -43,6 +44,7 @@ pub(crate) fn network_status(node: &Node) -> NetworkStatus {
         }
         .build()
     });
+
     NetworkStatusFields {
         site: members.site(&members.me).cloned(),
         clock_offset_ms: node.drift.offset_ms(),

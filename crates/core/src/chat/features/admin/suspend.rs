@@ -77,12 +77,14 @@ impl FeatureHandler for Suspend {
             };
             return Err((ErrorReason::Forbidden, reason));
         }
+
         if context.state().nick(self.account).is_none() && !self.account.is_of_visitor() {
             return Err((
                 ErrorReason::NoSuchPerson,
                 text!("no-such-account", "there is no such account"),
             ));
         }
+
         let ends_ms = context.state().external(self.account).and_then(|external| external.ends_ms);
         if self.term == Term::Over && ends_ms.is_some_and(|ends_ms| ends_ms <= context.clock_ms()) {
             let reason = text!(
@@ -92,12 +94,14 @@ impl FeatureHandler for Suspend {
             );
             return Err((ErrorReason::Conflict, reason));
         }
+
         let is_suspended = suspension(context.state(), context.clock_ms(), self.account).is_some();
         if self.term == Term::Over && !is_suspended && context.is_caught_up() {
             // A write would look like a suspension that has ended, and end the user's invitations.
             context.done();
             return Ok(());
         }
+
         let register = registers::suspension(self.account);
         let full = text!(
             "limit-suspensions",

@@ -98,6 +98,7 @@ pub(super) fn require_can_post(
     if room == RoomId::direct(app, context.account()) {
         return Ok(());
     }
+
     // `CannotWrite` tells a client to give up on a message, which this is not.
     let plain = |(code, reason)| {
         (if code == ErrorReason::CannotWrite { ErrorReason::Forbidden } else { code }, reason)
@@ -119,6 +120,7 @@ pub(super) fn start(
     if state.can_only_post(app) {
         return Err((ErrorReason::Conflict, posting_only()));
     }
+
     if trigger.server != *context.server_name() || now_ms > trigger.deadline_ms {
         let reason = text!(
             "app-interrupted",
@@ -130,6 +132,7 @@ pub(super) fn start(
         context.done();
         return Ok(());
     }
+
     let socket = context.app_socket(app);
     let deadline_ms = trigger.deadline_ms.min(now_ms + INTERACTION_MS);
     let interaction =
@@ -156,6 +159,7 @@ pub(super) fn start(
         context.queue_app_request(request);
         send(context, app, &Delivery::Requested { user: context.account(), room });
     }
+
     let user = context.account();
     context.interactions_mut().set_used(now_ms, user, trigger);
     context.done();
@@ -312,6 +316,7 @@ impl FeatureHandler for ReplyPrivately {
             self.buttons.clone(),
             0,
         );
+
         reply.seal = seal(context.token_key(), self.user, &reply);
         if !ignores(context.state(), self.user, app) {
             send(context, self.user, &Delivery::Reply(reply));

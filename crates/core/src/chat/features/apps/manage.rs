@@ -32,6 +32,7 @@ fn check_setup(setup: &AppSetup) -> Result<(), Refusal> {
     let is_allowed =
         |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || matches!(c, '-' | '_');
     let is_command = |command: &String| !command.is_empty() && command.chars().all(is_allowed);
+
     let rest = ["https://", "http://"].iter().find_map(|scheme| setup.url.strip_prefix(scheme));
     let is_url = rest
         .is_some_and(|rest| !rest.is_empty() && rest.bytes().all(|byte| byte.is_ascii_graphic()));
@@ -61,6 +62,7 @@ fn require_responsible(app: AccountId, context: &RequestContext<'_>) -> Result<(
     if user == context.account() {
         return Ok(());
     }
+
     let reason = text!(
         "app-responsible-only",
         "only {nick} can do that; to take the app over, remove it and create it again",
@@ -88,6 +90,7 @@ fn answer_credentials(context: &mut RequestContext<'_>, app: AccountId) -> Resul
     let id = api_tokens::new_id(context);
     api_tokens::check(context.state(), app, id)
         .map_err(|(_, reason)| (ErrorReason::Conflict, reason))?;
+
     let [bot_token, app_token] =
         [BOT_TOKEN_PREFIX, APP_TOKEN_PREFIX].map(|prefix| api_tokens::seal(key, prefix, app, id));
     let credentials = AppCredentials::new(
@@ -130,6 +133,7 @@ impl FeatureHandler for CreateApp {
         check_setup(&self.setup)?;
         api_url(context)?;
         context.require_feature(APP)?;
+
         if all(context.state()).count() >= APPS_MAX {
             return Err((
                 ErrorReason::Full,
@@ -140,10 +144,12 @@ impl FeatureHandler for CreateApp {
                 ),
             ));
         }
+
         let user = context.account();
         let app = new_account(context);
         context.require_nick_free_for(app, &self.name)?;
         context.audit(Draft::new(AuditAction::AppCreated, user).target(app));
+
         // The name and the token are of no use until the last write, and a retry writes the same ones.
         context.write_nick_of(app, &self.name)?;
         context.write_own_of(app, registers::registered_name(app), &self.name.as_str())?;
@@ -209,11 +215,13 @@ impl FeatureHandler for ReplaceAppTokens {
         {
             context.write_own_of(app, registers::api_token(app, old.id), &None)?;
         }
+
         // The app's connection ends with its token, and so can't record that itself.
         let mut socket = context.app_socket(app);
         if std::mem::take(&mut socket.is_open) {
             context.write_own_of(app, registers::app_socket(app), &socket)?;
         }
+
         context.change(registers::api_token(app, id), &new_token(context))?;
         context.rerun_when_settled();
         Ok(())
@@ -265,6 +273,7 @@ impl FeatureHandler for ListApps {
         };
         let mut apps: Vec<_> = all(context.state()).filter_map(describe).collect();
         apps.sort_by(|a, b| a.name.cmp(&b.name));
+
         let mut list = AppList::new(apps);
         let surfaces =
             |info: &AppInfo| Some((info.app, context.state().app(info.app)?.1.surfaces?));
@@ -285,6 +294,7 @@ fn details(
     let socket = context.app_socket(app);
     details.responsible = context.nick_of(user);
     details.is_own = user == context.account();
+
     // A URL may contain a secret.
     details.url = if details.is_own { setup.url.clone() } else { String::new() };
     details.is_paused = check_active(state, context.clock_ms(), app, Scope::Bot).is_err();

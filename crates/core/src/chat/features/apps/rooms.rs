@@ -34,6 +34,7 @@ impl FeatureHandler for CreateAppRoom {
             );
             return Err((ErrorReason::NameTaken, reason));
         }
+
         context.require_changes_enabled()?;
         // A private room must never merge with another of its name.
         let room = if self.is_private { context.new_group_id() } else { named };
@@ -41,6 +42,7 @@ impl FeatureHandler for CreateAppRoom {
         if self.is_private {
             make_private(context, room)?;
         }
+
         context.change_as(Author::without_session(app), registers::added(room, person), &())?;
         context.write_join(room, person)?;
         context.change(registers::added(room, app), &())?;
@@ -64,6 +66,7 @@ fn require_creator(
     if is_creator && context.check_access_of(person, room, Permission::LetIn).is_ok() {
         return Ok(());
     }
+
     let reason = "an app can only do that in a room that it has created, while its responsible user moderates it";
     Err((ErrorReason::Forbidden, reason.into()))
 }
@@ -77,6 +80,7 @@ fn check_user(
     check_admissible(context, room, user)?;
     let state = context.state();
     let now_ms = context.clock_ms();
+
     // Unlike a moderator, an app can't undo a kick or let an outsider in.
     let is_kept_out = removal_of(state, now_ms, user, room).is_some()
         || context.access().is_address_banned(now_ms, room, user)
@@ -114,6 +118,7 @@ impl FeatureHandler for ChangeAppRoom {
             line: message.mid,
             place,
         };
+
         match self.change {
             AppRoomChange::Add(user) => add(context, room, user),
             AppRoomChange::CheckUser(user) => {

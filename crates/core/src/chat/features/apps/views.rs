@@ -78,6 +78,7 @@ fn check_input(
         ControlOrigin::View(ViewPlace::Modal(modal), _) => Some(modal),
         _ => None,
     };
+
     let is_possible = match request.gesture {
         Gesture::Control(index) => layout
             .controls()
@@ -91,9 +92,11 @@ fn check_input(
         Gesture::Close | Gesture::CloseAll => modal.is_some_and(|modal| modal.reports_closing),
         _ => false,
     };
+
     if is_possible && layout.allows(&request.values) && request.below.len() < MODALS_MAX {
         return Ok(());
     }
+
     Err((
         ErrorReason::Invalid,
         text!("app-input-invalid", "a value is missing or not allowed; check each field"),
@@ -136,6 +139,7 @@ impl FeatureHandler for UseControl {
             _ => return Err(changed()),
         };
         check_input(self, &origin, &layout)?;
+
         let input = ControlInput::new(
             origin,
             layout,
@@ -173,6 +177,7 @@ impl FeatureHandler for UseShortcut {
             let mut all = surfaces.shortcuts.iter();
             all.any(|listed| listed.callback_id == *id && listed.is_for_message == is_for_message)
         };
+
         let input = match &self.callback_id {
             None if surfaces.has_home && self.message.is_none() => InteractionInput::HomeOpened,
             Some(id) if is_listed(id) => {
@@ -185,6 +190,7 @@ impl FeatureHandler for UseShortcut {
                 ));
             }
         };
+
         let room = room_of(self, context.account());
         if let Some(message) = self.message {
             require_app_reads(context, self.app, room).map_err(|(code, _)| {

@@ -128,6 +128,7 @@ impl FeatureHandler for ClaimIdentity {
             context.done();
             return Ok(());
         }
+
         link.check(context)?;
         let account = context.account();
         check_held_limit(context.state(), account)?;
@@ -138,6 +139,7 @@ impl FeatureHandler for ClaimIdentity {
             );
             return Err((ErrorReason::NotReady, reason));
         }
+
         let Invitee { identity, round, .. } = link.invitee;
         let claim = registers::identity_claim(digest(&to_bytes(&(identity, round))));
         match context.state().author(claim) {

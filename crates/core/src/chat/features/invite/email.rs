@@ -67,6 +67,7 @@ impl FeatureHandler for EmailInvitation {
             {
                 return Ok(());
             }
+
             let reason =
                 text!("mail-not-your-invitation", "you can only email your own invitations");
             Err((ErrorReason::Forbidden, reason))
@@ -128,6 +129,7 @@ impl FeatureHandler for EmailPersonalInvitations {
             })
             .collect();
         context.pay_emails(&[Limit::PersonalInvitations], invitations.len())?;
+
         let mut emailed = InvitationsEmailed::default();
         for (identity, to, secret) in invitations {
             queue(context, to, secret, &self.language);

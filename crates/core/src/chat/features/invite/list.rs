@@ -98,6 +98,7 @@ impl FeatureHandler for ListInvitations {
         if !pay_scan(context) {
             return Ok(());
         }
+
         let validator = Validator::new(context.state(), context.clock_ms());
         let mut active = active(context, &validator);
         active.sort_by_key(|stored| Reverse(stored.created));

@@ -76,9 +76,11 @@ fn create_invitation(
     if invitee.round >= PER_IDENTITY_MAX || StoredInvitation::find(state, id).is_some() {
         return Ok(false);
     }
+
     if state.has(registers::admits_external(identity.bits())) {
         mark_invitation(context, id)?;
     }
+
     let lets_in = InvitationAudience::Anybody;
     let terms = Invitation { room: None, until_ms: request.until_ms, people: 1, lets_in };
     let value = (invitee, terms, Trailing::of(context.login()));
@@ -112,10 +114,12 @@ impl FeatureHandler for InviteIdentities {
             );
             return Err((ErrorReason::Invalid, reason));
         }
+
         super::check_terms(
             &Invite { room: None, until_ms: self.until_ms, people: 1 },
             context.clock_ms(),
         )?;
+
         let state = context.state();
         let mut invitations = Vec::new();
         let mut missing = Vec::new();
@@ -136,10 +140,12 @@ impl FeatureHandler for InviteIdentities {
                 _ => missing.push(identity),
             }
         }
+
         let mut has_written = false;
         for identity in missing {
             has_written |= create_invitation(self, context, identity)?;
         }
+
         if has_written {
             context.rerun_when_settled();
         } else {

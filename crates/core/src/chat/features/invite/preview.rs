@@ -83,11 +83,13 @@ impl LinkPreview {
                 Self::Expired
             };
         }
+
         let Some(stored) =
             super::id(secret, key).ok().and_then(|id| StoredInvitation::find(state, id))
         else {
             return Self::Unknown;
         };
+
         let terms = stored.terms;
         let validator = Validator::new(state, now_ms);
         if stored.is_claimed(state) {
@@ -99,6 +101,7 @@ impl LinkPreview {
         if validator.check(stored.id, InvitationAudience::Accounts).is_err() {
             return Self::Revoked;
         }
+
         let admits_newcomers = terms.check(now_ms, chat.invitations.uses(stored.id)).is_ok();
         if let Some(identity) =
             stored.invitee.and_then(|invitee| identity_offer(state, invitee.identity))
@@ -109,6 +112,7 @@ impl LinkPreview {
         if !admits_newcomers {
             return Self::UsedUp;
         }
+
         let public_room = terms.room.filter(|room| access::is_public(state, *room));
         Self::Valid {
             chat: name,

@@ -38,6 +38,7 @@ impl FeatureHandler for RevokeInvitations {
         if !pay_scan(context) {
             return Ok(());
         }
+
         match self {
             Self::Id(id) => revoke_by_id(context, *id)?,
             Self::Link(secret) => revoke_link(context, secret)?,
@@ -67,9 +68,11 @@ impl FeatureHandler for RevokeInvitations {
         if !pay_scan(context) {
             return Ok(());
         }
+
         if !context.has_written(&cutoff_register(context.account().bits())) {
             revoke_administered(context)?;
         }
+
         for scope in scopes(context) {
             if !context.has_written(&cutoff_register(scope)) {
                 cut_off(context, scope)?;
@@ -91,11 +94,13 @@ fn revoke_by_id(context: &mut RequestContext<'_>, id: InvitationId) -> Result<()
         .filter_map(|(hash, ..)| StoredInvitation::find(state, hash))
         .filter(|stored| can_manage(context, stored))
         .collect();
+
     if meant.is_empty() {
         let away = context.unreachable();
         if !away.is_empty() {
             return Err(unknown(&away));
         }
+
         let reason = text!(
             "no-such-invitation",
             "There is no invitation {id} that you can revoke. Check the list.",
@@ -148,6 +153,7 @@ fn scopes(context: &RequestContext<'_>) -> BTreeSet<u128> {
     if context.chat_rank() == ChatRank::Owner {
         return [RoomId::cluster().bits()].into();
     }
+
     let listed = active(context, &Validator::new(context.state(), context.clock_ms()));
     let of_others =
         listed.iter().filter(|stored| stored.creator != user && !is_administered(context, stored));

@@ -44,6 +44,7 @@ impl StoredInvitation {
                 invitee: None,
             });
         }
+
         let Written { value: (invitee, terms, login), by, key } =
             state.written(registers::personal_invitation(id))?;
         Some(Self {
@@ -144,6 +145,7 @@ impl<'a> Validator<'a> {
                 && (!needs_inviter || history.stayed_inviter())
                 && stored.terms.room.is_none_or(|room| history.stayed_moderator(room))
         };
+
         is_authorized_now
             && stored.invitee.is_none_or(|invitee| history.was_owner && invitee.is_unchanged(rooms))
             && (is_uninterrupted() || bug!(EndedLinksRevive))

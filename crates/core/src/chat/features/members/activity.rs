@@ -23,6 +23,7 @@ impl FeatureHandler for WatchNicks {
                 format!("you can watch at most {WATCHED_NICKS_MAX} names").into(),
             ));
         }
+
         context.watch_nicks(&self.0)?;
         context.done();
         Ok(())

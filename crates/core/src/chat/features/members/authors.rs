@@ -51,6 +51,7 @@ pub(crate) fn find(
         Ok(account) => return Ok(Some(Authors::Known(vec![account]))),
         Err(refusal) => refusal,
     };
+
     match &context.lookup {
         MessageLookup::Unknown | MessageLookup::Plans(_) | MessageLookup::Several(_) => {}
         MessageLookup::Found(message)
@@ -61,10 +62,12 @@ pub(crate) fn find(
         MessageLookup::Found(message) => return Ok(Some(Authors::Former(message.actor))),
         MessageLookup::Deleted | MessageLookup::Missing => return Err(unknown),
     }
+
     let entries = context.state().count() + context.state().nameless_authors().count();
     if !context.pay_list(entries) || !webhooks::pay_scan(context) {
         return Ok(None);
     }
+
     let state = context.state();
     let name = fold(typed);
     let readable = readable_conversations(context);
@@ -76,6 +79,7 @@ pub(crate) fn find(
         })
         .collect();
     found.extend(webhooks::authors_named(state, &name, &readable));
+
     if context.chat_rank() >= ChatRank::Administrator {
         found.extend(
             suspend::visitors(state)
@@ -83,11 +87,13 @@ pub(crate) fn find(
                 .map(|(account, _)| account),
         );
     }
+
     found.retain(|account| !state.is_account_erased(*account));
     found.truncate(AUTHORS_MAX);
     if !found.is_empty() {
         return Ok(Some(Authors::Known(found)));
     }
+
     context.look_up(Query::Search(Arc::new(SearchQuery {
         pattern: Pattern::default(),
         rooms: readable,
@@ -134,6 +140,7 @@ impl FeatureHandler for FindAuthors {
                 _ => vec![account],
             },
         };
+
         if self.must_be_unique && accounts.len() > 1 {
             let ids = accounts
                 .iter()
@@ -150,6 +157,7 @@ impl FeatureHandler for FindAuthors {
                 ),
             ));
         }
+
         let describe = |account| Participant {
             account,
             nick: context.nick_of(account),
@@ -157,6 +165,7 @@ impl FeatureHandler for FindAuthors {
             member: false,
             servers: Vec::new(),
         };
+
         let authors = accounts.into_iter().map(describe).collect();
         let request = context.request;
         context.answer_list(authors, |people, more| {

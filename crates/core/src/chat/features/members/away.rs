@@ -26,6 +26,7 @@ impl FeatureHandler for SetAway {
             );
             return Err((ErrorReason::Invalid, reason));
         }
+
         context.set_away(self.why.clone());
         context.done();
         Ok(())

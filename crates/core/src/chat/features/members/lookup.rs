@@ -64,6 +64,7 @@ impl FeatureHandler for FindUsers {
                 Some(context.gateway_users().former(nick).cloned().map(without_rooms).collect())
             }
         };
+
         if let Some(mut found) = found {
             found.retain(|account| {
                 !context.state().hides_user(context.account(), account.user.account)
@@ -115,12 +116,14 @@ fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Re
         ));
     }
     let state = context.state();
+
     // A name can also be held by someone who has only reserved or registered it.
     let holder = |nick: &String| {
         state
             .account(nick)
             .filter(|account| state.nick(*account).is_some_and(|own| fold(&own) == fold(nick)))
     };
+
     let accounts: Vec<_> = nicks.iter().filter_map(holder).collect();
     let entries = accounts.iter().map(|account| state.memberships(*account).count()).sum();
     Ok(context.pay_list(entries).then(|| {

@@ -83,12 +83,14 @@ pub(crate) fn members_update(
     let here = all.iter().filter(|((part, _), _)| *part == ListSection::Here).count();
     let count = bounded(all.len());
     let here = bounded(here);
+
     if all.len() > MEMBERS_SENT_MAX {
         // Name lookups are the slowest step, so do them only for users who may make the cut.
         let (_, (last, _), _) = all.select_nth_unstable(MEMBERS_SENT_MAX - 1);
         let last = *last;
         all.retain(|(key, _)| *key <= last);
     }
+
     let named = all.into_iter().map(|(key, account)| {
         let nick = replicated.nick(account).unwrap_or_else(|| "guest".into());
         (key, nick.to_lowercase(), account, nick)

@@ -17,6 +17,7 @@ pub(crate) fn check_profile(profile: &Profile) -> Result<(), Refusal> {
     if profile.real_name.contains(['\r', '\n', '\0']) {
         return Err((ErrorReason::Invalid, "a real name can't contain line breaks or NUL".into()));
     }
+
     let is_word = profile.user_name.bytes().all(|byte| byte.is_ascii_alphanumeric());
     if !is_word || profile.user_name.len() > USER_NAME_BYTES_MAX {
         let reason =

@@ -34,6 +34,7 @@ fn authorize_change(
     if (is_editor && request.editors.is_none()) || context.chat_rank() >= ChatRank::Administrator {
         return Ok(());
     }
+
     let reason = text!(
         "user-group-forbidden",
         "only administrators can create a group or choose its editors; an app or an API token must be an editor's"
@@ -52,6 +53,7 @@ fn resolve(
             text!("limit-user-group", "choose at most {max} people", max),
         ));
     }
+
     let mut accounts = Vec::new();
     for user in users {
         let account = context.resolve_user(user)?;
@@ -85,6 +87,7 @@ impl FeatureHandler for SetUserGroup {
         let name = self.name.as_str();
         let is_new = context.state().user_group(&self.name).is_none();
         context.require_feature(USER_GROUP)?;
+
         if is_new {
             validate_nick(name).map_err(|error| (ErrorReason::Invalid, error))?;
             context.require_nick_free_for(AccountId::new(0), name).map_err(|(code, _)| {
@@ -97,6 +100,7 @@ impl FeatureHandler for SetUserGroup {
                     ),
                 )
             })?;
+
             let full = text!(
                 "limit-user-groups",
                 "this chat has reached the limit of {max} groups; remove one",
@@ -104,6 +108,7 @@ impl FeatureHandler for SetUserGroup {
             );
             context.require_capacity(registers::user_group(name), GROUPS_MAX, full)?;
         }
+
         let list = |users: &Option<Vec<UserRef>>, max| match users {
             Some(users) => resolve(context, users, max).map(Some),
             None => Ok(is_new.then(Vec::new)),
@@ -115,18 +120,21 @@ impl FeatureHandler for SetUserGroup {
         {
             context.require_able(*editor, Ability::HoldRole)?;
         }
+
         if members.is_some() || editors.is_some() {
             context
                 .audit(Draft::new(AuditAction::UserGroupChanged, context.account()).detail(name));
         }
         let register = registers::user_group_members(name);
         let by = Author::without_session(context.account());
+
         // A retry is recognised by the last write.
         match members {
             Some(members) if editors.is_none() => context.change(register, &members)?,
             Some(members) => context.change_as(by, register, &members).map(drop)?,
             None => {}
         }
+
         if let Some(editors) = editors {
             context.change(registers::user_group(name), &Some((name, editors)))?;
         }
@@ -156,6 +164,7 @@ impl FeatureHandler for RemoveUserGroup {
                 text!("no-such-user-group", "no group is named {name:?}", name),
             ));
         }
+
         paging::check_group_unused(context, name)?;
         context.audit(Draft::new(AuditAction::UserGroupRemoved, account).detail(name));
         paging::forget_fallback(context, name)?;
@@ -188,6 +197,7 @@ impl FeatureHandler for ListUserGroups {
                 .map(|user| (user, context.nick_of(user)))
                 .collect()
         };
+
         let groups = state
             .user_group_names()
             .into_iter()

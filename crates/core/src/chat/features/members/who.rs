@@ -44,6 +44,7 @@ fn who_is_in(who: &Who, context: &mut RequestContext<'_>, room: Readable) {
     if !context.pay_list(entries) {
         return;
     }
+
     let state = context.state();
     let users: Vec<Participant> = participants(room, state, context.presence())
         .into_iter()
@@ -56,6 +57,7 @@ fn who_is_in(who: &Who, context: &mut RequestContext<'_>, room: Readable) {
             servers: context.servers_of(account, (!room.is_conversation()).then_some(room)),
         })
         .collect();
+
     let name = state.name(room).unwrap_or(id_and_name(&who.room).1).to_string();
     context.answer_list(users, |users, more| {
         let request = who.request;
@@ -75,6 +77,7 @@ fn who_is(who: &Who, context: &mut RequestContext<'_>, typed: &str) -> Result<()
     if !context.pay_list(1) {
         return Ok(());
     }
+
     let user = Participant {
         account,
         nick: context.nick_of(account),

@@ -55,6 +55,7 @@ pub(crate) fn check_admissible(
             text!("user-is-banned", "{nick} is banned; lift the ban first", nick),
         ));
     }
+
     if context.state().is_member(room, account) && context.is_caught_up() {
         return Err((
             ErrorReason::PersonIn,

@@ -104,6 +104,7 @@ fn write_ban(
     {
         return Ok(());
     }
+
     let name = context.name_of(request.room)?;
     let full = text!(
         "limit-bans",
@@ -114,11 +115,13 @@ fn write_ban(
     context.require_capacity(registers::ban(request.room, account), BANS_STORED_MAX, full)?;
     let kick = kick_event(context, account, reason);
     let member = RegisterKey::Member(request.room, account);
+
     // New accounts from the same address are also excluded for a while: see
     // `chat/sessions/auth/address_bans.rs`.
     let ban =
         (Some((until_ms, reason)), Trailing::of(context.new_address_ban(request.room, account)));
     context.change(registers::ban(request.room, account), &ban)?;
+
     // Also kick a user who was admitted but has not joined, or they could join once the ban
     // expires.
     if context.is_in(request.room, account)
@@ -144,6 +147,7 @@ fn lift(
             text!("syncing-changes", "this server is still syncing recent changes; try again");
         return Err((ErrorReason::Busy, reason));
     }
+
     let nick = context.nick_of(account);
     let name = context.name_of(request.room)?;
     Err((

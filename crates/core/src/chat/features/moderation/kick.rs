@@ -35,6 +35,7 @@ impl FeatureHandler for Kick {
         let room = context.room(&self.room)?;
         let account = context.account_named(&self.nick)?;
         check_kickable(context, room, account)?;
+
         // This may be a retry after a failover. A user who was admitted since must still be kicked,
         // or they could join.
         let membership = context.state().membership(room, account);
@@ -44,6 +45,7 @@ impl FeatureHandler for Kick {
             context.done();
             return Ok(());
         }
+
         // A kicked user is told by whom and why, but a user who was never in a private room must
         // not learn of it.
         let finds = check_permission(
@@ -54,6 +56,7 @@ impl FeatureHandler for Kick {
             None,
             Permission::Find,
         );
+
         if membership.is_none() && finds.is_err() && context.is_caught_up() {
             let nick = context.nick_of(account);
             let name = context.name_of(room)?;
@@ -62,6 +65,7 @@ impl FeatureHandler for Kick {
                 text!("user-not-in-room", "{nick} is not in {name}", nick, name),
             ));
         }
+
         let kick = kick_event(context, account, &self.reason);
         context.write(RegisterKey::Member(room, account), room, &Body::Kick(kick.clone()))?;
         context.record_pending_kick(room, kick);
@@ -116,12 +120,14 @@ pub(crate) fn end_role(
     if context.state().rank(room, account) != Rank::Op {
         return Ok(());
     }
+
     let role = event::Role {
         nick: context.nick(),
         account,
         account_nick: context.nick_of(account),
         role: Rank::Member,
     };
+
     // The removal has the request's ID.
     context.write_without_id(RegisterKey::Role(room, account), room, &Body::Role(role))
 }

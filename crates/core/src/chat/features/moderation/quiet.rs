@@ -53,6 +53,7 @@ impl FeatureHandler for SetReadOnly {
             let reason = text!("quiet-founder", "the founder of a room can't be made read-only");
             return Err((ErrorReason::Forbidden, reason));
         }
+
         if self.to == Switch::Off
             && account == context.account()
             && is_quiet(context.state(), self.room, account)
@@ -62,12 +63,14 @@ impl FeatureHandler for SetReadOnly {
                 text!("unquiet-yourself", "only another moderator can let you post again"),
             ));
         }
+
         context.require_authority_over(account, Some(self.room))?;
         if self.to == Switch::Off {
             context.require_person_unrestricted(account, |person| {
                 is_silenced(context.state(), self.room, person)
             })?;
         }
+
         let is_so = is_quiet(context.state(), self.room, account) == (self.to == Switch::On);
         if !is_so || !context.is_caught_up() {
             let full = text!(
@@ -80,11 +83,13 @@ impl FeatureHandler for SetReadOnly {
                 QUIET_STORED_MAX,
                 full,
             )?;
+
             let trace = context.visitor_trace(account).filter(|_| self.to == Switch::On);
             context.change(
                 registers::read_only(self.room, account),
                 &(self.to, Trailing::of(trace)),
             )?;
+
             if self.to == Switch::Off {
                 for earlier in read_only_predecessors(context.state(), self.room, account) {
                     context.change(

@@ -66,6 +66,7 @@ fn free_subkey(context: &RequestContext<'_>) -> Result<u128, Refusal> {
             text!("limit-reports", "this chat has too many open reports; tell an administrator"),
         ));
     }
+
     let own = state.open_reports().filter(|report| report.reporter == reporter).count();
     let subkey = state.free_report_subkey(reporter, context.server_name());
     subkey.filter(|_| own < OWN_REPORTS_MAX).ok_or_else(|| {
@@ -107,13 +108,16 @@ impl FeatureHandler for ReportMessage {
                 text!("report-needs-reason", "give a reason for the report"),
             ));
         }
+
         let Some(choices) = find_choices(context, self.message)? else { return Ok(()) };
         if !choices.contains(&self.recipients) {
             return Err(recipients_changed());
         }
+
         let register = registers::report(context.account(), free_subkey(context)?);
         let MessageLookup::Found(event) = context.lookup.clone() else { return Ok(()) };
         let mut evidence = Evidence { reason, text: "", access: event.access_dependencies() };
+
         // Only the very longest texts lose their end.
         let space = (BODY_BYTES_MAX - HEADER_BYTES_MAX).saturating_sub(to_bytes(&evidence).len());
         let text = reported_text(&event);
@@ -179,6 +183,7 @@ fn describe(context: &RequestContext<'_>, report: &OpenReport) -> Option<Report>
     if !context.has_access_changes(&access) {
         return None;
     }
+
     let room = message.room;
     let author = state.identity_holder(message.account).unwrap_or(message.account);
     let mut powers = ReportContext::default();
@@ -193,6 +198,7 @@ fn describe(context: &RequestContext<'_>, report: &OpenReport) -> Option<Report>
         && context.require_authority_over(author, None).is_ok()
         && state.nick(author).is_some()
         && !is_removed(state, context.clock_ms(), author);
+
     let named = |user| (user, context.nick_of(user));
     Some(Report::new(
         message,
@@ -222,6 +228,7 @@ impl FeatureHandler for ListReports {
                 bytes <= PAGE_BYTES_MAX
             });
         let reports = Reports::new(page.collect());
+
         for report in queue
             .iter()
             .filter(|report| is_returned_to_requester(context, report))
@@ -252,6 +259,7 @@ impl FeatureHandler for CloseReports {
                 ),
             ));
         }
+
         // Without the request's ID, so that a retry closes what a crash has left open.
         let by = Author::without_session(context.account());
         for report in received(context).iter().filter(|report| message_of(report) == self.message) {
@@ -282,10 +290,12 @@ impl FeatureHandler for PassOnReport {
         if own.is_empty() || !can_pass_on(context, self.message) {
             return Err(recipients_changed());
         }
+
         for report in own {
             let Some(Evidence { reason, text, access }) = context.state().evidence(&report) else {
                 continue;
             };
+
             let reason = reason.to_owned();
             let text = text.to_owned();
             let evidence = Evidence { reason: &reason, text: &text, access };

@@ -47,6 +47,7 @@ impl FeatureHandler for TransferRoom {
                 );
                 return Err((ErrorReason::PersonNotIn, reason));
             }
+
             // Both are written, or neither.
             context.require_changes_enabled()?;
             // The role makes the transfer visible, and keeps the user a moderator after a later
@@ -85,6 +86,7 @@ pub(crate) fn transfer_to_heirs(
             is_needed(heir != first).then_some((room, heir))
         })
         .collect();
+
     for (room, heir) in transfers {
         context.change_as(Author::without_session(founder), registers::founder(room), &heir)?;
     }

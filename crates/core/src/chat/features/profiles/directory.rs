@@ -62,6 +62,7 @@ fn people_page(request: &SearchPeople, context: &RequestContext<'_>) -> PeoplePa
     let others = state.directory(after).filter(|(text, account)| {
         Some(*account) != exact && words.iter().all(|word| has_word(text, word))
     });
+
     // The empty key sorts before everyone.
     let first = exact.filter(|_| after.is_none()).map(|account| ("", account));
     let mut matches = first

@@ -90,6 +90,7 @@ fn check_name(request: &AddEmoji, state: &ReplicatedState) -> Result<(), Refusal
         );
         return Err((ErrorReason::Invalid, reason));
     }
+
     if emoji_named(state, &request.name).is_ok() {
         let reason = text!(
             "custom-emoji-name-taken",
@@ -115,6 +116,7 @@ fn check_limits(context: &RequestContext<'_>, subkey: u128) -> Result<(), Refusa
     if own >= EMOJI_PER_USER_MAX && owner(context.state()) != Some(account) {
         return Err((ErrorReason::Full, full(EMOJI_PER_USER_MAX)));
     }
+
     // The list must fit in a frame, so a name that was removed before is no exception.
     if all.len() >= EMOJI_MAX {
         return Err((ErrorReason::Full, full(EMOJI_MAX)));
@@ -155,6 +157,7 @@ fn authorize_removal(
     if creator == context.account() || context.chat_rank() >= ChatRank::Administrator {
         return context.require_authority_over(creator, None);
     }
+
     let reason = text!(
         "custom-emoji-not-yours",
         "only administrators and the person who added an emoji can remove it"
@@ -180,6 +183,7 @@ impl FeatureHandler for RemoveEmoji {
         if creator != account {
             context.audit(Draft::new(AuditAction::EmojiRemoved, account).target(creator));
         }
+
         let value = ImageChange::default();
         context.change(registers::emoji(subkey(&self.name)), &value)?;
         context.done();

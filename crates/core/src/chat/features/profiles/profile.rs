@@ -39,6 +39,7 @@ pub(crate) fn user_profile(
     if state.is_account_deleted(user) {
         return bare_profile(state, account);
     }
+
     let name: String = state.profile_field(account, ProfileField::Name);
     let is_like_another =
         |name: &str| !name.is_empty() && (resembles_label(name) || state.has_namesake(user, name));
@@ -53,11 +54,13 @@ pub(crate) fn user_profile(
     if suspension(state, now_ms, account).is_some() {
         return profile;
     }
+
     let status: UserStatus = state.profile_value(account, registers::status);
     profile.title = state.profile_field(account, ProfileField::Title);
     profile.time_zone = state.profile_field(account, ProfileField::TimeZone);
     profile.status = status.is_shown(now_ms).then_some(status);
     profile.photo = photo_of(state, account);
+
     let preferences = preferences_of(state, account);
     let from_ms =
         if preferences.is_quiet(now_ms) { Some(0) } else { preferences.next_change_ms(now_ms) };
@@ -92,10 +95,12 @@ impl FeatureHandler for GetProfiles {
             );
             return Err((ErrorReason::Invalid, reason));
         }
+
         let named = self.nicks.iter().filter_map(|nick| context.account_named(nick).ok());
         let mut viewer = context.viewer();
         let accounts = self.accounts.iter().copied().chain(named);
         let mut profiles: Vec<_> = accounts.map(|account| viewer.profile(account)).collect();
+
         // An unknown account is watched too, because its message can arrive before its name.
         let session = context.id;
         context.people_watchers().watch(session, &profiles);

@@ -37,6 +37,7 @@ impl<'a> Viewer<'a> {
         if state.hides_user(account, other) {
             return false;
         }
+
         let mut is_listed_in = |room| {
             let is_readable = self.public_rooms.entry(room).or_insert_with(|| {
                 is_public(state, room)
@@ -45,6 +46,7 @@ impl<'a> Viewer<'a> {
             state.is_member(room, account)
                 || (*is_readable && !chat.gateways.users.is_invisible(other))
         };
+
         self.sees_everyone
             || other == account
             || state

@@ -68,6 +68,7 @@ impl PeopleWatchers {
             let watched = Watched { serial: watcher.requested, sent: fingerprint(profile) };
             watcher.profiles.insert(profile.account, watched);
         }
+
         if let Some(excess) = watcher.profiles.len().checked_sub(WATCHED_MAX) {
             let mut serials: Vec<_> =
                 watcher.profiles.values().map(|watched| watched.serial).collect();
@@ -118,6 +119,7 @@ impl PeopleWatchers {
         changed.extend(
             changed.iter().flat_map(|account| chat.state.namesakes(*account)).collect::<Vec<_>>(),
         );
+
         let with_fingerprint = |profile| (fingerprint(&profile), profile);
         let mut current = BTreeMap::new();
         let mut updates = Vec::new();
@@ -130,10 +132,12 @@ impl PeopleWatchers {
             if due.is_empty() {
                 continue;
             }
+
             if chat.is_backlogged(node, *id) {
                 self.lagging.insert(*id);
                 continue;
             }
+
             let own = chat.sessions.account(*id);
             let mut viewer = Viewer::new(chat, node, now_ms, own);
             let profiles = due
@@ -158,6 +162,7 @@ pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now_ms: u64) {
     if !chat.sessions.subscriptions.people.has_changes() {
         return;
     }
+
     let mut watchers = take(&mut chat.sessions.subscriptions.people);
     let updates = watchers.take_profiles(chat, node, now_ms);
     let is_ready = |id: &SessionId| !chat.is_backlogged(node, *id);
@@ -169,6 +174,7 @@ pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now_ms: u64) {
             chat.answer(node, id, ProfileList::new(chunk.to_vec()).to_item());
         }
     }
+
     let (external, others): (Vec<_>, Vec<_>) =
         outdated.into_iter().partition(|id| chat.state.is_external(chat.sessions.account(*id)));
     for sessions in [external, others] {

@@ -45,11 +45,13 @@ impl FeatureHandler for AddMember {
         let room = self.room;
         let account = context.resolve_user(&self.user)?;
         check_addable(context, room, account)?;
+
         // Only a moderator gets here, and their admission lifts it.
         if context.access().is_address_banned(context.clock_ms(), room, account) {
             let by = Author::without_session(context.account());
             context.change_as(by, registers::admission(room, account), &())?;
         }
+
         context.change(registers::added(room, account), &())?;
         context.write_join(room, account)?;
         context.done();
@@ -65,6 +67,7 @@ impl FeatureHandler for AddMember {
         if lacks_join || bug!(AddedAgain) {
             return self.execute(context);
         }
+
         context.done();
         Ok(())
     }
@@ -87,12 +90,14 @@ fn check_addable(
     if is_moderator || state.is_member(room, account) {
         check_admissible(context, room, account)?;
     }
+
     if state.is_member(room, account) {
         // The requester may have seen them leave. Another join could undo a kick that is on its way here.
         let reason =
             text!("rooms-add-syncing", "this server is still syncing recent changes; try again");
         return Err((ErrorReason::Busy, reason));
     }
+
     if state.is_visitor(account) || !context.has_feature(ADDED) {
         let reason = text!(
             "rooms-add-must-join",
@@ -101,6 +106,7 @@ fn check_addable(
         );
         return Err((ErrorReason::JoinFirst, reason));
     }
+
     if !is_moderator && let Err(denied) = access::check_entry(state, account, room, "") {
         return Err(match denied {
             Denied::Full => (
@@ -113,6 +119,7 @@ fn check_addable(
             ),
         });
     }
+
     let is_kept_out = access::removal_of(state, now_ms, account, room).is_some()
         || context.check_access_of(account, room, Permission::Join).is_err();
     if (is_kept_out && !is_moderator) || !context.can_add(account) {

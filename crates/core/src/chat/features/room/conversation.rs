@@ -40,6 +40,7 @@ impl FeatureHandler for OpenGroupConversation {
         if !context.has_feature(CONVERSATION) {
             return as_room(self).execute(context);
         }
+
         let me = context.account();
         let others = self.people.iter().map(|whom| context.resolve_user(whom));
         let members: BTreeSet<AccountId> = others.chain([Ok(me)]).collect::<Result<_, _>>()?;
@@ -51,6 +52,7 @@ impl FeatureHandler for OpenGroupConversation {
             );
             return Err((ErrorReason::Invalid, reason));
         }
+
         let room = RoomId::conversation(&members);
         let state = context.state();
         let is_missing = |account: &AccountId| state.membership(room, *account).is_none();
@@ -59,16 +61,19 @@ impl FeatureHandler for OpenGroupConversation {
             context.open(name.to_owned());
             return Ok(());
         }
+
         let is_available = |account: AccountId| {
             account == me || (context.can_add(account) && !state.is_visitor(account))
         };
         if let Some(account) = missing.iter().find(|account| !is_available(**account)) {
             return Err(unavailable(context, *account));
         }
+
         for one in &members {
             members.range(one..).try_for_each(|other| state.check_can_converse(*one, *other))?;
         }
         context.charge_conversation(room)?;
+
         // This comes first, because it keeps out the servers that would give the room a founder.
         context.change(registers::conversation_members(room), &members)?;
         context.create_room(room, &name(context, room, &members))?;
@@ -112,6 +117,7 @@ pub(crate) fn check_not_of_conversation(key: &TokenKey, name: &str) -> Result<()
     {
         return Ok(());
     }
+
     let reason = text!(
         "conversation-unknown",
         "this server doesn't have that group conversation; start it again by choosing its members"

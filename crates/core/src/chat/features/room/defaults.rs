@@ -37,6 +37,7 @@ impl FeatureHandler for SetDefaultRoom {
             );
             return Err((ErrorReason::Invalid, reason));
         }
+
         let is_change = is_chosen(state, room) != is_default;
         if is_default && is_change && in_effect(state).len() >= DEFAULT_ROOMS_MAX {
             let reason = text!(
@@ -46,6 +47,7 @@ impl FeatureHandler for SetDefaultRoom {
             );
             return Err((ErrorReason::Full, reason));
         }
+
         if is_change || !context.is_caught_up() {
             context.change(registers::default_room(room), &is_default)?;
         }
@@ -93,6 +95,7 @@ pub(crate) fn join_as_newcomer(context: &mut RequestContext<'_>) -> bool {
             && context.authorize(*room, Permission::Join).is_ok()
             && access::check_entry(state, account, *room, "").is_ok()
     });
+
     // They may have joined and left on another server.
     let may_have_left = !context.is_caught_up();
     if may_have_left || state.is_visitor(account) || context.require_writable_server().is_err() {

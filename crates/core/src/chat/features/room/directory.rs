@@ -63,6 +63,7 @@ fn visible_rooms(context: &mut RequestContext<'_>) -> Option<Vec<RoomInfo>> {
     if !context.pay_list(entries) {
         return None;
     }
+
     let state = context.state();
     let by = context.account();
     let watching = context.presence().room_counts(|room, account| state.is_member(room, account));

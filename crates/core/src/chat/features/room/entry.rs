@@ -85,6 +85,7 @@ fn authorize_invitation(
     if !context.state().is_member(room, context.account()) {
         return Err(not_in(&request.room));
     }
+
     let is_private = RoomRules::of(context.state(), room).door == Door::Invited;
     if is_private || context.state().is_external(context.account()) {
         context.authorize(room, Permission::LetIn)
@@ -110,6 +111,7 @@ impl FeatureHandler for InviteUser {
         let room = context.room(&self.room)?;
         let by = context.account();
         admit::check_admissible(context, room, invited)?;
+
         if context.authorize(room, Permission::LetIn).is_ok() {
             admit::require_addable(context, invited)?;
             // Written even if they are already admitted, so that they are notified again.
@@ -167,6 +169,7 @@ pub(crate) fn announce(
     // the room's name.
     let can_join = chat.check_access(now_ms, invited, room, Permission::Join).is_ok();
     let Some(name) = chat.state.name(room).filter(|_| can_join).map(str::to_owned) else { return };
+
     let is_notified = |account| {
         account != by.0 && account != invited && privileges(&chat.state, room, account).moderator
     };
@@ -194,6 +197,7 @@ impl FeatureHandler for ListInvitedRooms {
         if !context.pay_list(context.state().count()) {
             return Ok(());
         }
+
         let state = context.state();
         let account = context.account();
         let invited = state.rooms().filter(|(room, _)| {

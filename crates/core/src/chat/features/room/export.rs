@@ -22,6 +22,7 @@ pub(crate) fn export_step(
     let Some(id) = room else {
         return ExportStepFields { cluster, room: None, members: Vec::new() }.build();
     };
+
     let name = state.name(id).map(str::to_owned);
     let accounts = state.members(id).chain(state.direct_members(id));
     let unassigned = state.imported_members(id).into_iter().filter_map(|identity| {
@@ -74,6 +75,7 @@ impl FeatureHandler for NextExportStep {
             if self.after.is_none() {
                 context.audit(Draft::new(AuditAction::ExportStarted, account));
             }
+
             context.answer_list(members, |members, _| {
                 Item::Fact(
                     ExportStepFields { cluster, room: room.clone(), members }.build().to_raw(),

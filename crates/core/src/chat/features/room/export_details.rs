@@ -89,6 +89,7 @@ pub(crate) fn exported_user(chat: &Chat, now_ms: u64, account: AccountId) -> Exp
         }
         .build();
     }
+
     let identities = std::iter::once(account).chain(state.identities_of(account));
     let mut emails = identities.map(|identity| state.identity_contact(identity).email);
     ExportedUserFields {

@@ -65,6 +65,7 @@ impl FeatureHandler for CreateGroup {
         if context.state().is_deleted(own) {
             return Err(access::no_such_room_id());
         }
+
         let mut users = Vec::new();
         for whom in &self.people {
             let account = context.resolve_user(whom)?;
@@ -72,6 +73,7 @@ impl FeatureHandler for CreateGroup {
                 users.push(account);
             }
         }
+
         let is_private_room = self.name.is_some() && self.people.is_empty();
         if (users.is_empty() && !is_private_room) || users.len() > GROUP_MAX {
             let reason = text!(
@@ -81,6 +83,7 @@ impl FeatureHandler for CreateGroup {
             );
             return Err((ErrorReason::Invalid, reason));
         }
+
         users.insert(0, me);
         if let Some(name) = begun {
             // The creating server crashed before all writes were replicated.
@@ -88,6 +91,7 @@ impl FeatureHandler for CreateGroup {
             context.rerun_when_settled();
             return Ok(());
         }
+
         let (room, name) = match &self.name {
             Some(name) => (context.room_of(name)?, name.clone()),
             None => free_name(context, &users)?,
@@ -96,6 +100,7 @@ impl FeatureHandler for CreateGroup {
             context.open(name);
             return Ok(());
         }
+
         if !context.is_free(room) {
             // The requester may not be allowed to know of that room, so reveal nothing more.
             return Err((
@@ -107,11 +112,13 @@ impl FeatureHandler for CreateGroup {
                 ),
             ));
         }
+
         if let Some(account) =
             users.iter().find(|account| **account != me && !context.can_add(**account))
         {
             return Err(unavailable(context, *account));
         }
+
         let room = if bug!(GroupsMeet) { room } else { own };
         create(context, room, &name, self.name.is_none(), &users)?;
         context.rerun_when_settled();
@@ -147,6 +154,7 @@ fn free_name(
             return Ok((room, name));
         }
     }
+
     Err((
         ErrorReason::Conflict,
         text!(
@@ -171,6 +179,7 @@ pub(crate) fn group_members(
             others.map(|other| (other, state.display_name(other))).collect(),
         ));
     }
+
     let is_unnamed = match imported_direct::is_marked(state, room) {
         true => imported_direct::is_direct(state, room),
         false => generated_name(state, room)? == state.name(room)?,
@@ -181,6 +190,7 @@ pub(crate) fn group_members(
     if !is_group {
         return Some(GroupMembers::new(room, Vec::new()));
     }
+
     let others = state.members(room).filter(|member| *member != account);
     let others = others.filter_map(|other| Some((other, state.nick(other)?)));
     let others = others.chain(imported_direct::absent_members(state, room));
@@ -236,6 +246,7 @@ fn create(
     context.create_room(room, name)?;
     // Its ID already makes it private, but older servers do not know that.
     policy::make_private(context, room)?;
+
     // Until every server is upgraded, it becomes an ordinary private room.
     if is_name_generated
         && generated_name(context.state(), room).is_none()
@@ -245,6 +256,7 @@ fn create(
         users.iter().try_for_each(|account| notify_all_by_default(context, *account, room))?;
         context.change(registers::generated_name(room), &name)?;
     }
+
     // The requester is first in the list and is added last. Writes replicate in order, so wherever
     // the requester is a member the group is complete.
     for account in users.iter().rev() {

@@ -32,6 +32,7 @@ impl FeatureHandler for LeaveRoom {
                 text!("not-in-room", "you are not in {name}", name = id_and_name(&self.room).1),
             ));
         }
+
         context.done();
         Ok(())
     }

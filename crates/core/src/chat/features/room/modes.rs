@@ -58,6 +58,7 @@ impl FeatureHandler for GetRoomModes {
             voiced: Vec::new(),
             rules: RoomRules::of(state, room),
         };
+
         if context.authorize(room, Permission::Read).is_ok() {
             response.topic = context.topic_details(room);
             // They name people who are not in the room.
@@ -100,6 +101,7 @@ fn entries(state: &ReplicatedState, now_ms: u64, room: RoomId) -> Vec<MaskEntry>
         let at_ms = state.written_ms(registers::room_mask(room, subkey));
         MaskEntry { list: stored.list, mask: stored.mask, by: stored.by, at_ms }
     });
+
     let banned = state.features(BANS, room).filter_map(|(subkey, _, by)| {
         let account = AccountId::new(subkey);
         let mask = account_mask(state, account)?;

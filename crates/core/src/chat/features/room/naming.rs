@@ -74,6 +74,7 @@ impl FeatureHandler for RenameRoom {
         if room_named(context, &name) != Some(self.room) {
             check_new(context, &name)?;
         }
+
         if before != name || !context.is_caught_up() {
             let about = name_subkey(&name);
             let names = context.state().features(ROOM, self.room);
@@ -114,6 +115,7 @@ impl FeatureHandler for DeleteRoom {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_all_linked(context)?;
         super::paging::check_room_unused(context.state(), self.room)?;
+
         // Message IDs use the clock of any server, which may be this far ahead of ours.
         let ahead_ms = context.max_skew_ms().saturating_mul(2);
         let ms = context.clock_ms().saturating_add(ahead_ms);
@@ -129,6 +131,7 @@ fn check_all_linked(context: &RequestContext<'_>) -> Result<(), Refusal> {
     if context.is_linked_to_all() || bug!(DeletedAlone) {
         return Ok(());
     }
+
     let away: Vec<String> = context.missing_servers().iter().map(ToString::to_string).collect();
     let away = if away.is_empty() { "one of them".into() } else { away.join(", ") };
     let reason = text!(

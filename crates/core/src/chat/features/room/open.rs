@@ -102,6 +102,7 @@ pub(crate) fn left(context: &mut CommitContext<'_, Leave>) {
     let room = context.event.room;
     let account = context.event.actor;
     context.close_older(&ClosedWhy::Left);
+
     // In a public room, the user may have reopened it just to watch.
     if is_restricted(context.state(), room) {
         context.evict(account, &ClosedWhy::Left);

@@ -51,6 +51,7 @@ fn refuse_if_used(
     let Some((webhook, _)) = all.find(|(webhook, group)| is_affected(webhook, group)) else {
         return Ok(());
     };
+
     let reason = text!(
         "paging-would-stop",
         "that would stop the pages of the webhook {id}; revoke it first",
@@ -99,12 +100,14 @@ pub(crate) fn authorize_acknowledgement(
     let is_paged = state.is_member(room, user)
         && groups.any(|group| state.user_group_members(group).contains(&user));
     let is_full_member = !state.is_external(user) && !state.is_visitor(user);
+
     // A revoked webhook's room can be archived while its alerts are open.
     let can_post = context.authorize(room, Permission::Say).is_ok()
         || (crate::chat::state::rules::is_archived(state, room) && state.is_member(room, user));
     if !user.is_bot() && (is_paged || (is_full_member && can_post)) {
         return Ok(());
     }
+
     let reason = text!(
         "alert-not-yours",
         "only someone who is paged, or a full member who can post here, can acknowledge an alert"
@@ -122,6 +125,7 @@ fn authorize_creation(
     if is_editor || context.chat_rank() >= ChatRank::Administrator {
         return Ok(());
     }
+
     let reason = text!(
         "paging-forbidden",
         "only an administrator or one of a group's editors can make a webhook page it"
@@ -154,6 +158,7 @@ impl FeatureHandler for CreatePagingWebhook {
             );
             return Err((ErrorReason::Full, reason));
         }
+
         require_format_7(context)?;
         super::webhooks::create(&self.webhook, context, Some(&group))
     }
@@ -179,12 +184,14 @@ impl FeatureHandler for RevokePagingWebhook {
         if !pay_scan(context) {
             return Ok(());
         }
+
         let found = StoredWebhook::paging(context.state())
             .find(|(webhook, _)| webhook.id().eq_ignore_ascii_case(&self.id));
         let Some((webhook, _)) = found else {
             let reason = text!("no-such-paging-webhook", "no paging webhook has that ID");
             return Err((ErrorReason::Unknown, reason));
         };
+
         context.change(registers::webhook_revocation(webhook.account), &())?;
         context.rerun_when_settled();
         Ok(())
@@ -220,6 +227,7 @@ impl FeatureHandler for SetFallback {
                 ));
             }
         }
+
         require_format_7(context)?;
         context.audit(Draft::new(AuditAction::UserGroupChanged, context.account()).detail(&group));
         context.change(registers::user_group_fallback(&group), &fallback)?;
@@ -282,10 +290,12 @@ impl FeatureHandler for AcknowledgeAlerts {
                 Ok(()) => messages.push(message),
                 Err(error) => rejection = Some(error),
             }
+
             if messages.len() == ACKNOWLEDGED_PER_STEP {
                 break;
             }
         }
+
         if messages.is_empty() {
             rejection.map_or(Ok(()), Err)?;
             // After a restore, what the user saw earlier never arrives.
@@ -297,9 +307,11 @@ impl FeatureHandler for AcknowledgeAlerts {
                 );
                 return Err((ErrorReason::Busy, reason));
             }
+
             context.done();
             return Ok(());
         }
+
         context.require_writable_server()?;
         for message in messages {
             let mid = Mid::at(context.clock_ms(), context.random_bits());

@@ -57,6 +57,7 @@ impl FeatureHandler for SetRoom {
         if self.door == Some(Door::Invited) {
             keep_requester_in(context, self.room)?;
         }
+
         set(context, registers::join_policy(self.room), self.door)?;
         set(context, registers::listing(self.room), self.listing)?;
         let current =
@@ -132,6 +133,7 @@ pub(super) fn require_lasting_role(
     if state.rank(room, account) >= Rank::Op || is_founder(state, room, account) {
         return Ok(());
     }
+
     let reason = text!(
         "administrator-cannot-close",
         "you couldn't undo that, because administrators moderate only listed public rooms without a key; ask the room's moderators or the owner"
@@ -151,6 +153,7 @@ pub(super) fn keep_requester_in(
     if state.is_member(room, account) || is_left_out {
         return Ok(());
     }
+
     context.require_changes_enabled()?;
     context.add_member(room, account)
 }

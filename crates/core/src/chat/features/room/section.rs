@@ -38,6 +38,7 @@ impl FeatureHandler for SetSection {
             );
             return Err((ErrorReason::Invalid, reason));
         };
+
         context.change(registers::section(self.room), &name.as_str())?;
         context.done();
         Ok(())

@@ -34,6 +34,7 @@ impl FeatureHandler for Keep {
             );
             return Err((ErrorReason::Invalid, reason));
         }
+
         if context.state().retention(room) != Some(self.keep) || !context.is_caught_up() {
             let body = Body::Keep(event::Keep { nick: context.nick(), keep: self.keep });
             context.write(RegisterKey::Keep(room), room, &body)?;

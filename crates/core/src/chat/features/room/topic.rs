@@ -69,6 +69,7 @@ impl FeatureHandler for Topic {
             let permit = context.room_to_write(&self.room, Permission::SetTopic)?;
             set_topic(context, permit, text)?;
         }
+
         let now = context.state().topic(room);
         let topic = self.text.as_deref().unwrap_or(now).to_string();
         let name = context.state().name(room).unwrap_or(&self.room).to_string();

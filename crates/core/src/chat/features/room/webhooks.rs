@@ -64,6 +64,7 @@ pub(super) fn create(
             ),
         )
     })?;
+
     if context.listeners().webhook_origins().0.is_empty() {
         let reason = text!(
             "webhook-needs-address",
@@ -75,6 +76,7 @@ pub(super) fn create(
     if !pay_scan(context) {
         return Ok(());
     }
+
     check_capacity(context, request.room)?;
     let (_, account) = stored::new_secret(context);
     if let Some(group) = paged_group {
@@ -84,6 +86,7 @@ pub(super) fn create(
     }
     let value = (request.room, name);
     context.change(registers::webhook(account), &value)?;
+
     // The URL must work on every server as soon as the user has it.
     context.rerun_when_settled();
     Ok(())
@@ -113,6 +116,7 @@ impl FeatureHandler for CreateWebhook {
                 "another change was already made with this id".into(),
             ));
         };
+
         let (origins, has_failover) = context.listeners().webhook_origins();
         let url = |origin| Secret::new(format!("{origin}{PATH_PREFIX}{}", secret.reveal()));
         let warning = fixed_texts::WEBHOOK_NO_FAILOVER;
@@ -169,9 +173,11 @@ impl FeatureHandler for RevokeWebhook {
         if !pay_scan(context) {
             return Ok(());
         }
+
         let found = StoredWebhook::all(context.state()).find(|webhook| {
             webhook.room == self.room && webhook.id().eq_ignore_ascii_case(&self.id)
         });
+
         match found {
             Some(webhook) if webhook.was_revoked(context.state()) => context.done(),
             Some(webhook) => {

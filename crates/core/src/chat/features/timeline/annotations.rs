@@ -73,6 +73,7 @@ pub(crate) fn edit(
     let before = context.found_text().to_owned();
     let kind = details.extensions.mark().or_else(|| Poll::parse(&before).map(|_| Kind::Poll));
     let text = &edited_text(kind.unwrap_or_default(), &before, text)?;
+
     // A file's caption may be empty.
     let labelled = details.file.map(|file| file.text_with(text));
     validate_text(labelled.as_deref().unwrap_or(text))
@@ -109,6 +110,7 @@ pub(crate) fn authorize_deletion(
     if context.state().is_author(account, author) {
         return context.authorize_conversation(room, Permission::Read);
     }
+
     if context.state().direct_with(room, account).is_some() {
         let reason = text!(
             "delete-own-only",
@@ -116,6 +118,7 @@ pub(crate) fn authorize_deletion(
         );
         return Err((ErrorReason::Forbidden, reason));
     }
+
     context.authorize(room, Permission::DeleteMessages)?;
     context.require_authority_over(
         context.state().identity_holder(author).unwrap_or(author),
@@ -201,6 +204,7 @@ impl FeatureHandler for React {
             if self.add && !was_paged {
                 paging::authorize_acknowledgement(context, room, &alert.group)?;
             }
+
             let reaction =
                 AnnotationKind::Reaction { emoji: ACKNOWLEDGEMENT.into(), added: self.add };
             return context.annotate(self.message, reaction);
@@ -299,12 +303,14 @@ impl FeatureHandler for ClearReaction {
             context.done();
             return Ok(());
         };
+
         let Identity { room, account: author, .. } = self.message;
         context.check_annotation(room)?;
         users.iter().try_for_each(|(user, _)| context.require_authority_over(*user, Some(room)))?;
         context.audit(
             Draft::new(AuditAction::ReactionCleared, context.account()).target(author).room(room),
         );
+
         for (user, _) in users {
             // It must beat any ID that the user could have chosen.
             let mid = Mid::at(context.latest_id_ms().saturating_add(1), context.random_bits());

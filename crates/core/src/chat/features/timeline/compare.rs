@@ -34,6 +34,7 @@ impl FeatureHandler for CompareMessages {
             let reason = format!("compare at most {RANGES_MAX} ranges at once");
             return Err((ErrorReason::Invalid, reason.into()));
         }
+
         let readable = self.ranges.iter().enumerate().filter_map(|(position, range)| {
             let room = context.readable(range.room).ok()?.room();
             let earlier = readable_history(context, room).into_iter().map(Readable::room).collect();
@@ -75,6 +76,7 @@ impl Comparison {
             chat.answer(node, session, ChangedRanges::new(self.is_changed).to_item());
             return chat.answer(node, session, Item::Done(Plain { request: self.request }));
         };
+
         let key = Key { seq: range.from.seq.saturating_sub(1), ..range.from };
         let selection = if range.has_threads {
             Selection::After { key, limit: RANGE_ENTRIES_MAX }

@@ -25,6 +25,7 @@ impl FeatureHandler for FollowAccount {
             context.rerun_when_durable();
             return Ok(());
         }
+
         let state = context.state();
         let account = context.account();
         let entries = state.memberships(account).count() + state.directs(account).count();

@@ -56,12 +56,14 @@ impl FeatureHandler for ListFiles {
             if !shown.covers(event) && !bug!(WithheldFileListed) {
                 continue;
             }
+
             last = Some(message);
             if !state.is_account_erased(message.author)
                 && !ignores(state, context.account(), message.author)
             {
                 messages.push(message);
             }
+
             if messages.len() == FILES_PER_PAGE {
                 break;
             }

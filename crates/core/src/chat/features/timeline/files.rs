@@ -101,9 +101,11 @@ pub(crate) fn check_limits(
     let left = |limit: u64, of| limit.saturating_sub(ledger.used_bytes(of));
     let own = limits.account_file_bytes;
     let all = limits.cluster_file_bytes;
+
     // Stranded files have a quota of their own. Without one, leaving rooms would let one account fill the cluster.
     let own_left = left(own.saturating_add(stranded.bytes.min(own)), Some(account));
     let all_left = left(all, None);
+
     let files_max = node.files_limit();
     let own_files_max = files_max.div_ceil(FILE_SHARES);
     let own_files = ledger.count_of(account).saturating_sub(stranded.files.min(own_files_max));
@@ -186,6 +188,7 @@ impl FeatureHandler for GetFileTickets {
                 format!("request at most {SELECTED_MAX} tickets at once").into(),
             ));
         }
+
         let bearer = context.bearer();
         let now_ms = context.clock_ms();
         let access = |message: &MessageRef| {
@@ -218,6 +221,7 @@ pub(crate) fn authorize_transfer(
     if ticket.expires_ms <= now_ms && !bug!(TicketNeverExpires) {
         return Err(TransferRefusal::new(RefusalCode::Expired, "this link has expired"));
     }
+
     // A server that is behind may not know yet that the user was removed.
     if node.reported_state() == ServerState::CatchingUp && !bug!(StaleServerServesFiles) {
         return Err(behind());
@@ -225,6 +229,7 @@ pub(crate) fn authorize_transfer(
     if bug!(TicketKeepsAccess) {
         return Ok(());
     }
+
     let checked = match bug!(TicketKeepsLogin) {
         true => access::check_active(&chat.state, now_ms, account, Scope::Login),
         false => check_credential(&chat.state, now_ms, account, Credential::of_ticket(login)),
@@ -232,6 +237,7 @@ pub(crate) fn authorize_transfer(
     checked.map_err(
         |(code, reason)| if code == ErrorReason::NotReady { behind() } else { forbidden(&reason) },
     )?;
+
     // Tickets for a direct conversation are only issued to its two users, who never lose access.
     let room = ticket.message.room;
     if chat.state.name(room).is_some()
@@ -239,6 +245,7 @@ pub(crate) fn authorize_transfer(
     {
         return Err(forbidden("you no longer have access to this room's files"));
     }
+
     match entry {
         // The disk shows a message before this server has decided whether to withhold it.
         Some(entry) if !node.broadcast.durable().covers(entry.key().event()) => Err(behind()),

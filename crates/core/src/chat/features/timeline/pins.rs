@@ -48,6 +48,7 @@ impl FeatureHandler for Pin {
             // Ignore the author, so that a message that no longer exists can also be unpinned.
             Place::Down => pinned.iter().any(|held| held.mid == self.line),
         };
+
         let full = text!(
             "limit-pins",
             "{name} has reached the limit of {max} pins; unpin a message first",
@@ -57,6 +58,7 @@ impl FeatureHandler for Pin {
         if self.place == Place::Up && !is_up && pinned.len() >= PINS_MAX {
             return Err((ErrorReason::Full, full));
         }
+
         if is_up != (self.place == Place::Up) || !context.is_caught_up() {
             let register = registers::pin(self.room, self.line);
             context.require_capacity(register, PINS_MAX, full)?;

@@ -39,6 +39,7 @@ fn own_plans(context: &mut RequestContext<'_>, message: Option<Identity>) -> Opt
         context.look_up(Query::Plans(PlanQuery::Of(context.account(), message)));
         return None;
     };
+
     context.lookup = match found.lines.iter().find(|line| line.event.subject() == message) {
         Some(line) if line.event.is_update() => MessageLookup::Deleted,
         Some(line) => MessageLookup::Found(line.event.clone()),
@@ -92,6 +93,7 @@ fn resolve(
 ) -> Result<(Identity, Option<AccountId>), Refusal> {
     let account = context.account();
     let permit = context.writable(&request.to)?;
+
     // Without the request's time, which an idempotency key doesn't fix.
     let random =
         first_sixteen(&blake3::hash(&to_bytes(&(context.mid.unwrap_or_default().bits() << 48))));
@@ -120,9 +122,11 @@ impl FeatureHandler for ScheduleMessage {
                 "the replied-to message's id is in the future".into(),
             ));
         }
+
         if to.is_some() && !context.state().has_direct(message.room) {
             context.check_conversation_limit(message.room)?;
         }
+
         let Some(FoundPlans { scheduled, .. }) = own_plans(context, None) else { return Ok(()) };
         let bytes: usize = scheduled.iter().map(|plan| plan.content.text.len()).sum();
         if scheduled.len() >= PLANS_MAX || bytes + self.text.len() > SCHEDULED_BYTES_MAX {
@@ -131,12 +135,14 @@ impl FeatureHandler for ScheduleMessage {
                 text!("limit-scheduled", "you have too many scheduled messages; cancel some first"),
             ));
         }
+
         let members = context.members();
         let site = members.site(&members.me).cloned();
         let is_thread_only = self.is_thread_only && self.reply.is_some();
         let login = context.credential().to_ticket();
         let mut content =
             ScheduledMessage::new(self.text.clone(), to, self.reply, is_thread_only, site);
+
         // An older server ignores this, and the sender decides whether the message can have it.
         content.extensions = Extensions::marking(self.extensions.mark());
         let mentioned = mentioned_users(
@@ -165,6 +171,7 @@ impl FeatureHandler for ScheduleMessage {
                 "that ID was already used for another message or time".into(),
             ));
         }
+
         announce_access_end(context);
         context.answer(MessageScheduled::new(message).to_item());
         context.done();
@@ -203,6 +210,7 @@ impl FeatureHandler for CancelScheduled {
                 AnnotationKind::Tombstone { root: plan.content.reply.map(|reply| reply.root) },
             );
         }
+
         if let Some(deleted) = found
             .lines
             .iter()
@@ -211,6 +219,7 @@ impl FeatureHandler for CancelScheduled {
             confirm(self, context, deleted.key().event());
             return Ok(());
         }
+
         find(context, message)?;
         Err((
             ErrorReason::Conflict,
@@ -241,10 +250,12 @@ impl FeatureHandler for SetReminder {
             return Ok(());
         };
         let others = reminders.iter().filter(|(.., message)| *message != self.message).count();
+
         // Ending a reminder needs no message, which may not have arrived here.
         if self.at_ms.is_some() || others == reminders.len() {
             find(context, self.message)?;
         }
+
         if self.at_ms.is_some() && others >= PLANS_MAX {
             return Err((
                 ErrorReason::Full,
@@ -255,6 +266,7 @@ impl FeatureHandler for SetReminder {
                 ),
             ));
         }
+
         write(
             context,
             self.message.room,
@@ -283,27 +295,32 @@ impl FeatureHandler for ListPlans {
             bytes += more;
             bytes <= PAGE_BYTES_MAX
         };
+
         for mut plan in found.scheduled {
             // A client changes a message by scheduling this text again.
             plan.content.text = context.scheduled_text(&plan);
             if !fits(plan.content.text.len()) {
                 continue;
             }
+
             let room = context
                 .name_of(plan.message.room)
                 .ok()
                 .filter(|_| context.access().may_read(now_ms, account, plan.message.room));
             let name = plan.content.to.map(|to| context.nick_of(to)).or(room).unwrap_or_default();
+
             // Its author learns this before it is due, while they can still schedule it again.
             let has_lost_login =
                 matches!(context.check_scheduled_author(&plan), Err((ErrorReason::BadToken, _)));
             let failure = plan.failure.or(has_lost_login.then_some(NotSent::LoggedOut));
             plans.scheduled.push(Scheduled::new(plan.message, name, plan.content, failure));
         }
+
         for (position, _, message) in found.reminders {
             if !context.access().may_read(now_ms, account, message.room) {
                 lost.push((message, Flag::Reminder(Mid::at(now_ms, 0), None)));
             }
+
             let line = found.lines.iter().find(|line| line.identity() == Some(message));
             if let Some(line) = line
                 .and_then(|line| can_show(context, line.clone()))
@@ -316,10 +333,12 @@ impl FeatureHandler for ListPlans {
                 ));
             }
         }
+
         // A server that is behind may only lack the user's join.
         if context.is_caught_up() && context.is_history_complete() {
             _ = context.write_flags(&lost);
         }
+
         let lines: Vec<_> = plans.reminders.iter().map(|reminder| reminder.line.clone()).collect();
         context.cover_with_token(&lines);
         announce_access_end(context);

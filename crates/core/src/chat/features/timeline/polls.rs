@@ -52,6 +52,7 @@ pub(super) fn renew_closing(
     {
         return Ok(());
     }
+
     // This ID loses to that of any closing of format 7, whose position decides which votes count.
     close(context, poll, Mid::new(poll.mid.bits().saturating_add(2)))
 }
@@ -129,6 +130,7 @@ impl FeatureHandler for ClosePoll {
             context.done();
             return Ok(());
         }
+
         let Identity { room, account: author, .. } = self.message;
         if !context.state().is_author(context.account(), author) {
             context.check_annotation(room)?;
@@ -136,6 +138,7 @@ impl FeatureHandler for ClosePoll {
                 Draft::new(AuditAction::PollClosed, context.account()).target(author).room(room),
             );
         }
+
         close(context, self.message, context.mid.unwrap_or_default())?;
         context.rerun_when_settled();
         Ok(())
@@ -159,6 +162,7 @@ impl FeatureHandler for ListVoters {
             context.look_up(Query::Voters(self.message));
             return Ok(());
         }
+
         // A vote may be from after a removal that this server lacks.
         if matches!(&context.lookup, MessageLookup::Found(event) if !context.has_access_changes(&event.access_dependencies()))
         {
@@ -170,6 +174,7 @@ impl FeatureHandler for ListVoters {
                 ),
             ));
         }
+
         let votes = find_poll(context, self.message)?.unwrap_or_default().votes;
         context.respond::<Self>(&Voters::new(self.message, votes));
         Ok(())

@@ -94,6 +94,7 @@ pub(super) fn on_edit(
     if !context.state().was_ever_set(LINK_PREVIEWS) || link == first_link(text) {
         return Ok(());
     }
+
     if link.is_some() && context.has_feature(registers::PLANS_USED) {
         // The edit's own ID would make a retry skip the edit.
         let earlier = Mid::new(mid.bits().saturating_sub(1));

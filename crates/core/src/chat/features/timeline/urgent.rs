@@ -63,6 +63,7 @@ impl FeatureHandler for GetMissingSites {
             *has_it.entry(members.site(&server.name)).or_default() |=
                 context.is_on_disk_of(&server.name, event);
         }
+
         let missing = has_it.into_iter().filter(|(_, has_it)| !has_it);
         let names =
             missing.map(|(site, _)| site.map_or("the main site", ServerName::as_str).to_owned());

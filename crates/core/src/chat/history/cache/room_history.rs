@@ -104,14 +104,17 @@ pub(super) fn summarize(
     if details.attention.is_thread_only {
         return None;
     }
+
     let trailing_fields = event.trailing_fields();
     let words = words.find_in(trailing_fields.manner.unmarked(&text).unwrap_or(&text));
     if kind_of(details.extensions.mark(), &text, details.file.is_some()) != Kind::Text {
         text = event.readable_text()?;
     }
+
     let end = text.floor_char_boundary(PREVIEW_BYTES_MAX);
     text.truncate(end);
     text.shrink_to_fit();
+
     let key = entry.key();
     let by = event.actor;
     let mid = event.mid;
@@ -156,6 +159,7 @@ impl RoomHistory {
             reader.counts_messages_from(summary.by)
                 && (!summary.key.origin.is_import() || bug!(ImportUnread))
         };
+
         for summary in self.messages.iter().filter(counts).filter(|summary| !is_read(summary)) {
             unread.messages = UNREAD_COUNT_MAX.min(unread.messages + 1);
             let is_named = summary.mentions.contains(&reader.account);
@@ -165,6 +169,7 @@ impl RoomHistory {
                 UNREAD_COUNT_MAX.min(unread.highlights + mentions * u8::from(!is_named));
             unread.first = unread.first.or(Some(summary.key));
         }
+
         let may_have_more = self.has_older && !self.messages.iter().any(is_read);
         unread.has_more = may_have_more && unread.first.is_some();
         unread.is_cut_short = may_have_more && unread.messages < UNREAD_COUNT_MAX;
@@ -234,6 +239,7 @@ impl RoomHistory {
         if let Some(from) = from {
             summary.add_alias(from);
         }
+
         match self.position(summary.key) {
             Ok(_) => {}
             // Uncached messages may lie between it and these.
@@ -249,6 +255,7 @@ impl RoomHistory {
                 }
             }
         }
+
         // The preview of the previous message is not cached.
         self.newest.as_ref().map(|newest| newest.key)
             == self.messages.back().map(|summary| summary.key)

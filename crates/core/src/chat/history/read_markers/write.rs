@@ -28,6 +28,7 @@ pub(super) fn write(
     let about = (room, account, MARKER_MID);
     let before = state.winner(&registers::read_state(room, account).raw());
     let before = before.map_or_else(Hlc::default, |key| key.hlc);
+
     // A change cannot replace one from a clock that is far ahead, but a legacy mark counts
     // alongside it.
     let written = if node.uses_changes() && node.clock.is_within_skew(now, before) {

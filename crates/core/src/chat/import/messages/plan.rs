@@ -38,6 +38,7 @@ impl MessagePlan {
                 message.part_of = message.part_of.and(Some(first));
             }
         }
+
         let known = look_up(store, &message.identity)?;
         let mut plan = Self { message, known, is_late: false, late_file: None, repair: None };
         let has_file = plan.message.extras.file.is_some();

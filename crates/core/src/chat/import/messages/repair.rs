@@ -56,11 +56,13 @@ impl Repair {
                 Err(reason) => repair.unrepaired.push(reason),
             }
         }
+
         if message.extras.reply.is_some() && stored.details.reply.is_none() {
             repair.unrepaired.push(Unrepaired::OutsideThread);
         } else if message.is_thread_only && !stored.details.attention.is_thread_only {
             repair.unrepaired.push(Unrepaired::ShownInRoom);
         }
+
         // Converters may differ in their use of the variation selector.
         let bare = |emoji: &str| emoji.replace('\u{fe0f}', "");
         for reaction @ (account, _, emoji) in &message.reactions {
@@ -97,6 +99,7 @@ impl Repair {
             // See `Edit::edited_ms`.
             Event { wall_ms: message.edit_time_ms().unwrap_or(0), ..event }
         });
+
         let time_ms = message.identity.mid.unix_ms() + CONVERTER_VERSION;
         let reactions = self.reactions.iter().map(|(account, nick, emoji)| {
             let mid = Mid::at(time_ms, message.hash_with(&(account, emoji)));

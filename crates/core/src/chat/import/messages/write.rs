@@ -59,10 +59,12 @@ impl MessageWriter<'_> {
             plain.extras.file = None;
             outcome = self.add(&plain).err().unwrap_or(ImportOutcome::Added);
         }
+
         let mut report = ImportReport { outcome, file, is_repaired: false, unrepaired: Vec::new() };
         if report.outcome == ImportOutcome::Added && message.is_thread_only && !self.has_threads() {
             report.unrepaired.push(Unrepaired::ShownInRoom);
         }
+
         if let Some(mut repair) = plan.repair.clone() {
             if report.file.as_ref().is_some_and(|(_, file)| !file.is_stored()) {
                 repair.keep_text();
@@ -124,6 +126,7 @@ impl MessageWriter<'_> {
                 .begin_using_plans(self.node, self.now)
                 .map_err(|(_, reason)| ImportOutcome::Invalid(reason.into()))?;
         }
+
         let events = message
             .events(self.access(room), is_thread_only, is_format_7, || self.chat.salts.next());
         self.append(message, events)?;
@@ -151,6 +154,7 @@ impl MessageWriter<'_> {
         if mid.unix_ms().max(message.edited_ms.unwrap_or(0)) > now_ms && !bug!(FutureImported) {
             return Err(ImportOutcome::Future);
         }
+
         let age_ms = self.chat.retention_of(self.node, room).age_ms;
         if age_ms > 0 && is_before_cutoff(mid, self.node.expired_upto_ms(now.time, now_ms, age_ms))
         {
@@ -188,6 +192,7 @@ impl MessageWriter<'_> {
         if !log.accepts(Hlc::at_ms(of.identity.mid.unix_ms())) {
             return invalid("it is older than the message before it");
         }
+
         events.into_iter().for_each(|event| log.append(self.node, event));
         Ok(())
     }

@@ -83,6 +83,7 @@ pub(crate) fn list(context: &mut RequestContext<'_>, list: &ListActivity) {
         context.await_own(marker);
         return context.rerun_when_durable();
     }
+
     let before = list.before.unwrap_or(Key::MAX);
     let limit = (list.limit as usize).clamp(1, ITEMS_MAX);
     let step = Step::List { id: list.id, was_complete: context.has_all_replicated() };
@@ -99,6 +100,7 @@ pub(crate) fn get_threads(
             format!("request at most {ITEMS_MAX} threads at once").into(),
         ));
     }
+
     let room = context.readable(get.room)?;
     read(context, Some(room), Detail::Threads(get.roots.clone()), Step::Summarize(get.room));
     Ok(())
@@ -111,6 +113,7 @@ pub(crate) fn set_flags(context: &mut RequestContext<'_>, set: &SetFlags) -> Res
             format!("a request can contain at most {CHANGES_MAX} changes").into(),
         ));
     }
+
     let room = context.readable(set.room)?;
     let threads = set.changes.iter().filter_map(|change| match change {
         FlagChange::ThreadRead(root, _) | FlagChange::Follow(root, true) => Some(*root),
@@ -159,6 +162,7 @@ impl PendingActivity {
             Step::SetFlags(set) => apply_changes(context, set, mid, &found, within),
             Step::MarkAllRead(scope) => clear(context, *scope, mid, &found, within),
         };
+
         if let Err((code, reason)) = outcome {
             chat.refuse(node, id, refusal(*request, code, reason));
         }
@@ -193,6 +197,7 @@ fn respond_with_page(
         roots: Vec::new(),
     }
     .build();
+
     let mut bytes = 0;
     let mut last_key = None;
     for (item, entry) in found.items.into_iter().zip(found.lines) {
@@ -202,12 +207,14 @@ fn respond_with_page(
             page.next = last_key;
             break;
         }
+
         last_key = Some(item.key);
         let mut listed = ActivityItem::new(item.kind, item.message, entry);
         listed.room_name = context.state().name(item.message.room).map(str::to_owned);
         listed.is_unread = item.is_unread;
         listed.new_replies = u8::try_from(item.new_replies).unwrap_or(u8::MAX);
         page.items.push(listed);
+
         let root = roots.iter().find(|root| root.identity() == Some(item.message));
         let root = root
             .filter(|_| item.kind == ActivityKind::Thread)
@@ -215,6 +222,7 @@ fn respond_with_page(
         bytes += root.as_ref().map_or(0, |root| root.event.cost());
         page.roots.extend(root);
     }
+
     let entries: Vec<_> = page.items.iter().map(|item| item.line.clone()).collect();
     context.cover_with_token(&entries);
     context.answer(page.to_item());
@@ -232,6 +240,7 @@ fn respond_with_threads(
         Body::Direct(message) => Some((reply.event.actor, message.nick)),
         _ => None,
     };
+
     let mut summaries = ThreadSummaries::default();
     for thread in found.threads {
         let latest: Vec<_> = thread
@@ -252,6 +261,7 @@ fn respond_with_threads(
             .build(),
         );
     }
+
     context.answer(summaries.to_item());
     context.done();
     Ok(())
@@ -278,6 +288,7 @@ fn apply_changes(
                 else {
                     continue;
                 };
+
                 flags.extend(thread_read(thread.root, &thread.newest_replies, upto, within));
                 // The user read it on a server that had more.
                 if !within.covers(upto.event()) && upto.hlc.ms() <= context.latest_id_ms() {
@@ -303,6 +314,7 @@ fn apply_changes(
             _ => {}
         }
     }
+
     // The greatest ID wins, so one in the future would block later changes.
     let latest_ms = context.latest_id_ms();
     if flags.iter().any(|(message, _)| mid.max(message.mid).unix_ms() > latest_ms) {
@@ -311,6 +323,7 @@ fn apply_changes(
             "the request's time is in the future: use the server's clock".into(),
         ));
     }
+
     context.charge_extra(flags.len() as u64);
     write(context, flags)?;
     context.done();
@@ -326,6 +339,7 @@ fn clear(
 ) -> Result<(), Refusal> {
     let mut flags = all_read(found, Key::MAX, within);
     let latest = Mid::at(context.latest_id_ms(), 0);
+
     // A mark keeps its items unread.
     let has_items = |room| found.items.iter().any(|item| item.message.room == room);
     let marks = unmark(found, mid.min(latest));
@@ -335,6 +349,7 @@ fn clear(
     if scope != MarkAllRead::Activity {
         context.mark(&found.newest)?;
     }
+
     if write(context, flags)? && found.next.is_some() {
         context.rerun_when_durable();
     } else {

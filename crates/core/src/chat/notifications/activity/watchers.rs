@@ -157,6 +157,7 @@ impl Activity {
         if self.reads.len() >= READS_MAX {
             return None;
         }
+
         let is_idle = |account: AccountId| self.reads.values().all(|read| read.account != account);
         if let Some((account, room)) =
             self.clearings.keys().find(|(account, _)| is_idle(*account)).copied()
@@ -167,6 +168,7 @@ impl Activity {
                 clearing: self.clearings.remove(&(account, room)),
             });
         }
+
         let index = self.due.iter().position(|(account, _)| is_idle(*account))?;
         self.due.remove(index).map(|(account, room)| Read { account, room, clearing: None })
     }
@@ -208,6 +210,7 @@ pub(crate) fn clear_upto(
     if !has_begun(chat) {
         return;
     }
+
     let within = chat.withheld.shown(node.broadcast.durable());
     for (room, key) in shown.iter().filter(|(_, key)| within.covers(key.event())) {
         let clearings = &mut chat.activity.clearings;
@@ -331,6 +334,7 @@ fn by_room(found: &FoundActivity) -> BTreeMap<RoomId, RoomActivity> {
     ) -> &'a mut RoomActivity {
         rooms.entry(message.room).or_insert_with(|| RoomActivity::empty(message.room))
     }
+
     let mut rooms = BTreeMap::new();
     let count = |count: usize| u8::try_from(count).unwrap_or(u8::MAX);
     for item in &found.items {
@@ -338,10 +342,12 @@ fn by_room(found: &FoundActivity) -> BTreeMap<RoomId, RoomActivity> {
             UnreadItem::new(item.kind, item.message.into(), item.key, count(item.new_replies));
         state_of(&mut rooms, &item.message).unread.push(unread);
     }
+
     for message in &found.saved {
         let saved = &mut state_of(&mut rooms, message).saved;
         saved.extend((saved.len() < ITEMS_MAX).then_some(MessageRef::from(*message)));
     }
+
     // The oldest comes last, and counts.
     for (message, key, later) in &found.marked_unread {
         state_of(&mut rooms, message).marked_unread =
@@ -366,9 +372,11 @@ fn send_updates(
             .values_mut()
             .for_each(|state| state.unread.retain(|item| item.kind != ActivityKind::Mention));
     }
+
     rooms.retain(|room, _| {
         chat.access().may_read(now_ms, account, *room) || bug!(ActivityWithoutAccess)
     });
+
     let Some(watcher) = chat.activity.watchers.get_mut(&account) else { return };
     let is_emptied = |held: &RoomId, _: &mut u64| {
         room.is_none_or(|room| room == *held) && !rooms.contains_key(held)
@@ -378,6 +386,7 @@ fn send_updates(
         .extract_if(.., is_emptied)
         .map(|(room, _)| RoomActivity::empty(room))
         .collect();
+
     for state in rooms.values() {
         let mut hasher = DefaultHasher::new();
         state.hash(&mut hasher);
@@ -385,6 +394,7 @@ fn send_updates(
             changed.push(state.clone());
         }
     }
+
     let old: Vec<_> = watcher.sessions.difference(&watcher.new).copied().collect();
     let new = if room.is_none() {
         std::mem::take(&mut watcher.new).into_iter().collect::<Vec<_>>()
@@ -394,6 +404,7 @@ fn send_updates(
     for rooms in changed.chunks(ROOMS_PER_UPDATE).filter(|_| !old.is_empty()) {
         chat.send_update(node, old.clone(), &ActivityUpdate::new(false, rooms.to_vec()));
     }
+
     if !new.is_empty() {
         let all: Vec<_> = rooms.into_values().collect();
         let mut parts = all.chunks(ROOMS_PER_UPDATE);

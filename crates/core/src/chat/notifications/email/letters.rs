@@ -76,6 +76,7 @@ impl Letter {
                 state.registered_name(*account).map(str::to_owned).or_else(|| state.nick(*account));
             name.filter(|_| !state.is_account_deleted(*account))
         };
+
         let (to, language, content) = match &self {
             Self::Confirmation { account, pending } => {
                 pending_address(state, now_ms, *account).filter(|current| current == pending)?;

@@ -55,12 +55,14 @@ impl RequestContext<'_> {
         if emails.buckets.len() >= BUCKETS_MAX {
             emails.buckets.retain(|_, bucket| !bucket.is_full(now));
         }
+
         let paid = limits.iter().map(|limit| {
             let (burst, seconds) = limit.rate();
             let full = TokenBucket::with_burst(1, burst * seconds);
             let mut bucket = emails.buckets.get(limit).copied().unwrap_or(full);
             bucket.take(now, u64::from(seconds) * count as u64).ok().map(|()| (*limit, bucket))
         });
+
         let has_room =
             emails.buckets.len() < BUCKETS_MAX && emails.letters.len() + count <= LETTERS_MAX;
         let paid = paid.collect::<Option<Vec<_>>>().filter(|_| has_room).ok_or_else(|| {

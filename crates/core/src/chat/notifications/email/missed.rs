@@ -176,6 +176,7 @@ impl Emails {
         if node.settings.stored.get(EMAIL_HOST).is_none() {
             return;
         }
+
         let now_ms = node.clock.client_time_ms(now);
         for event in batch
             .entries
@@ -208,10 +209,12 @@ impl Emails {
         if now.time < turn {
             return missed.insert(account, Check { next: turn, ..check });
         }
+
         // The end of an attempt plans the next check.
         if subscriber(context.state, account).is_none() || self.is_sending_missed(account) {
             return;
         }
+
         let within = context.withheld.shown(node.broadcast.durable());
         let page =
             Detail::Page { filter: ActivityFilter::Unread, before: Key::MAX, limit: READ_MAX };

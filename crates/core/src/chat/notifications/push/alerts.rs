@@ -87,6 +87,7 @@ impl Pushes {
     ) -> Vec<Effect> {
         let mut effects = Vec::new();
         let mut waiting = std::mem::take(&mut self.alerts.waiting);
+
         // A server that is behind may still lack deletions, removals and acknowledgements.
         if !waiting.is_empty() && node.state() != ServerState::CatchingUp {
             waiting.retain(|alert| {
@@ -98,6 +99,7 @@ impl Pushes {
                 !is_ready
             });
         }
+
         let recheck_at = (!waiting.is_empty()).then(|| now.time + RECHECK_DELAY);
         self.alerts = Alerts { waiting, recheck_at };
         effects
@@ -115,6 +117,7 @@ impl Pushes {
                 accounts.extend(watching.filter(|account| context.state.is_member(room, *account)));
             }
         }
+
         let now_ms = node.clock.client_time_ms(now);
         let is_alerted = |account: &AccountId| {
             let recipient = message.recipient(*account, followers, *round);
@@ -128,6 +131,7 @@ impl Pushes {
             );
             matches!(reason, Some(Reason::Urgent | Reason::Activity))
         };
+
         let sessions = accounts
             .into_iter()
             .filter(is_alerted)

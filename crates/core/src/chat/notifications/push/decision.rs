@@ -39,6 +39,7 @@ impl Pushes {
         let Some(mut push) = self.wanted_push(context, now_ms, task, id) else {
             return Decision::Drop;
         };
+
         context.listeners.link_origin(&node.config.me.slot).clone_into(&mut push.web_address);
         let access = self
             .messages
@@ -47,6 +48,7 @@ impl Pushes {
         if !context.withheld.has_all(node, &access.unwrap_or_default()) && !bug!(PushWithheld) {
             return Decision::Wait(RECHECK_DELAY);
         }
+
         match self.notices.pause_left(now_ms, task).filter(|_| !bug!(PushRetriesEarly)) {
             Some(left) => Decision::Wait(left + rank_delay(node, task.recipient.account)),
             None => Decision::Send(Box::new(push)),
@@ -72,17 +74,20 @@ impl Pushes {
             recipient,
             keys,
         )?;
+
         let urgent_round = recipient.round.filter(|_| reason == Reason::Urgent);
         let is_superseded = urgent_round.is_some_and(|round| round < round_at(now_ms, task.key));
         if is_superseded || self.notices.was_sent(task, keys) {
             return None;
         }
+
         let mut all =
             subscriptions(context.state, recipient.account).map(|(_, subscription)| subscription);
         let subscription = all.find(|subscription| subscription.id() == task.subscription)?;
         if subscription.is_ntfy() && urgent_round.is_none() {
             return None;
         }
+
         let Description { author, room, summary } =
             describe(context, now_ms, recipient.account, event, SUMMARY_CHARS_MAX)?;
         let occasion = recipient.plan.map(|(occasion, _)| occasion);

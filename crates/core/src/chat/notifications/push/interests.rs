@@ -55,6 +55,7 @@ impl Interests {
         if !self.subscribers.contains(&account) {
             return;
         }
+
         for setting in settings_of(state, account).settings {
             let Setting::Word(word) = setting else { continue };
             self.words.insert(&word);
@@ -62,6 +63,7 @@ impl Interests {
                 self.by_word.entry(number).or_default().insert(account);
             }
         }
+
         for room in notify_all_rooms(state, account).unwrap_or_default().rooms {
             self.by_room.entry(room).or_default().insert(account);
         }

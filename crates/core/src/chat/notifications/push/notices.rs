@@ -117,9 +117,11 @@ impl Notices {
         if self.latest.get(&subject).is_some_and(|known| known.extent() >= notice.extent()) {
             return;
         }
+
         if let Some(replaced) = self.latest.insert(subject, notice) {
             self.by_expiry.remove(&(replaced.expires_ms(), subject));
         }
+
         self.by_expiry.insert((notice.expires_ms(), subject));
         while let Some((expires_ms, subject)) = self.by_expiry.first().copied()
             && (expires_ms < now_ms || self.latest.len() > NOTICES_MAX)
@@ -160,6 +162,7 @@ impl Notices {
         if let Some((_, due_ms)) = task.recipient.plan {
             return reaches(Scope::Plan(task.message), due_ms);
         }
+
         match task.recipient.round {
             Some(_) if bug!(ReminderRoundUnnamed) => reaches(Scope::Urgent(task.message), 0),
             Some(round) => reaches(Scope::Urgent(task.message), round.into()),

@@ -58,6 +58,7 @@ impl Rule<'_> {
         if !is_in_room {
             return Reach::NotInRoom;
         }
+
         let settings = settings_of(state, account).settings;
         let preferences = preferences_of(state, account);
         let is_quiet = preferences.is_quiet(now_ms) || settings.contains(&Setting::Muted(room));
@@ -66,11 +67,13 @@ impl Rule<'_> {
         {
             return Reach::Silenced;
         }
+
         let all = subscriptions(state, account).map(|(_, subscription)| subscription);
         let mut live: Vec<_> =
             all.filter(|subscription| self.pushes.allows(subscription)).collect();
         let has_subscription = !live.is_empty();
         live.retain(|subscription| !self.pushes.pages.is_failing(account, subscription.id()));
+
         if live.iter().any(|subscription| subscription.is_ntfy()) {
             Reach::Ntfy
         } else if !live.is_empty() {

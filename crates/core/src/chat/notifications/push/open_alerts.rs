@@ -129,6 +129,7 @@ impl OpenAlerts {
         let events = batch.entries.iter().map(|entry| &entry.event);
         let posted = events.filter(|event| event.actor.is_webhook() && event.is_alert());
         let posted = posted.filter_map(|event| event.identity());
+
         let annotated = committed.annotated.keys().copied().filter(|message| {
             self.open.contains_key(message)
                 || (message.account.is_webhook()
@@ -139,6 +140,7 @@ impl OpenAlerts {
             self.changed.extend(changed);
             self.read_at.get_or_insert(now);
         }
+
         let is_erasure = |change: Change| change.feature == registers::ERASED_ACCOUNT;
         if (self.is_loaded || self.reading.is_some())
             && batch.entries.iter().any(|entry| entry.event.change().is_some_and(is_erasure))
@@ -146,6 +148,7 @@ impl OpenAlerts {
             self.is_outdated = true;
             self.read_at.get_or_insert(now);
         }
+
         if self.changed.len() > 4 * OPEN_MAX {
             self.changed.clear();
             self.is_loaded = false;
@@ -156,11 +159,13 @@ impl OpenAlerts {
         if self.next_deadline().is_none_or(|at| at > now.time) {
             return;
         }
+
         self.is_loaded &= !std::mem::take(&mut self.is_outdated);
         let token = reads.next_token();
         let messages = self.is_loaded.then(|| {
             std::iter::from_fn(|| self.changed.pop_first()).take(READ_MAX).collect::<Vec<_>>()
         });
+
         let query = match &messages {
             Some(messages) => Query::Lines(messages.clone()),
             // An alert can fire again at any time in its message's day.
@@ -181,6 +186,7 @@ impl OpenAlerts {
             self.read_at = Some(now + REREAD_DELAY);
             return;
         };
+
         match messages {
             Some(messages) => messages.iter().for_each(|message| _ = self.open.remove(message)),
             None => {
@@ -189,6 +195,7 @@ impl OpenAlerts {
                 self.is_truncated = has_more;
             }
         }
+
         for line in lines {
             let Some((message, content)) = line.identity().zip(line.event.details().open_alert())
             else {

@@ -40,6 +40,7 @@ impl Pushes {
         else {
             return false;
         };
+
         let account = task.recipient.account;
         let room = task.message.room;
         let subject = (account, task.subscription, room, reason.urgency() == Urgency::High);
@@ -50,12 +51,14 @@ impl Pushes {
         } else {
             count
         };
+
         let gap_ms = count
             .checked_sub(BURST)
             .map_or(0, |nth| FIRST_GAP_MS.saturating_mul(2_u64.saturating_pow(nth)));
         if elapsed_ms < gap_ms.min(GAP_MAX_MS) {
             return false;
         }
+
         let entries = &mut self.pacing.0;
         if entries.len() >= ENTRIES_MAX {
             entries.clear();

@@ -177,6 +177,7 @@ impl<'a> Due<'a> {
         } else {
             summary
         };
+
         let push = PushFields {
             id,
             subscription,
@@ -250,6 +251,7 @@ impl Check<'_> {
         if let Some(due) = Due::of(alerts, self.now_ms, 0) {
             team.members.iter().for_each(|member| self.member(*member, source, &due));
         }
+
         let Some(fallback) = &team.fallback else { return };
         let waits = team.reaches_members() || bug!(FallbackAlwaysWaits);
         let delay_ms = if waits { u64::from(fallback.after_minutes) * 60_000 } else { 0 };
@@ -265,6 +267,7 @@ impl Check<'_> {
         if !member.is_paged() {
             return;
         }
+
         let account = member.account;
         let target = |subscription| Target { account, subscription, webhook: source.webhook };
         for (_, subscription) in subscriptions(self.context.state, account) {
@@ -275,6 +278,7 @@ impl Check<'_> {
                 self.take_turn(target, subscription, due);
             }
         }
+
         for session in self.context.activity.watchers_of(account) {
             let target = target(SubscriptionId(session.0));
             if due.is_owed(target, &self.pushes.pages.alerted, self.now_ms)
@@ -292,6 +296,7 @@ impl Check<'_> {
         let pages = &self.pushes.pages;
         let new = Turn { owed_since: self.now, not_before: self.now };
         let mut turn = pages.turns.get(&target).copied().unwrap_or(new);
+
         // The first server waits for one check, so that a storm's first page has a count.
         let own_at = turn.owed_since + CHECK_INTERVAL + rank_delay(self.node, target.account);
         let has_space = pages.in_flight.len() + self.pages.len() < IN_FLIGHT_MAX;
@@ -320,10 +325,12 @@ impl Pushes {
         let now_ms = node.clock.client_time_ms(now);
         self.open_alerts.expire(context.state, now.time, now_ms);
         self.pages.check_at = (!self.open_alerts.is_empty()).then(|| now.time + CHECK_INTERVAL);
+
         // It may still lack acknowledgements, and changes of the groups.
         if node.state() == ServerState::CatchingUp {
             return Vec::new();
         }
+
         let mut check = Check {
             context,
             node,
@@ -337,6 +344,7 @@ impl Pushes {
         for (source, alerts) in self.open_alerts.by_webhook() {
             check.webhook(source, &alerts);
         }
+
         let Check { turns, pages, alerts, .. } = check;
         self.pages.turns = turns;
         for (target, push, notices) in pages {
@@ -344,6 +352,7 @@ impl Pushes {
             self.pages.in_flight.insert(push.id, (target, notices));
             self.outbox.push_back(push);
         }
+
         let record = |(target, effect, notices): (Target, Effect, Vec<Notice>)| {
             for notice in notices {
                 self.pages.alerted.record(now_ms, target.account, notice);
@@ -381,12 +390,14 @@ impl Pushes {
             }
             _ => RETRY_DELAY,
         };
+
         if let Some(turn) = self.pages.turns.get_mut(&target) {
             turn.not_before = now.time + delay;
         }
         if self.pages.failures.len() >= FAILURES_MAX {
             self.pages.failures.pop_first();
         }
+
         let failures = self.pages.failures.entry((account, subscription)).or_default();
         *failures = failures.saturating_add(1);
         Some(Vec::new())

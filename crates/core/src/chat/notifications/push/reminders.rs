@@ -96,6 +96,7 @@ impl Reminders {
             let warning = "too many urgent messages are waiting; new ones get no reminders";
             return node.log(Severity::Warn, warning.into());
         }
+
         let wait_ms =
             start_ms(line.key(), round + 1).saturating_sub(node.clock.client_time_ms(now));
         // A clock may be corrected meanwhile.
@@ -144,6 +145,7 @@ impl Pushes {
             let within = node.broadcast.durable().clone();
             node.emit(Output::Read(token, Query::Urgent { since_ms, within }));
         }
+
         while self.reminders.due.first().is_some_and(|(at, _)| *at <= now.time) {
             let Reminders { due, messages, .. } = &mut self.reminders;
             let Some((line, last)) =
@@ -151,6 +153,7 @@ impl Pushes {
             else {
                 continue;
             };
+
             let round = round_at(now_ms, line.key());
             if round > last {
                 self.notify_of_round(context, node, now, &line, round);
@@ -172,6 +175,7 @@ impl Pushes {
             self.reminders.load = Load::Due(now.time + REREAD_DELAY);
             return Vec::new();
         };
+
         for mut line in lines.into_iter().filter(|line| !line.event.is_alert()) {
             line.refresh(|message| changes.get(message));
             if line

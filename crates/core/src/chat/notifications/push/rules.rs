@@ -131,10 +131,12 @@ impl<'a> Message<'a> {
                         && !context.activity.has_ended_reminder(account, self.line, due_ms)
                 }
             };
+
             let is_quiet = preferences_of(context.state, account).is_quiet(now_ms);
             return (is_wanted && !is_quiet && now_ms <= due_ms + AGE_MAX_MS)
                 .then_some(Reason::Activity);
         }
+
         let is_reminder = round.is_some_and(|round| round > 0);
         if self.is_too_old(now_ms, medium, round.is_some())
             || (!is_reminder && self.is_seen(context, account, keys) && !bug!(PushRead))
@@ -145,6 +147,7 @@ impl<'a> Message<'a> {
         {
             return None;
         }
+
         let reason = self.reason(context, interests, now_ms, medium, recipient);
         reason.filter(|reason| !is_reminder || *reason == Reason::Urgent)
     }
@@ -166,6 +169,7 @@ impl<'a> Message<'a> {
         if is_own || is_blocked {
             return None;
         }
+
         let preferences = preferences_of(context.state, account);
         let is_quiet = preferences.is_quiet(now_ms) && !bug!(PushQuiet);
         let is_muted = settings.contains(&Setting::Muted(event.room)) && !bug!(PushMuted);
@@ -175,6 +179,7 @@ impl<'a> Message<'a> {
             Some(RoomMention::Here) => medium == Medium::Alert,
             _ => false,
         };
+
         if recipient.round.is_some() && !(preferences.silences_urgent && (is_quiet || is_muted)) {
             let is_open = self.details.awaits_acknowledgement(account) || bug!(ReminderAfterAck);
             is_open.then_some(Reason::Urgent)

@@ -106,6 +106,7 @@ impl LiveAccess<'_> {
         if account.made_ms().saturating_add(ADDRESS_BAN_MS) < now_ms {
             return None;
         }
+
         let address = self.addresses.of(account)?;
         let bans = self
             .state

@@ -81,6 +81,7 @@ impl RequestContext<'_> {
         let Some(session) = self.chat.sessions.all.get_mut(&self.id) else {
             return Ok(PasswordCheck::Pending);
         };
+
         let from = session.client.admission.from;
         let proved = session.credentials.proved.take();
         // If another session changed the password in the meantime, check again.
@@ -88,6 +89,7 @@ impl RequestContext<'_> {
             let throttle = &mut self.chat.sessions.rates.login_throttle;
             return throttle.record_result(self.now.time, account, from, done);
         }
+
         self.require_changes_enabled()?;
         if !matches!(work, PasswordWork::Hash(_)) {
             let tried = self.chat.try_password(self.now, account, from, None);
@@ -100,12 +102,14 @@ impl RequestContext<'_> {
             };
             tried.map_err(|ms| (ErrorReason::Forbidden, wait(ms)))?;
         }
+
         // Servers that predate resets do not normalise at login, and would reject the password as it was typed.
         if let PasswordWork::Hash(new) | PasswordWork::Change { new, .. } = &mut work
             && self.node.check_feature(registers::RESET_LINK).is_ok()
         {
             *new = normalize(new);
         }
+
         let purpose = ReadPurpose::Password(Box::new(self.raw_request.clone()), event);
         self.chat.sessions.start_password_work(self.node, self.id, purpose, work);
         Ok(PasswordCheck::Pending)
@@ -121,6 +125,7 @@ impl RequestContext<'_> {
         let event = self.mid.unwrap_or_else(new);
         let mut changes = self.state().credential_changes(account);
         changes.password.id = event;
+
         let stored = StoredDevice {
             name: device.to_string(),
             password: changes.generation().id,
@@ -130,10 +135,12 @@ impl RequestContext<'_> {
             registers::device(account, id),
             &(stored, Trailing::ABSENT, Trailing::ABSENT),
         )?;
+
         let seen = self.chat.sessions.seen(self.id).max(changes.generation().since);
         let by = Author { account, mid: Some(event), seen };
         changes.password.since =
             self.change_as(by, registers::password(account), &(event, &hash))?.hlc;
+
         if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
             let login = changes.generation().claims(id);
             let now_ms = changes.password.since.ms();
@@ -152,12 +159,14 @@ impl RequestContext<'_> {
             return Err(provider::password_refused());
         }
         let Some(login) = self.login() else { return Ok(()) };
+
         // A token from a server that lacked the second factor must not be exchanged for one that names it.
         let is_current =
             state.generation(account).is_some_and(|generation| generation.id == login.password);
         if state.has_second_factor(account) && !is_current {
             return Err(credentials_not_here());
         }
+
         // A new password comes with a full login, which an app password must not gain without a code.
         if state.password(account).is_none() || state.has_second_factor(account) {
             self.chat.check_scope(self.id, Scopes::FULL)?;
@@ -279,6 +288,7 @@ impl Chat {
                 if let Some(handler) = feature(&request) {
                     self.run_feature(node, now, id, *request, &*handler, MessageLookup::Unknown);
                 }
+
                 // The result is unused if another session already did the same. A registration may
                 // still be waiting for its name claim, however.
                 if let Some(session) = self.sessions.all.get_mut(&id)

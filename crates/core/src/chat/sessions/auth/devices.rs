@@ -56,6 +56,7 @@ impl RequestContext<'_> {
                 text!("limit-approvers", "log out the devices that you no longer use first");
             return Err((ErrorReason::Full, reason));
         }
+
         let device = StoredDevice { name, password: login.password, access: DeviceAccess::Open };
         let DeviceOrigin { sources, approvers } = origin;
         self.change(

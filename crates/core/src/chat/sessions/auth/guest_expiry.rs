@@ -56,6 +56,7 @@ impl Chat {
         if !node.uses_changes() {
             return;
         }
+
         // Record visits for users who never disconnect, or a server partitioned from this one would
         // think them absent.
         let here = self.sessions.index.all().map(|(account, _)| account);
@@ -63,6 +64,7 @@ impl Chat {
         let here: BTreeSet<AccountId> = here.take(BATCH_MAX).collect();
         here.into_iter()
             .for_each(|account| self.write_guest_usage(node, now, account, GuestUsage::Now));
+
         let last_ms = node.clock.client_time_ms(now).saturating_sub(millis(FREED_AFTER));
         let idle = self.state.guests_idle_before(Hlc::at_ms(last_ms)).take(BATCH_MAX);
         let idle: Vec<AccountId> = idle.collect();

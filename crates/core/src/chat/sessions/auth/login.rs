@@ -76,6 +76,7 @@ impl Chat {
         } else {
             self.try_login(node, now, id, request_id, request)
         };
+
         if let Err(rejection) = result {
             self.refuse(node, id, rejection);
         }
@@ -95,17 +96,20 @@ impl Chat {
         if let Some(reason) = size::too_long(request) {
             return Err(invalid(reason));
         }
+
         let malformed = || invalid("invalid login request".into());
         let Request::Feature(raw_request) = request else { return Err(malformed()) };
         let with_code = LoginWithCode::read(raw_request).ok_or_else(malformed)?;
         let login = with_code.login.clone();
         check_device(&login.device).map_err(|(_, reason)| invalid(reason))?;
+
         let key = &node.config.token_key;
         let known_by = |account, event| LoginCandidate {
             account,
             event,
             proof: PasswordProof::of(key, account, event, &login.password),
         };
+
         let mut found = Vec::new();
         let mut hashes = Vec::new();
         for account in self.state.login_candidates(&login.name) {
@@ -119,10 +123,12 @@ impl Chat {
             hashes.push(password.hash.to_string());
             found.push(known_by(account, password.event));
         }
+
         if found.is_empty() {
             let nobody = key.sign(UNKNOWN_NAME_CONTEXT, fold(&login.name).as_bytes());
             found.push(known_by(AccountId::new(nobody), Mid::default()));
         }
+
         let from = self.sessions.address_of(id);
         let slow = |ms| {
             busy(
@@ -134,6 +140,7 @@ impl Chat {
         for one in &found {
             self.try_password(now, one.account, from, Some(one.proof)).map_err(slow)?;
         }
+
         let known = found.iter().position(|one| self.login_cache.has_proof(one.account, one.proof));
         let login_under_way = PendingLogin {
             request: request_id,
@@ -144,6 +151,7 @@ impl Chat {
         if let Some(index) = known {
             return self.complete_login(node, now, id, &login_under_way, index);
         }
+
         let work = PasswordWork::Check { given: login.password, hashes };
         self.sessions.start_password_work(
             node,
@@ -182,6 +190,7 @@ impl Chat {
         if !self.sessions.all.get(&id).is_some_and(|session| session.phase == Phase::New) {
             return; // it has since attached with a token
         }
+
         let request = login.request;
         let result = match done {
             PasswordDone::Matched(index) => self.complete_login(node, now, id, login, index),
@@ -197,6 +206,7 @@ impl Chat {
                 for one in &login.candidates {
                     self.sessions.rates.login_throttle.refund_attempt(one.account, from);
                 }
+
                 Err(busy(
                     request,
                     text!("logins-busy", "too many users are logging in right now"),
@@ -212,6 +222,7 @@ impl Chat {
                 ))
             }
         };
+
         if let Err(rejection) = result {
             self.refuse(node, id, rejection);
         }
@@ -230,10 +241,12 @@ impl Chat {
         let Some(LoginCandidate { account, event, proof }) = found.get(index).copied() else {
             return Err(wrong_credentials(*request));
         };
+
         // The password may have changed during the check.
         if self.state.stored_password(account).is_none_or(|password| password.event != event) {
             return Err(wrong_credentials(*request));
         }
+
         let from = self.sessions.address_of(id);
         self.sessions.rates.login_throttle.record_success(account, from);
         let mut context = RequestContext {
@@ -247,6 +260,7 @@ impl Chat {
             lookup: MessageLookup::Unknown,
             audit_filter: AuditFilter::new(Handler::audit(login)),
         };
+
         complete_login(login, &mut context, account)
             .map_err(|(code, reason)| refusal(*request, code, reason))?;
         self.record_login(now, account, Some(proof), from);

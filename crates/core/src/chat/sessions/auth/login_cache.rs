@@ -101,6 +101,7 @@ impl LoginCache {
         let Some((held_ms, held)) = self.0.get(account) else {
             return self.0.set(account, at_ms, seen);
         };
+
         let (older, newer) = if at_ms < held_ms { (&seen, held) } else { (held, &seen) };
         let gone = older.from.iter().filter(|address| !newer.from.contains(address));
         let mut from: Vec<AddressHash> = gone.chain(&newer.from).copied().collect();

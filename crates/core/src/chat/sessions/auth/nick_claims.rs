@@ -87,11 +87,13 @@ impl RequestContext<'_> {
             self.chat.resolve_claim(self.node, self.now, self.id, claim)?;
             return Ok(ClaimStatus::Settled);
         }
+
         self.require_free_nick(name)?;
         let account = self.account();
         let state = self.state();
         let before = state.wanted_nick(account).map(str::to_string);
         let requested_nick = state.nick_request(account).map(|(key, _)| key.event());
+
         let is_freed = state.is_freed(account);
         let is_news = before.as_deref() != Some(name) || is_freed;
         let event = match requested_nick {
@@ -116,6 +118,7 @@ impl RequestContext<'_> {
         if self.is_claiming(name) {
             return self.claim_nick(name);
         }
+
         let requested_nick = self.state().nick_request(self.account());
         let requested_nick = requested_nick
             .filter(|(_, requested_nick)| *requested_nick == name)
@@ -148,6 +151,7 @@ impl RequestContext<'_> {
         let mid = self.mid.take();
         let taken = self.claim_nick(name);
         self.mid = mid;
+
         let account = self.account();
         if taken? == ClaimStatus::Pending {
             let event = self.state().password(account).map(|password| password.event);
@@ -160,9 +164,11 @@ impl RequestContext<'_> {
             }
             return Ok(ClaimStatus::Pending);
         }
+
         // The response does not include the nickname. If the user already had the name, nothing
         // more needs to be written.
         self.chat.send_nick(self.node, account);
+
         // The user may hold it only with a suffix.
         self.require_free_nick(name)?;
         if self.state().registered_name(account) != Some(name) || !self.is_caught_up() {
@@ -191,6 +197,7 @@ impl Chat {
         {
             return Err(nick_taken(name));
         }
+
         // Respelling one's own name is a new claim, which sorts after those of users who have it
         // with a suffix.
         let respells = |own: &&str| *own != name && fold(own) == fold(name);
@@ -218,6 +225,7 @@ impl Chat {
                 .claiming
                 .insert(fold(&claim.name), (claim.event.seq, account));
         }
+
         node.settle(now, claim.event);
         if let Some(session) = self.sessions.all.get_mut(&id) {
             session.claim = Some(claim);
@@ -243,6 +251,7 @@ impl Chat {
         if !is_current || self.state.is_free_for(account, name) || bug!(ClaimedTwice) {
             return Ok(());
         }
+
         // An account with no other name keeps this one, with a suffix.
         let Some(nick) = claim.before.filter(|before| before != name) else { return Ok(()) };
         let body = Body::Nick(Nick { nick, before: self.nick_of(account) });

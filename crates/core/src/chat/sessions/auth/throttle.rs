@@ -73,6 +73,7 @@ impl LoginThrottle {
             bucket(&mut self.accounts, now, account, AGGREGATE_BUCKET).check(now, 0)?;
             bucket(&mut self.addresses, now, from, AGGREGATE_BUCKET).check(now, 0)?;
         }
+
         let waiting = password.map(|password| (account, from, password));
         let since = waiting.and_then(|waiting| self.waiting.get(&waiting).copied());
         let has_waited = since.is_some_and(|since| now.since(since) >= WAITED);
@@ -84,6 +85,7 @@ impl LoginThrottle {
             }
             return Err(ms);
         }
+
         pair.force_take(now, ATTEMPT_COST);
         if let Some(waiting) = waiting {
             self.waiting.remove(&waiting);

@@ -112,6 +112,7 @@ impl Chat {
     ) -> Result<(), RequestRejection> {
         let is_closed = attach.token.is_empty() && self.state.has_external_members();
         let Some(session) = self.sessions.all.get_mut(&id) else { return Ok(()) };
+
         // The setting may have changed since the client connected.
         let is_open = session.client.admission.guests == GuestPolicy::Allowed
             && node.settings.stored.switch(GUESTS) != Some(false)
@@ -120,6 +121,7 @@ impl Chat {
             session.client.admission.presented_link = None;
             return Ok(());
         }
+
         let Some(shown) = session.client.admission.presented_link else {
             let reason = text!(
                 "invitation-required",
@@ -168,6 +170,7 @@ impl Chat {
         let shown = session.client.admission.presented_link.take();
         let Some(shown) = shown else { return Ok(()) };
         self.check_newcomer(node, now, shown).map_err(session_refusal)?;
+
         let PresentedLink::Invitation(shown) = shown else { return Ok(()) };
         let by = Author { account, mid: None, seen: self.sessions.seen(id) };
         if account.is_of_external() {
@@ -180,6 +183,7 @@ impl Chat {
             )
             .map_err(session_refusal)?;
         }
+
         let written =
             self.write_change(node, now, by, registers::invitation_use(shown, account), &());
         self.sessions.await_own(id, written.map_err(session_refusal)?);

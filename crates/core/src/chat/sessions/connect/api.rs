@@ -58,6 +58,7 @@ impl Chat {
             let reason = "that is not an API token of this cluster; check that it is complete";
             return Err(refusal(SESSION, ErrorReason::BadToken, reason));
         };
+
         // The gate refuses a token that has no login to look up.
         let login = api_tokens::check(&self.state, account, id).unwrap_or_default();
         let credential = Credential { login, api_token: Some(id), ..Credential::default() };
@@ -67,6 +68,7 @@ impl Chat {
         if attach.direct == Direct::Take && self.state.can_only_post(account) {
             return Err(refusal(SESSION, ErrorReason::Forbidden, posting_only()));
         }
+
         let cost = if attach.direct == Direct::Take { 2 * cost::READ } else { cost::LOOKUP };
         self.sessions.rates.pay_as(now.time, account, node.config.limits.session_rate, cost)?;
         attach.nick = None;
@@ -97,6 +99,7 @@ impl Chat {
         if !self.state.is_member(room, account) {
             return;
         }
+
         let sessions = &self.sessions;
         let lacks_room = |id: &SessionId| {
             let session = sessions.all.get(id);

@@ -112,9 +112,11 @@ impl Chat {
             session.client.text_codes = attach.minor >= crate::wire::session::TEXT_CODES_SINCE;
             session.gateway.take_if(|_| has_api_token(&attach));
         }
+
         if let Err(rejection) = self.check_admission(node, now, id, &attach) {
             return self.reject_session(node, id, rejection);
         }
+
         let account_origin =
             if attach.token.is_empty() { AccountOrigin::Created } else { AccountOrigin::Existing };
         match self.admit(node, now, id, &mut attach) {
@@ -127,10 +129,12 @@ impl Chat {
                 session.account = account;
                 session.credentials.current = credential;
                 session.client.unattended |= is_api;
+
                 let from = session.client.admission.from;
                 session.attached_at = now.time;
                 session.causal.seen = seen;
                 session.client.direct = attach.direct == Direct::Take;
+
                 let name = NickIntent::Wanted;
                 let stage = Stage::Fetching(until);
                 session.phase = Phase::Attaching(Box::new(Attaching {
@@ -142,10 +146,12 @@ impl Chat {
                 }));
                 self.sessions.index.attach(account, id);
                 self.sessions.schedule.blocked.insert(id);
+
                 if !is_api {
                     self.presence.enter(account, None);
                     self.record_address(now, id);
                 }
+
                 if credential.login.is_some() && !is_api {
                     self.record_login(now, account, None, from);
                 }
@@ -170,6 +176,7 @@ impl Chat {
                 1000,
             ));
         }
+
         if attach.rooms.len() > ROOMS_OPEN_MAX {
             let reason = text!(
                 "limit-session-rooms",
@@ -178,8 +185,10 @@ impl Chat {
             );
             return Err(refusal(SESSION, ErrorReason::Invalid, reason));
         }
+
         let invalid = |reason| refusal(SESSION, ErrorReason::Invalid, reason);
         attach.nick.as_deref().map_or(Ok(()), validate_nick).map_err(invalid)?;
+
         // A suffix can make a room's name longer than users are allowed to type. The client is not
         // authenticated yet, so the result must not depend on which rooms exist.
         let check = |name: &str| match name.rsplit_once('~') {
@@ -187,11 +196,13 @@ impl Chat {
             _ => validate_room(name),
         };
         attach.rooms.iter().try_for_each(|r| check(&r.room)).map_err(invalid)?;
+
         let horizon = now.wall_ms.saturating_add(node.clock.lead_max_ms());
         for opened in &mut attach.rooms {
             // The client echoes a timestamp from a clock that may be ahead by as much as is followed.
             opened.since = opened.since.min(Hlc::at_ms(horizon));
         }
+
         attach.cursor = self.bounded(node, std::mem::take(&mut attach.cursor));
         if attach.token.is_empty() {
             Self::check_writable(node, SESSION)?;
@@ -204,12 +215,14 @@ impl Chat {
                         "open this invitation in a browser, or with `chatty accept`",
                     ));
                 }
+
                 let nick = attach.nick.as_deref();
                 let account = GatewayContext::new(self, node, now).admit_visitor(id, nick)?;
                 let seen = Hlc::default();
                 let need = Vector::new();
                 return Ok(Admitted { account, credential: Credential::default(), seen, need });
             }
+
             if self.state.accounts() >= node.config.limits.accounts {
                 let reason = text!(
                     "limit-accounts",
@@ -217,6 +230,7 @@ impl Chat {
                 );
                 return Err(refusal(SESSION, ErrorReason::Full, reason));
             }
+
             let guests = &mut self.sessions.rates.guests;
             let too_fast = |ms| {
                 busy(
@@ -226,19 +240,23 @@ impl Chat {
                 )
             };
             guests.take(now.time, 1).map_err(too_fast)?;
+
             let new_id = if is_external { AccountId::of_external } else { AccountId::of_guest };
             let account = new_id(now.wall_ms, node.rng.bits128());
             let seen = Hlc::default();
             let need = attach.cursor.clone();
             return Ok(Admitted { account, credential: Credential::default(), seen, need });
         }
+
         if has_api_token(attach) {
             return self.admit_api_client(node, now, attach);
         }
+
         let config = &node.config;
         let Some(token) = Token::open(&attach.token, &config.token_key, config.me.cluster) else {
             return Err(refusal(SESSION, ErrorReason::BadToken, Cause::ForeignToken.text()));
         };
+
         let account = token.account;
         let seen = token.hlc;
         let credential = Credential::of_token(&token, &attach.token);
@@ -297,6 +315,7 @@ impl Chat {
                 if !session.has_settled(node, durable) {
                     return;
                 }
+
                 let Some(claim) = self.sessions.take_claim(id) else {
                     return match GatewayContext::new(self, node, now).introduce(id) {
                         Ok(Progress::Done) => self.welcome(node, now, id),
@@ -306,6 +325,7 @@ impl Chat {
                         }
                     };
                 };
+
                 // A client that loses the claim is welcomed with its previous name, or with a
                 // suffix.
                 let _ = self.resolve_claim(node, now, id, claim);
@@ -328,6 +348,7 @@ impl Chat {
             // A visitor's name is not written.
             return self.advance(node, now, id);
         }
+
         let account = session.account;
         let seen = session.causal.seen;
         let held = self.state.wanted_nick(account).map(str::to_string);
@@ -336,6 +357,7 @@ impl Chat {
             attaching.name = NickIntent::Outdated;
             attaching.attach.nick = None;
         }
+
         let wanted = match &attaching.attach.nick {
             Some(nick) if held.is_none() && is_room_mention(nick) => Some(format!("{nick}_")),
             Some(nick) => Some(nick.clone()),
@@ -346,6 +368,7 @@ impl Chat {
         let wanted = wanted.filter(|nick| is_freed || held.as_ref() != Some(nick));
         let is_free =
             wanted.as_ref().is_some_and(|nick| self.require_free_nick(node, account, nick).is_ok());
+
         // An account that has a name keeps it if the new one is taken. One without a name needs
         // one, even with a suffix.
         if let Some(nick) = wanted.filter(|_| is_free || held.is_none()) {
@@ -357,6 +380,7 @@ impl Chat {
                 }
                 return;
             }
+
             // Charge as for a nickname change, or reattaching would allow free writes.
             let paid = account_origin == AccountOrigin::Created
                 || self.sessions.pay(now, id, SESSION, cost::WRITE).is_ok();
@@ -364,9 +388,11 @@ impl Chat {
             let Some(seen) = seen.ok().filter(|_| paid) else {
                 return self.advance(node, now, id);
             };
+
             let before = self.state.nick(account).unwrap_or_default();
             let mid = Mid::at(now.wall_ms, node.rng.bits128());
             let body = Body::Nick(Nick { nick: nick.clone(), before });
+
             // A name is short: it always fits.
             if let Ok(key) = node.append(now, seen, (RoomId::new(0), account, mid), &body) {
                 self.sessions.await_own(id, key);
@@ -375,6 +401,7 @@ impl Chat {
                     self.claim(node, now, id, claim);
                 }
             }
+
             if account_origin == AccountOrigin::Created || is_freed {
                 self.start_guest_expiry(node, now, account);
             }

@@ -36,6 +36,7 @@ impl Chat {
             Some(Replay::Nothing) => false,
             Some(Replay::Unread) | None => attach.direct == Direct::Take,
         };
+
         if attach.cursor.is_empty() {
             let rooms: Vec<_> =
                 self.state.directs(account).map(|room| (room, self.seen_by(id, room))).collect();
@@ -43,6 +44,7 @@ impl Chat {
                 self.go_live(node, now, id, &attach.cursor, position);
                 return;
             }
+
             let limits = &node.config.limits;
             let query = Query::Waiting {
                 account,
@@ -55,6 +57,7 @@ impl Chat {
             self.sessions.read(node, id, ReadPurpose::Missed, query);
             return;
         }
+
         if let Some(from) = self.sessions.recent.entries.since(&attach.cursor) {
             self.go_live(node, now, id, &attach.cursor, from);
             return;
@@ -87,6 +90,7 @@ impl Chat {
         let Phase::Attaching(attaching) = &session.phase else { return };
         let Stage::Reading(position, _) = attaching.stage else { return };
         let cursor = attaching.attach.cursor.clone();
+
         match rows {
             Rows::Since(mut entries) => {
                 entries.retain(|entry| !is_private_cancellation(node, now, &entry.event));
@@ -169,6 +173,7 @@ impl Chat {
             }
             return;
         }
+
         if let Some(session) = self.sessions.all.get_mut(&id)
             && matches!(session.phase, Phase::Attaching(_))
         {
@@ -176,6 +181,7 @@ impl Chat {
             let period = node.config.timing.token_period;
             self.sessions.schedule.schedule_token(id, now.time, period);
         }
+
         self.send_erased_accounts(node, id, cursor);
         let unsafe_yet = node.broadcast.not_everywhere();
         self.send_token(node, id, &unsafe_yet);

@@ -30,6 +30,7 @@ impl Chat {
             if session.phase != Phase::New {
                 continue;
             }
+
             let until = session.requests.last + UNATTACHED_IDLE_LIMIT;
             let is_looked_at = session.requests.reading.is_some();
             if is_looked_at || self.sessions.reads.is_verifying(id) {
@@ -112,6 +113,7 @@ impl Chat {
         if self.activity.is_watching(account, id) && !self.sessions.is_api(id) {
             self.presence.leave(account, NOTIFIED, linger);
         }
+
         self.activity.forget(account, id);
         self.sessions.schedule.blocked.remove(&id);
         self.sessions.forget_read(id);

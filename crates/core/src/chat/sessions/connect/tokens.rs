@@ -38,6 +38,7 @@ impl Chat {
         {
             return;
         }
+
         let vector: Vector = durable
             .iter()
             .filter(|(log, upto)| session.causal.token_vector.upto(*log) != *upto)
@@ -65,9 +66,11 @@ impl Chat {
             {
                 self.review_sessions(node, now_ms, account);
             }
+
             if !self.sessions.all.get(&id).is_some_and(|session| session.is_live()) {
                 continue; // the session has since closed
             }
+
             let period = node.config.timing.token_period;
             self.sessions.schedule.schedule_token(id, now.time, period);
             let vector = not_everywhere.take().unwrap_or_else(|| node.broadcast.not_everywhere());

@@ -28,6 +28,7 @@ impl Chat {
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
         let Phase::Attaching(attaching) = &mut session.phase else { return };
         attaching.stage = Stage::Reading(position, shown);
+
         let Attaching { attach, name, need, .. } = (**attaching).clone();
         let account = session.account;
         let token = session.token(node, node.broadcast.not_everywhere());
@@ -37,6 +38,7 @@ impl Chat {
             self.enter_room(id, room.id, view);
         }
         let nick = self.nick_of(account);
+
         // If a log is forked, the local events under these IDs may belong to the other branch.
         let doubted = |log| u64::from(node.broadcast.is_forked(log));
         let lacks = |log, upto: u64| upto.saturating_sub(durable.upto(log)).max(doubted(log));
@@ -48,6 +50,7 @@ impl Chat {
         let lacked = need.iter().filter(|(log, upto)| durable.upto(*log) < *upto).collect();
         let clock_ms = node.clock.client_time_ms(now);
         self.start_stream(clock_ms, id);
+
         for RoomClosed { room, name, why: cause } in &closed {
             if let ClosedWhy::Kicked { reason, .. } = cause
                 && let Err(denied) = self.check_access(clock_ms, account, *room, Permission::Watch)
@@ -63,6 +66,7 @@ impl Chat {
                 self.send_update(node, vec![id], &removed_because(*room, &denied));
             }
         }
+
         let welcome = Welcome {
             minor: CLIENT_MINOR,
             cluster: node.config.me.cluster,
@@ -77,6 +81,7 @@ impl Chat {
             rooms,
             stale,
         };
+
         if let Some(session) = self.sessions.all.get_mut(&id) {
             session.nick = nick;
             session.causal.lacked = lacked;
@@ -84,6 +89,7 @@ impl Chat {
             // The token's vector is sent with the first entries.
             session.causal.token_vector = Arc::default();
         }
+
         // A client sends its messages as soon as it is welcomed, unless it knows that it should look elsewhere first.
         let cut_off = self.announced.cut_off_status().filter(|_| self.sessions.knows_majority(id));
         if let Some(status) =
@@ -91,22 +97,26 @@ impl Chat {
         {
             self.send_update(node, vec![id], status);
         }
+
         self.deliver_answer(node, vec![id], Item::Welcome(welcome));
         if name == NickIntent::Outdated {
             // Otherwise the client would send the old name to the next server too.
             let named = self.named(SESSION, account);
             self.deliver_answer(node, vec![id], named);
         }
+
         if self.sessions.all.get(&id).is_some_and(Session::supports_updates)
             && let Some(listeners) = self.listeners.client_update(node.members())
         {
             self.send_update(node, vec![id], &listeners);
         }
+
         if self.sessions.all.get(&id).is_some_and(Session::supports_updates)
             && let Some(sites) = sites_update(node)
         {
             self.send_update(node, vec![id], &sites);
         }
+
         restrictions::hand_over_to_author(self, node, id);
         if let Some(status) = &cut_off {
             restrictions::hand_over_before_moving(self, node, &[id]);
@@ -139,11 +149,13 @@ impl Chat {
                 closed.push(RoomClosed { room, name: name.clone(), why: reason });
                 continue;
             }
+
             let open = self.resolve_open_room(node, id, name, *since, opened);
             let Ok(room) = open else { continue };
             if rooms.iter().any(|open: &OpenedRoom| open.id == room) {
                 continue; // another spelling of a room already listed
             }
+
             let reason = match self.state.membership(room, account) {
                 // The user left, and their server died before telling them. A timestamp that the
                 // clock has not reached says nothing about when.
@@ -153,6 +165,7 @@ impl Chat {
                 // A removed user must rejoin first, whatever time the client claims.
                 _ => self.reopen_denial(now_ms, account, room, name),
             };
+
             if let Some(reason) = reason {
                 // A room that is hidden from an external member resolves to none, but their client closes rooms by ID.
                 let room = if room == RoomId::new(0) { RoomId::public(name) } else { room };

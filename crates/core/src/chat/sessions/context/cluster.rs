@@ -157,6 +157,7 @@ impl RequestContext<'_> {
         let Some(event) = self.state().written_by(register).map(Key::event) else { return false };
         let of: Vector = [(event.log, event.seq)].into_iter().collect();
         let broadcast = &self.node.broadcast;
+
         // A disk that was rolled back does not count here either.
         let counts = |peer: &&Peer| peer.standing != DiskHealth::RolledBack;
         let mut linked = self.node.relied_links().map(|(_, peer)| peer).filter(counts);

@@ -64,6 +64,7 @@ impl RecentChanges {
             return DedupOutcome::Change;
         };
         let of = shown.key();
+
         // A user can come back and be kicked again, so only a kick with the same ID is a repetition.
         let is_new_kick = entry.event.kind == Kick::KIND && shown.event.mid != entry.event.mid;
         if shown.event.actor == entry.event.actor
@@ -78,6 +79,7 @@ impl RecentChanges {
         if entry.key() < of {
             return DedupOutcome::Change;
         }
+
         match again.take().filter(|again| again.key() > entry.key()) {
             Some(by) => {
                 *shown = by.clone();

@@ -34,9 +34,11 @@ impl Checkpoints {
         for (register, value) in &loaded.registers {
             checkpoints.note(register, value);
         }
+
         let mut all = checkpoints.incomplete.clone();
         let durable = Vector::from_iter(loaded.logs.iter().map(|log| (log.log, log.upto)));
         checkpoints.resolve(|event| durable.covers(event));
+
         if let Some(newest) =
             all.keys().copied().rfind(|checkpoint| !checkpoints.is_incomplete(*checkpoint))
         {
@@ -92,6 +94,7 @@ impl Checkpoints {
                 }
                 covered.clone_from(before);
             }
+
             let named = &events[..events.len().min(EVENTS_MAX)];
             let Some(checkpoint) = write(node, now, named) else { break };
             named.iter().for_each(|event| _ = covered.raise(event.log, event.seq));
@@ -106,6 +109,7 @@ fn write(node: &mut Node, now: Now, events: &[EventId]) -> Option<EventId> {
     if node.writable().is_err_and(|reason| reason != Unwritable::Behind) {
         return None;
     }
+
     let mid = Mid::at(now.wall_ms, node.rng.bits128());
     let change = registers::checkpoint(mid).change(&events.to_vec());
     Some(

@@ -98,9 +98,11 @@ impl Chat {
             let content = || body.as_ref().map_or(0, content_hash);
             self.sessions.recent.mids.record(identity, timeline_entry.key(), content);
         }
+
         if let Some(change) = event.asked_as() {
             self.sessions.recent.mids.record(change, timeline_entry.key(), || 0);
         }
+
         let is_annotated = timeline_entry.refresh(|message| annotated.get(message));
         let current = is_annotated.then(|| Entry { event: timeline_entry.event.clone(), ..*entry });
         let from = match outcome {
@@ -114,6 +116,7 @@ impl Chat {
             // Its sender may have resent it, and gets an update that it is deleted.
             Outcome::New | Outcome::Deleted | Outcome::NoMessage => None,
         };
+
         let shown = AddressedEntry { from, ..AddressedEntry::with(timeline_entry, body.as_ref()) };
         let news = self.deduplicate(&shown.line, body.as_ref());
         if let DedupOutcome::Repetition { of } = news {
@@ -122,6 +125,7 @@ impl Chat {
             self.sessions.recent.entries.alias(of, shown.line.key());
             return None;
         }
+
         self.show_to_all(node, now, &shown);
         if let DedupOutcome::Superseded { by } = news {
             self.show_to_all(node, now, &AddressedEntry::of(by));
@@ -219,6 +223,7 @@ impl Chat {
             if session.nick == nick || is_requested || !session.is_live() || bug!(LoserUntold) {
                 continue;
             }
+
             session.nick.clone_from(&nick);
             let item = self.named(RequestId(0), account);
             self.deliver_answer(node, vec![id], item);
@@ -243,10 +248,12 @@ impl Chat {
         if !is_retained(&shown.line.event, self.state.cutoff_ms(room)) {
             return;
         }
+
         let is_update = shown.line.event.is_update();
         if is_update {
             ids.retain(|id| self.sessions.takes_message_updates(*id));
         }
+
         let limit = node.config.limits.session_queue_bytes;
         let cost = shown.line.event.cost();
         let to = Recipients::of(&ids);
@@ -259,6 +266,7 @@ impl Chat {
             if !session.is_live() {
                 return false;
             }
+
             // After one entry is dropped, drop all until the client is told. A later entry of the
             // same log in another room would otherwise advance its cursor past the lost one.
             if session.pending.queue.bytes() + cost > limit || !session.pending.gapped.is_empty() {
@@ -267,6 +275,7 @@ impl Chat {
                 *least = key.min(*least);
                 return false;
             }
+
             session.pending.queue.add(traffic, cost, to);
             let is_late = !is_update
                 && session
@@ -278,13 +287,16 @@ impl Chat {
             }
             !is_late
         });
+
         if fell_behind {
             let message = "slow client: send queue full, it will refetch the missed messages";
             node.log(Severity::Info, message.into());
         }
+
         if !(ids.is_empty() && late.is_empty()) {
             self.sessions.traffic.add(cost, to);
         }
+
         if is_update {
             // An event stream gets the update as an entry, because it resumes from the entry's key.
             let clients: Vec<_> = ids.extract_if(.., |id| !self.sessions.is_api(*id)).collect();
@@ -292,6 +304,7 @@ impl Chat {
                 self.output_translated(node, clients, update_item(&shown.line), cost);
             }
         }
+
         for (sessions, late) in [(ids, false), (late, true)] {
             if !sessions.is_empty() {
                 let copy = Shown { line: shown.line.clone(), late };
@@ -325,9 +338,11 @@ impl Chat {
             }
             None => false,
         };
+
         if !sees {
             return;
         }
+
         let phase = std::mem::replace(&mut session.phase, Phase::Live);
         self.show(node, now, vec![id], shown);
         if let Some(session) = self.sessions.all.get_mut(&id) {
@@ -369,10 +384,12 @@ impl Chat {
         if session.pending.gapped.is_empty() || session.pending.queue.bytes() > limit / 2 {
             return;
         }
+
         let rooms = std::mem::take(&mut session.pending.gapped);
         for (room, since) in rooms {
             self.send_gap(node, id, room, since);
         }
+
         while let Some(session) = self.sessions.all.get_mut(&id)
             && let Some(proof) = session.pending.take_proof()
         {
@@ -397,6 +414,7 @@ fn track_lateness(view: &mut OpenRoom, key: Key, horizon_ms: u64) -> bool {
         view.newest = Key::MIN; // this server's clock was ahead and has been corrected
     }
     let late = key.hlc.ms().saturating_add(LATE_MS) < view.newest.hlc.ms();
+
     // A timestamp far ahead of the clock must not make everything after it late.
     if key > view.newest && key.hlc.ms() <= horizon_ms {
         view.newest = key;

@@ -193,6 +193,7 @@ impl Followers {
             if !follower.loading.remove(&room) {
                 continue;
             }
+
             follower.stale.insert(room);
             if !follower.waits(now) {
                 is_first |= follower.request.is_some();
@@ -226,6 +227,7 @@ impl Followers {
         if follower.waits(now) {
             return None;
         }
+
         let (request, until) = follower.request.take()?;
         self.waits.remove(&(until, id));
         Some(request)
@@ -286,6 +288,7 @@ impl Chat {
             // Complete the earlier request, since everything is sent again.
             self.answer(node, id, Item::Done(Plain { request: requested }));
         }
+
         let Some(session) = self.sessions.all.get_mut(&id).filter(|s| s.is_live()) else { return };
         session.follows = true;
         let account = session.account;
@@ -305,6 +308,7 @@ impl Chat {
             }
         }
         self.sessions.followers.insert(id, follower);
+
         // Send mute settings before anything that could trigger a notification.
         self.send_account_state(node, now, account, &[id]);
         let servers = self.servers_update(node);
@@ -383,6 +387,7 @@ impl Chat {
         if self.sessions.followers.all.is_empty() {
             return;
         }
+
         let groups = self
             .state
             .memberships(account)
@@ -397,6 +402,7 @@ impl Chat {
         for room in rooms {
             self.changed(now, room);
         }
+
         // The name decides whether a ban mask keeps the user from posting.
         let has_bans = |room: &RoomId| masks::has_bans(&self.state, *room);
         for room in self.state.memberships(account).filter(has_bans).collect::<Vec<_>>() {

@@ -47,6 +47,7 @@ impl Chat {
         if !self.pay_list(node, now, id, request, self.state.sums_len()) {
             return;
         }
+
         let me = node.config.me.clone();
         let others =
             node.members().others().filter(|server| node.members().links_with(&server.name));
@@ -67,15 +68,18 @@ impl Chat {
             uptime_s: now.time.since(node.started).as_secs(),
             certificate_ends_ms: node.certificate_ends_ms,
         };
+
         let is_new =
             self.sessions.all.get(&id).is_some_and(|session| matches!(session.phase, Phase::New));
         if is_new && let Some(files) = file_status(&node.broadcast.files) {
             self.answer(node, id, files.to_item());
         }
+
         if is_new && !status.links.is_empty() {
             let network = network_status(node);
             self.answer(node, id, network.to_item());
         }
+
         let is_outsider = self.state.is_external(self.sessions.account(id))
             || (is_new && self.state.has_external_members());
         for (rooms, more) in split_into_chunks(self.room_digests(!is_outsider)) {
@@ -90,6 +94,7 @@ impl Chat {
     fn room_digests(&self, has_names: bool) -> Vec<RoomDigest> {
         let mut rooms = Vec::new();
         let mut others = None;
+
         // The remains of a deleted room are erased everywhere, and not compared.
         let sums = self.state.sums().filter(|(room, _)| !self.state.is_deleted(*room));
         for (room, RoomChecksum { messages, digest }) in sums {
@@ -99,11 +104,13 @@ impl Chat {
                 rooms.push(RoomDigest { room: name.to_string(), messages, digest });
                 continue;
             }
+
             let all: &mut RoomChecksum = others.get_or_insert_default();
             all.messages = all.messages.wrapping_add(messages);
             // Addition is order-independent, and no room's digest masks another's.
             all.digest = all.digest.wrapping_add(digest);
         }
+
         rooms.sort_by(|a, b| a.room.cmp(&b.room));
         rooms.extend(others.map(|RoomChecksum { messages, digest }| RoomDigest {
             room: DIRECT_MESSAGES.to_string(),

@@ -67,6 +67,7 @@ impl Sessions {
         let Some(updated) = self.recent.entries.updated_since(position) else {
             return entries.is_empty();
         };
+
         if !bug!(ReadRacesUpdate) {
             entries.iter_mut().for_each(|entry| _ = entry.refresh(|message| updated.get(message)));
         }
@@ -103,11 +104,13 @@ impl Chat {
                 self.sessions.recent.mids.record_deleted(message, event.key(origin));
                 self.erase_when_replicated(now, event.id(entry.log));
             }
+
             // Previews and unread counts depend on a message's text.
             if !matches!(annotation.kind, AnnotationKind::Reaction { .. }) {
                 self.tails.invalidate_message(&message);
                 self.changed(now, message.room);
             }
+
             // The conversation may be new here, if its messages have been erased.
             for account in annotation.peer.into_iter().flat_map(|peer| [peer, event.actor]) {
                 self.changed_for(now, account, message.room);
@@ -115,9 +118,11 @@ impl Chat {
         } else if outcome == Outcome::Deleted {
             self.erase_when_replicated(now, event.id(entry.log));
         }
+
         if annotated.is_empty() || !matches!(outcome, Outcome::New | Outcome::NoMessage) {
             return;
         }
+
         for event in event.updates(event.key(origin)) {
             if is_private_cancellation(node, now, &event) {
                 continue;
@@ -146,6 +151,7 @@ impl Chat {
             self.changed(now, room);
             self.sessions.subscriptions.room_changed(room);
         }
+
         if let Some(key) = self.state.written_by(&erasure_of(account)) {
             self.erase_when_replicated(now, key.event());
         }
@@ -160,6 +166,7 @@ impl Chat {
         if cursor.is_empty() || !self.sessions.takes_message_updates(id) {
             return;
         }
+
         let erased = self.state.features(ERASED_ACCOUNT, RoomId::cluster());
         let is_missed = |account: &AccountId| {
             let key = self.state.written_by(&erasure_of(*account));

@@ -65,10 +65,12 @@ impl Chat {
             entries
                 .retain(|entry| entry.identity().is_some_and(|message| message.account == reader));
         }
+
         let deleted: Vec<Line> = entries.extract_if(.., |entry| entry.event.is_update()).collect();
         if self.sessions.takes_message_updates(id) {
             deleted.iter().for_each(|update| self.answer(node, id, update_item(update)));
         }
+
         let (entries, cut) = newest_entries(entries);
         self.cover_with_token(node, id, &entries);
         let unreachable = node.unreachable();

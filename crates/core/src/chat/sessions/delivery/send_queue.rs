@@ -79,6 +79,7 @@ impl SessionQueue {
             let now = traffic.entry_bytes;
             *self = Self { drained_at: taken_at, oldest: now, mark: now, ..Self::default() };
         }
+
         self.bytes += cost;
         if to == Recipients::One {
             self.alone += cost;
@@ -126,11 +127,13 @@ impl Sessions {
             return Vec::new();
         }
         let lag_max = limits.lines_bytes as u64 / 4 * 3;
+
         // Short queues pin little memory, however old their contents are.
         let waits =
             self.all.values().map(|session| session.pending.queue.bytes as u64).sum::<u64>();
         self.traffic.last_scan = traffic.all;
         self.traffic.waited = waits.min(lag_max);
+
         let mut overdue = Vec::new();
         let mut others = Vec::new();
         let mut bytes = 0;
@@ -139,12 +142,14 @@ impl Sessions {
                 overdue.push(*id);
                 continue;
             }
+
             let answers = session.pending.alone();
             if answers > 0 {
                 bytes += answers;
                 others.push((answers, session.pending.queue.drained_at, *id));
             }
         }
+
         if bytes > answers_low_water(limits) {
             // Clients within their fair share go last.
             let part = answers_low_water(limits) / others.len();
@@ -177,6 +182,7 @@ impl Chat {
         if overdue.is_empty() {
             return;
         }
+
         let message = format!(
             "disconnected {} clients that are not reading: send queues are full",
             overdue.len()

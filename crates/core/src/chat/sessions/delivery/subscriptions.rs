@@ -90,6 +90,7 @@ impl Subscriptions {
         if self.watched.is_empty() {
             return;
         }
+
         if self.accounts.len() >= ACCOUNTS_MAX {
             self.accounts.clear();
             self.rooms = self.watched.keys().copied().collect();
@@ -178,9 +179,11 @@ impl Chat {
         if self.sessions.subscriptions.flush_at.take_if(|at| *at <= now.time).is_none() {
             return;
         }
+
         for room in self.take_rooms() {
             self.update_subscribers(node, now, room);
         }
+
         self.update_lagging(node);
         watchers::flush(self, node, node.clock.client_time_ms(now));
         for account in std::mem::take(&mut self.sessions.subscriptions.own) {
@@ -189,6 +192,7 @@ impl Chat {
                 self.send_account_state(node, now, account, &sessions);
             }
         }
+
         if std::mem::take(&mut self.sessions.subscriptions.servers) {
             let sessions: Vec<_> = self.sessions.following().collect();
             let servers = self.servers_update(node);
@@ -214,6 +218,7 @@ impl Chat {
             }
             accounts.iter().any(|account| self.is_participant(room, *account))
         };
+
         let theirs =
             watched.filter(|(room, watched)| has_any(**room, watched.snapshot.participants));
         rooms.extend(theirs.map(|(room, _)| *room));
@@ -226,11 +231,13 @@ impl Chat {
             self.sessions.subscriptions.rooms.insert(room);
             return;
         }
+
         let snapshot = self.room_snapshot(room);
         let Some(watched) = self.sessions.subscriptions.watched.get_mut(&room) else { return };
         if snapshot.is_large() || watched.sessions.len() > LARGE_ROOM {
             watched.next_at = now.time + LARGE_ROOM_INTERVAL;
         }
+
         let before = std::mem::replace(&mut watched.snapshot, snapshot);
         let is_news = |update: &&RawUpdate| !before.updates.contains(update);
         let news: Vec<RawUpdate> =
@@ -238,6 +245,7 @@ impl Chat {
         if news.is_empty() {
             return;
         }
+
         let sessions: Vec<SessionId> = watched.sessions.iter().copied().collect();
         let (behind, ready): (Vec<SessionId>, Vec<SessionId>) =
             sessions.into_iter().partition(|id| self.is_backlogged(node, *id));
@@ -253,6 +261,7 @@ impl Chat {
         let (waits, ready): (BTreeSet<_>, BTreeSet<_>) =
             behind.into_iter().partition(|(id, _)| self.is_backlogged(node, *id));
         self.sessions.subscriptions.behind = waits;
+
         for (id, room) in ready {
             let watched = self.sessions.subscriptions.watched.get(&room);
             let Some(watched) = watched.filter(|watched| watched.sessions.contains(&id)) else {
@@ -295,6 +304,7 @@ impl RequestContext<'_> {
     pub(crate) fn watch(&mut self, room: Readable) -> Result<(), Refusal> {
         let room = room.room();
         self.chat.collect_presence_changes(self.now);
+
         // After a server failure thousands subscribe at once. The first pays for the snapshot. The
         // others get the same one, and later changes with the regular update.
         let watched = self.chat.sessions.subscriptions.watched.get(&room);
@@ -308,6 +318,7 @@ impl RequestContext<'_> {
                 self.chat.room_snapshot(room)
             }
         };
+
         let updates = snapshot.updates.clone();
         self.chat.sessions.subscriptions.watch(self.id, room, snapshot);
         updates.into_iter().for_each(|update| self.answer(Item::Fact(update)));

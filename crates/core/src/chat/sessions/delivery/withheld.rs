@@ -204,6 +204,7 @@ impl Withheld {
         if entry.event.is_update() && !is_behind && self.withhold_annotations(node, entry) {
             return true;
         }
+
         let waits = self.lacks(node, entry) || (is_behind && self.entry_count < ENTRIES_MAX);
         if waits {
             self.put(entry, from);
@@ -222,6 +223,7 @@ impl Withheld {
         if self.allows(node, &annotations) || !self.has_all(node, &own) {
             return false;
         }
+
         let mut waiting =
             self.logs.values().flat_map(BTreeMap::values).map(|held| &held.entry.event);
         if !waiting.any(|event| event.is_update() && event.subject() == Some(message)) {
@@ -247,6 +249,7 @@ impl Withheld {
             *since = key.min(*since);
             return;
         }
+
         let log = self.logs.entry(key.event().log).or_default();
         if let Entry::Vacant(vacant) = log.entry(position_of(entry)) {
             vacant.insert(WithheldEntry { entry: entry.clone(), from });
@@ -282,6 +285,7 @@ impl Withheld {
         {
             return Arc::clone(shown);
         }
+
         let upto_first = |(log, upto): (Log, u64)| {
             let first = self.first(log).unwrap_or(u64::MAX);
             (log, upto.min(first.saturating_sub(1)))
@@ -296,6 +300,7 @@ impl Withheld {
         let all_here = node.is_fully_synced().then(|| self.converged_since.unwrap_or(now.time));
         self.converged_since = all_here;
         let has_all = all_here.is_some_and(|since| now.time.since(since) >= LOST_AFTER);
+
         let durable = node.broadcast.durable();
         let lost = &mut self.lost;
         let mut ready = Vec::new();
@@ -309,6 +314,7 @@ impl Withheld {
                 if !missing.is_empty() && !has_all {
                     break;
                 }
+
                 for event in missing {
                     lost.raise(event.log, event.seq);
                 }
@@ -317,6 +323,7 @@ impl Withheld {
                 ready.push((entry, from));
             }
         }
+
         self.logs.retain(|_, entries| !entries.is_empty());
         if !ready.is_empty() {
             self.shown_cache = None;
@@ -347,6 +354,7 @@ impl Withheld {
         if room.is_some_and(|room| !is_restricted(state, room)) || bug!(AccessUnnamed) {
             return Vec::new();
         }
+
         let mut others =
             room.map_or_else(Vec::new, |room| self.changes_elsewhere(state, implied, room));
         let newest = others.iter().max().copied();
@@ -355,6 +363,7 @@ impl Withheld {
         }
         others.retain(|key| Some(*key) == newest || !is_everywhere(node, key.event()));
         others.sort_unstable_by(|one, other| other.cmp(one));
+
         // Revocations come last, so that those of unrelated accounts never displace a change of this room.
         let is_needed = |key: &Key| {
             let event = key.event();
@@ -367,6 +376,7 @@ impl Withheld {
             self.revocations.values().copied().filter(is_needed).collect();
         revocations.sort_unstable_by(|one, other| other.cmp(one));
         others.extend(revocations);
+
         let events: Vec<_> = others.into_iter().map(Key::event).collect();
         if events.len() > ACCESS_MAX {
             // The message is replicated only together with what its checkpoint names.
@@ -439,6 +449,7 @@ impl Chat {
         if self.withheld.is_empty() {
             return;
         }
+
         let mut has_released = false;
         for (entry, from) in self.withheld.take_ready(node, now) {
             let room = entry.event.room;
@@ -448,6 +459,7 @@ impl Chat {
             self.tails.invalidate(room);
             self.changed(now, room);
         }
+
         if self.withheld.logs.is_empty() {
             for (room, since) in std::mem::take(&mut self.withheld.overflow) {
                 for id in self.sessions_in(room) {
@@ -458,6 +470,7 @@ impl Chat {
                 has_released = true;
             }
         }
+
         // Activity leaves out everything behind a withheld entry, in any room.
         if has_released {
             self.activity.changed_for_all(None);

@@ -81,6 +81,7 @@ impl GatewayContext<'_> {
             Nick::KIND | Change::KIND => write_of(entry.log, event)?,
             _ => return None,
         };
+
         Some(match (register, &value) {
             (_, Register::Nick { nick, .. }) => names(Some(nick)),
             (RegisterKey::Feature(ACCOUNT, _, about), Register::Feature { value, by, .. }) => {
@@ -158,6 +159,7 @@ impl GatewayContext<'_> {
                         self.describe_room(id, room);
                     }
                 }
+
                 if is_own && about == FOUNDER {
                     self.on_founder_written(room);
                 }
@@ -174,6 +176,7 @@ impl GatewayContext<'_> {
                         &true,
                     );
                 }
+
                 let open: BTreeSet<_> = sessions_in(self.chat, room).into_iter().collect();
                 let all = self
                     .chat
@@ -216,6 +219,7 @@ impl GatewayContext<'_> {
             // Those who get a suffix come first, and those who lose one last.
             Some(((!after.contains('~'), before.contains('~')), account, before, after))
         });
+
         for (_, account, before, after) in renamed.collect::<BTreeSet<_>>() {
             if fold(&before) != fold(&after) {
                 let former = User { nick: before.clone(), ..user(self.chat, account) };
@@ -223,6 +227,7 @@ impl GatewayContext<'_> {
                 self.chat.gateways.users.remember(former, now_ms);
             }
             self.announce(account, UserChange::Renamed(before));
+
             // A visitor's name changes without an event, which would do this.
             self.chat.sessions.subscriptions.account_changed(account);
             self.chat.follow_name(self.now, account);
@@ -234,6 +239,7 @@ impl GatewayContext<'_> {
         if self.chat.gateways.sessions.is_empty() {
             return;
         }
+
         let user = user(self.chat, account);
         let former = match &change {
             UserChange::Renamed(before) => Some(before.as_str()),

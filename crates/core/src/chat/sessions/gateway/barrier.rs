@@ -79,11 +79,13 @@ impl GatewayContext<'_> {
         if self.chat.gateways.barriers.waiting.is_empty() {
             return false;
         }
+
         let me = self.node.config.me.origin;
         let silent = self.peers().chain([me]).collect();
         let deadline = self.now.time + WAIT_MAX;
         let barriers = &mut self.chat.gateways.barriers;
         barriers.last += 1;
+
         let number = barriers.last;
         let sessions = std::mem::take(&mut barriers.waiting);
         barriers.sent.push_back(Barrier { number, deadline, silent, sessions });
@@ -104,6 +106,7 @@ impl GatewayContext<'_> {
         {
             return false;
         }
+
         for id in sent.pop_front().into_iter().flat_map(|barrier| barrier.sessions) {
             if let Some(gateway) = self.session(id) {
                 gateway.is_waiting = false;

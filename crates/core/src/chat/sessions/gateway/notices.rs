@@ -114,6 +114,7 @@ impl GatewayContext<'_> {
             if queue.front().is_some_and(is_waiting) && !is_full && !bug!(NoticeOvertakes) {
                 return;
             }
+
             match queue.pop_front() {
                 Some(queued) => self.apply(sender, queued),
                 None => drop(self.chat.gateways.inboxes.0.remove(&sender)),

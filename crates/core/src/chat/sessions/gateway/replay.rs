@@ -63,6 +63,7 @@ pub(crate) fn begin(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) -
     if !has_cursor {
         return Some(Replay::Nothing);
     }
+
     let stored = ReplayEnd(node.broadcast.durable().without_imports());
     chat.send_update(node, vec![id], &stored);
     let Some(cursor) = load_cursor(chat, node, key).filter(|_| !bug!(CursorIgnored)) else {
@@ -70,6 +71,7 @@ pub(crate) fn begin(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) -
         save_cursor(chat, node, now, key, &shown);
         return Some(Replay::Unread);
     };
+
     chat.send_update(node, vec![id], &Cursor(cursor.clone()));
     Some(Replay::Since(cursor))
 }
@@ -116,10 +118,12 @@ pub(crate) fn save_cursor(
 ) -> bool {
     let mut cursor = load_cursor(chat, node, key).unwrap_or_default();
     let durable = node.broadcast.durable().without_imports();
+
     // A session can't have been sent more than this server has.
     for (log, upto) in durable.iter() {
         cursor.raise(log, upto.min(confirmed.upto(log)));
     }
+
     let running = node.links.values().map(|peer| Log::of(peer.origin)).chain([node.own_log()]);
     let (events, floor) = compact(&cursor, &durable, &running.collect());
     let after = chat.positions.get(&chat.state, key).map_or(0, |known| known.time_ms + 1);
@@ -131,6 +135,7 @@ pub(crate) fn save_cursor(
 fn compact(cursor: &Vector, durable: &Vector, running: &BTreeSet<Log>) -> (Vector, Origin) {
     let old = durable.len().saturating_sub(NAMED_LOGS);
     let floor = durable.iter().nth(old).filter(|_| old > 0).map(|(log, _)| log.origin);
+
     // A log of which nothing is covered can't be named, so the floor must stay below it.
     let unread = durable.iter().map(|(log, _)| log).chain(running.iter().copied());
     let unread = unread.filter(|log| cursor.upto(*log) == 0).map(|log| log.origin);

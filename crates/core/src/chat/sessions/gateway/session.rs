@@ -79,6 +79,7 @@ impl GatewayContext<'_> {
         let account = session.account;
         let is_visitor = session.is_visitor();
         let nick = attaching.attach.nick.clone().unwrap_or_default();
+
         if let Some(profile) = self.session(id).and_then(|gateway| gateway.profile.take()) {
             self.set_profile(account, profile);
             if is_visitor {
@@ -87,9 +88,11 @@ impl GatewayContext<'_> {
         } else if self.session(id).is_some_and(|gateway| gateway.is_synchronized) {
             return Ok(Progress::Done);
         }
+
         if is_visitor && self.name_visitor(id, &nick)? == Progress::Waiting {
             return Ok(Progress::Waiting);
         }
+
         self.update_online(account);
         self.rejoin_rooms(id)?;
         Ok(self.synchronize(id))
@@ -133,6 +136,7 @@ impl RequestContext<'_> {
         self.node
             .require_version(GATEWAYS_FROM)
             .map_err(|error| (ErrorReason::Forbidden, error))?;
+
         if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
             session.gateway = Some(Box::new(GatewaySession {
                 device: start.device.clone(),
@@ -177,6 +181,7 @@ impl RequestContext<'_> {
                 return Ok(());
             }
             self.require_gateway()?.has_quit = true;
+
             // All of the user's rooms see the reason.
             let state = self.state();
             let is_silenced =
@@ -188,6 +193,7 @@ impl RequestContext<'_> {
                 return Ok(());
             }
         }
+
         self.gateway().announce_presence();
         self.done();
         self.chat.end_session(id, None);

@@ -18,6 +18,7 @@ impl GatewayContext<'_> {
         let Some(successor) = self.chat.state.successor(room) else { return };
         let by = Author::without_session(successor);
         let register = registers::founder(room);
+
         // After a failure, the next join tries again.
         if self.chat.write_change(self.node, self.now, by, register, &successor).is_ok() {
             self.chat.gateways.transferring.insert(room);

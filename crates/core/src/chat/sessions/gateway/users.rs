@@ -166,6 +166,7 @@ impl GatewayContext<'_> {
         if !is_present || state.wanted_nick(account).is_none() {
             return self.take_offline(account, UserChange::Offline);
         }
+
         let users = &mut self.chat.gateways.users;
         if let std::collections::btree_map::Entry::Vacant(entry) = users.online.entry(account) {
             entry.insert(now_ms);

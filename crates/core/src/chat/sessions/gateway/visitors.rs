@@ -118,6 +118,7 @@ impl GatewayContext<'_> {
             let is_free = self.chat.require_free_nick(self.node, AccountId::new(0), nick);
             is_free.map_err(|(code, reason)| refusal(SESSION, code, reason))?;
         }
+
         let too_fast = |ms| {
             busy(SESSION, text!("newcomers-busy", "too many new guests are joining at once"), ms)
         };
@@ -127,6 +128,7 @@ impl GatewayContext<'_> {
         if let Some(reason) = suspend::inherited(&self.chat.state, self.clock_ms(), account, nick) {
             return Err(refusal(SESSION, ErrorReason::Forbidden, reason));
         }
+
         if let Some(lost) = lost {
             let state = &self.chat.state;
             let is_restored = |room: &RoomId| {
@@ -180,6 +182,7 @@ impl GatewayContext<'_> {
         let Some(mut visitor) = self.chat.state.visitor(account).cloned() else {
             return Ok(Progress::Done);
         };
+
         let is_free = self.chat.require_free_nick(self.node, account, nick);
         let claim = match (visitor.reserved.take(), &visitor.name) {
             (Some(reserved), _) => reserved,
@@ -197,6 +200,7 @@ impl GatewayContext<'_> {
                 return self.name_visitor(id, nick);
             }
         };
+
         if is_free.is_ok() {
             visitor.name = Some(claim);
         }
@@ -212,6 +216,7 @@ impl GatewayContext<'_> {
                 session.causal.barrier = last.seq;
             }
         }
+
         self.visit(id, room, true, "")?;
         self.pass_on(room);
         Ok(())
@@ -242,6 +247,7 @@ impl GatewayContext<'_> {
         let member = RegisterKey::Member(room, account);
         let seen = self.chat.min_timestamp(self.node, self.now, last, member)?;
         let visit = Visit { room, at: self.node.clock.stamp(self.now, seen), is_join };
+
         let full = || {
             (
                 ErrorReason::Full,
@@ -298,6 +304,7 @@ impl GatewayContext<'_> {
     ) {
         let state = &self.chat.state;
         let homes = &self.chat.gateways.homes;
+
         // A server that runs 0.2.0 gives a visitor their ID back, even if their first connection
         // survives behind a partition.
         let held =
@@ -308,10 +315,12 @@ impl GatewayContext<'_> {
         if is_superseded || is_account || is_surplus || homes.stopped == Some(sender) {
             return;
         }
+
         let visits = visitor.visits.iter().map(|visit| visit.at);
         for at in visits.chain(visitor.claims().map(|claim| claim.at)).chain([visitor.connected]) {
             self.node.clock.observe(self.now, at);
         }
+
         let before = self.chat.gateways.homes.of.insert(account, Home::Remote(sender));
         if let Some(Home::Local(id)) = before {
             let cause = "you have connected to another server under this name";
@@ -321,6 +330,7 @@ impl GatewayContext<'_> {
                 refusal(SESSION, ErrorReason::NameTaken, cause),
             );
         }
+
         // The sender has given up this visitor, or has restarted and never knew them.
         if let Some(lost) =
             visitor.reserved.as_ref().and_then(|reserved| self.lost_holder(&reserved.nick))
@@ -353,6 +363,7 @@ impl GatewayContext<'_> {
         if homes.deadlines.remove(&server).is_none() {
             return;
         }
+
         let lost = homes.of.iter().filter(|(_, home)| **home == Home::Lost(server));
         let mut rooms = std::collections::BTreeSet::new();
         for account in lost.map(|(account, _)| *account).collect::<Vec<_>>() {
@@ -377,6 +388,7 @@ impl GatewayContext<'_> {
         self.chat.state.set_visitor(account, Some(visitor));
         self.announce_renames(names);
         self.update_online(account);
+
         for (room, was_in) in were_in {
             match (was_in, self.chat.state.is_member(room, account)) {
                 (false, true) => self.announce_join(room, account),
@@ -416,6 +428,7 @@ impl RequestContext<'_> {
         if !self.state().is_visitor(account) {
             return Ok(());
         }
+
         Chat::check_writable(self.node, self.request)?;
         if self.state().accounts() >= self.node.config.limits.accounts {
             let reason = text!(
@@ -424,11 +437,13 @@ impl RequestContext<'_> {
             );
             return Err((ErrorReason::Full, reason));
         }
+
         for room in self.state().memberships(account).into_iter().collect::<Vec<_>>() {
             if !self.chat.sessions.uncommitted.kicking.contains_key(&(room, account)) {
                 self.write_join(room, account)?;
             }
         }
+
         // If the registration goes no further, the name expires as a guest's does.
         self.chat.start_guest_expiry(self.node, self.now, account);
         Ok(())

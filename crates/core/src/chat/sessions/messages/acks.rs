@@ -104,6 +104,7 @@ impl PendingAcks {
         if waits.waiting.is_empty() {
             self.logs.remove(&log);
         }
+
         let mut ended = Vec::with_capacity(safe.len());
         for (seq, waiters) in safe {
             let waiters: Vec<AckWaiter> = waiters.values().copied().collect();
@@ -159,6 +160,7 @@ impl PendingAcks {
             if at > now {
                 break;
             }
+
             self.deadlines.pop_first();
             let waits = self.logs.get_mut(&event.log);
             let waiters = waits.and_then(|waits| waits.waiting.get_mut(&event.seq));

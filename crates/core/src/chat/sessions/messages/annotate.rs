@@ -74,18 +74,21 @@ impl Chat {
             self.begin_using_plans(node, now)?;
         }
         self.begin_using_annotations(node, now, account)?;
+
         // It is delivered like a message, so it counts as one.
         self.sessions
             .rates
             .room(now.time, room, node.config.limits.room_rate)
             .force_take(now.time, 1);
         let peer = self.state.direct_with(room, account);
+
         // Its effect is also shown with earlier events, so it names this log's changes too.
         let in_room = peer.is_none().then_some(room);
         let mut access = self.withheld.newest_changes_except(&self.state, node, in_room, None);
         if bug!(EditUnguarded) {
             access.clear();
         }
+
         let peer = peer.filter(|_| !bug!(TombstoneWithoutPeer));
         let annotation = Annotation { author: message.account, peer, access, kind };
         let mut change = annotation.to_change(self.nick_of(account), message.mid);
@@ -121,6 +124,7 @@ impl RequestContext<'_> {
             let reason = "the request's time is in the future: use the server's clock";
             return Err((ErrorReason::BadMid, reason.into()));
         }
+
         let now = self.now.time;
         let rate = self.node.config.limits.room_rate;
         let busy =
@@ -180,6 +184,7 @@ impl RequestContext<'_> {
         {
             trailer.mentioned =
                 mentioned_users(text, &chat.state, account, &before.details().mentioned);
+
             // An edit never makes another kind of a message.
             let mark = before
                 .message_kind()
@@ -189,6 +194,7 @@ impl RequestContext<'_> {
                 &mut trailer.extensions,
                 format::extensions(chat, node, *now, mark),
             );
+
             if !wanted.is_empty() && format::begin_format_7(chat, node, *now) {
                 wanted.layout().iter().for_each(|layout| trailer.extensions.set_layout(layout));
                 if wanted.is_streamed() {
@@ -196,6 +202,7 @@ impl RequestContext<'_> {
                 }
             }
         }
+
         let trailer = |length: usize| trailer.encode(BODY_BYTES_MAX.saturating_sub(length));
         let seen = chat.sessions.seen(*id);
         let key =

@@ -57,6 +57,7 @@ impl Draft<'_> {
                 .extend(alert.recipients.iter().map(|user| (*user, chat.nick_of(*user))));
             return Ok((Vec::new(), attention));
         }
+
         let room = to.room();
         let is_mentionable = |who: &AccountId| *who != author && chat.is_participant(room, *who);
         let mut mentioned = Vec::new();
@@ -71,6 +72,7 @@ impl Draft<'_> {
                     recipients =
                         at_mentions(text, |name| chat.state.account(name).filter(is_mentionable));
                 }
+
                 if is_group_direct(&chat.state, room) && !self.is_from_bot() {
                     let cut_off = |name: &str| {
                         chat.state.account(name).filter(|user| chat.state.is_cut_off(room, *user))
@@ -84,6 +86,7 @@ impl Draft<'_> {
                         return Err((ErrorReason::Forbidden, reason));
                     }
                 }
+
                 let mut others = mentions(text, &chat.state, is_mentionable);
                 others.retain(|account| !recipients.contains(account));
                 mentioned.extend(recipients.iter().copied().chain(others).take(MENTIONS_MAX));
@@ -98,9 +101,11 @@ impl Draft<'_> {
             }
             _ => {}
         }
+
         if !extras.needs_activity() && room_mention.is_none() && groups.is_empty() {
             return Ok((mentioned, Attention::default()));
         }
+
         match node.check_feature(ACTIVITY_USED) {
             Err(error) if extras.is_urgent => Err((
                 ErrorReason::Forbidden,
@@ -125,6 +130,7 @@ impl Draft<'_> {
                                 .min()
                         });
                     }
+
                     recipients.truncate(MENTIONS_MAX);
                     for group in &mut groups {
                         group.any_of.retain(|user| recipients.contains(user));
@@ -141,6 +147,7 @@ impl Draft<'_> {
                 } else {
                     self.check_recipients(recipients.len())?;
                 }
+
                 let urgent_for = recipients
                     .into_iter()
                     .map(|recipient| (recipient, chat.nick_of(recipient)))
@@ -166,6 +173,7 @@ impl Draft<'_> {
         let mut groups = Vec::new();
         let named = recipients.clone();
         let limit = mentioned.len() + GROUP_MENTIONS_MAX;
+
         for name in mentioned_groups(text, &chat.state, self.author) {
             let mut members = chat.state.user_group_members(name);
             members.retain(|member| {
@@ -177,6 +185,7 @@ impl Draft<'_> {
                         && is_reachable(chat, now_ms, *member)
                 });
             }
+
             for member in &members {
                 mentioned.extend(Some(member).filter(|member| !mentioned.contains(member)));
                 recipients.extend(
@@ -184,6 +193,7 @@ impl Draft<'_> {
                         .filter(|member| self.extras.is_urgent && !recipients.contains(member)),
                 );
             }
+
             if !self.extras.is_urgent {
                 members.clear();
             } else if members.is_empty() && !self.is_from_bot() {
@@ -194,10 +204,12 @@ impl Draft<'_> {
                 );
                 return Err((ErrorReason::NoSuchPerson, reason));
             }
+
             let also_named = members.iter().filter(|member| named.contains(member));
             groups.extend(also_named.map(|member| GroupMention::new(String::new(), vec![*member])));
             groups.push(GroupMention::new(name.to_owned(), members));
         }
+
         if self.is_from_bot() {
             mentioned.truncate(limit);
         } else if mentioned.len() > limit {
@@ -231,6 +243,7 @@ impl Draft<'_> {
         if bug!(WebhookAccessUnnamed) {
             trailing_fields.access.clear();
         }
+
         let bytes = self.encode(chat, node, now, &trailing_fields, attention)?;
         let key = node
             .append_kind(now, Hlc::default(), (room, account, mid), (body.kind(), bytes))
@@ -294,6 +307,7 @@ impl Draft<'_> {
             {
                 details.extensions.set_layout(layout);
             }
+
             details.mentioned = mentioned_users(
                 details.caption(text),
                 &chat.state,
@@ -301,23 +315,28 @@ impl Draft<'_> {
                 &MentionedUsers::UNRECORDED,
             );
         }
+
         if let Some(alert) = &self.extras.alert {
             details.extensions.set_alert(&alert.content);
         }
+
         let mut bytes = details.encode_after(self.body, trailing_fields);
         if bytes.len() > BODY_BYTES_MAX {
             details.extensions.remove_layout();
             bytes = details.encode_after(self.body, trailing_fields);
         }
+
         if bytes.len() > BODY_BYTES_MAX {
             details.mentioned = MentionedUsers::UNRECORDED;
             bytes = details.encode_after(self.body, trailing_fields);
         }
+
         if self.is_from_bot() && bytes.len() > BODY_BYTES_MAX {
             details.attention.urgent_for.clear();
             details.attention.groups.clear();
             bytes = details.encode_after(self.body, trailing_fields);
         }
+
         if details.attention.is_urgent() && bytes.len() > BODY_BYTES_MAX {
             let reason = text!(
                 "urgent-too-long",
@@ -326,6 +345,7 @@ impl Draft<'_> {
             );
             return Err((ErrorReason::Invalid, reason));
         }
+
         if details.attention != Attention::default() {
             activity::begin_using(chat, node, now)?;
         } else if !trailing_fields.mentions.is_empty() {

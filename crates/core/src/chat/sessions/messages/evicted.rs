@@ -36,6 +36,7 @@ impl EvictedIds {
         let Some((word, mask)) = self.position(identity) else {
             return Some(identity.mid.unix_ms());
         };
+
         self.old.bits.resize(self.words, 0);
         let young = &mut self.young;
         young.bits.resize(self.words, 0);

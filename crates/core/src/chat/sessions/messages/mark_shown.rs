@@ -19,11 +19,13 @@ impl RequestContext<'_> {
         if self.state().is_visitor(self.account()) {
             return Ok(Vec::new()); // a stored marker would outlast them
         }
+
         let shown = self.chat.sessions.untranslate(self.id, shown);
         let account = self.account();
         let mine: BTreeSet<RoomId> = self.state().directs(account).collect();
         let rooms: BTreeSet<RoomId> =
             shown.iter().map(|(room, _)| *room).filter(|room| mine.contains(room)).collect();
+
         let session = self.chat.sessions.all.get(&self.id);
         let unattended = session.is_some_and(|session| session.client.unattended);
         for room in rooms {
@@ -37,15 +39,18 @@ impl RequestContext<'_> {
                     news.raise(event.log, event.seq);
                 }
             }
+
             if !news.is_empty() {
                 let body = Body::Mark(Mark { seen: news });
                 let under = if unattended { room.unattended() } else { room };
                 self.write(RegisterKey::Mark(under, account), under, &body)?;
             }
         }
+
         if unattended {
             return Ok(Vec::new());
         }
+
         self.chat.mark_rooms(self.node, self.now, account, &shown);
         self.advance_read_times(&shown);
         Ok(shown.to_vec())

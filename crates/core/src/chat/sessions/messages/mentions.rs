@@ -33,12 +33,14 @@ pub(crate) fn mentions(
     let without_at =
         |name: &str| who(name).filter(|account| !preferences_of(state, *account).requires_at);
     let mut found = explicit_mentions(text, who, without_at);
+
     // `/me` does not mention a user called "me".
     let (_, text) = Manner::of(text);
     let names = candidates(text, |name| who(name).is_some(), |start| state.has_nick_prefix(start));
     if names.is_empty() {
         return found;
     }
+
     // The code that highlights names in clients decides which of them count, so that the two agree.
     for span in spans(text, &MentionMatcher::new("", [], names)) {
         if let Span::Name(name) = span
@@ -62,6 +64,7 @@ fn candidates(
     let is_boundary = |at: usize| at == 0 || !(is_letter(at - 1) && is_letter(at));
     let mut found = Vec::new();
     let mut lookups = 0;
+
     // Whether any name starts with each ASCII character. Most words are ruled out by that alone.
     let mut is_initial = [None; 128];
     for (start, first) in text.char_indices().filter(|(start, _)| is_boundary(*start)) {
@@ -70,17 +73,20 @@ fn candidates(
         {
             continue;
         }
+
         let word = name_in(&text[start..]);
         let ends = word.char_indices().map(|(at, c)| at + c.len_utf8());
         for end in ends.filter(|end| is_boundary(start + end)) {
             if lookups == WORD_LOOKUPS_MAX {
                 return found;
             }
+
             lookups += 1;
             let name = &word[..end];
             if is_name(name) {
                 found.push(name);
             }
+
             let without_suffix = name.split_once('~').map_or(name, |(nick, _)| nick);
             if end < word.len() && !is_prefix(without_suffix) {
                 break;
@@ -121,6 +127,7 @@ pub(crate) fn mentioned_users(
     if !text.contains('@') || found.len() > MENTIONS_MAX {
         return MentionedUsers::UNRECORDED;
     }
+
     MentionedUsers::new(
         found.into_iter().map(|(name, account)| (name.to_owned(), account)).collect(),
     )
@@ -140,6 +147,7 @@ pub(crate) fn with_current_nicks(
         let is_mention = !is_in_code && !before.ends_with(char::is_alphanumeric);
         result.extend([before, "@"]);
         rest = after;
+
         let named = names_after_at(after)
             .into_iter()
             .find_map(|name| Some((name, recorded.account(name)?)));
@@ -168,6 +176,7 @@ pub(crate) fn mentioned_groups<'a>(
     if groups.is_empty() || state.is_external(author) {
         return Vec::new();
     }
+
     let names = spans(text, &MentionMatcher::new("", [], groups.iter().copied()));
     let is_written = |group: &&str| {
         names.iter().any(|span| matches!(span, Span::Name(name) if name.strip_prefix('@').map(fold) == Some(fold(group))))
@@ -178,6 +187,7 @@ pub(crate) fn mentioned_groups<'a>(
 fn named_after_at<T: PartialEq>(text: &str, who: impl Fn(&str) -> Option<T>) -> Vec<(&str, T)> {
     let mut found = Vec::<(&str, T)>::new();
     let mut left = EXPLICIT_LOOKUPS_MAX;
+
     // `me@bob.org` is not a mention.
     let signs =
         text.match_indices('@').filter(|(at, _)| !text[..*at].ends_with(char::is_alphanumeric));

@@ -118,6 +118,7 @@ impl RecentEntries {
             aliases.extend(previous.from.iter().chain(&previous.aliases));
             self.alias(from, timeline_entry.key());
         }
+
         let bytes = timeline_entry.event.cost();
         self.bytes += bytes;
         self.entries.push_back(CachedEntry {
@@ -297,6 +298,7 @@ impl RecentMids {
                 none.insert(KnownMessage { key, content: content() });
             }
         }
+
         self.order.push_back(identity);
         if self.order.len() > self.max
             && let Some(oldest) = self.order.pop_front()
@@ -309,6 +311,7 @@ impl RecentMids {
             if !is_of_change && oldest.mid.is_scheduled() {
                 return; // it may be a year ahead
             }
+
             let (cutoff_ms, forgotten_ms) = match is_of_change {
                 true => (&mut self.changes_cutoff_ms, Some(oldest.mid.unix_ms())),
                 false => (&mut self.cutoff_ms, self.evicted.insert(&oldest)),

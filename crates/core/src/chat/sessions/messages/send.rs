@@ -124,6 +124,7 @@ impl Chat {
         if self.sessions.acks.is_full() {
             return Err(busy(request, "too many messages are waiting for other servers", 1000));
         }
+
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         let account = session.account;
         let (room, body) = self.address(node, now, id, send)?;
@@ -136,6 +137,7 @@ impl Chat {
             }
             return Err(rejection);
         }
+
         let identity = Identity { room, account, mid: send.mid };
         let message = ResolvedMessage { send, room, body: &body };
         match self.sessions.recent.mids.lookup(&identity) {
@@ -172,6 +174,7 @@ impl Chat {
                 let content = content_hash(original.as_ref().unwrap_or(&body));
                 (entry.event.room, KnownMessage { key: entry.key(), content })
             });
+
             // Another session of the account may have sent it during the read.
             let identity = Identity { room, account, mid: send.mid };
             let known = found.or_else(|| match self.sessions.recent.mids.lookup(&identity) {
@@ -190,6 +193,7 @@ impl Chat {
                 }
             }
         });
+
         if let Err(rejection) = result {
             self.refuse_message(node, now, id, send.mid, rejection);
         }
@@ -238,6 +242,7 @@ impl Chat {
                 )
             })?,
         };
+
         // A message that was accepted before its recipient was deleted can still be retried.
         let is_unknown = self.state.wanted_nick(to).is_none() && !self.state.is_account_deleted(to);
         if is_unknown || self.state.hides_user(account, to) {
@@ -247,6 +252,7 @@ impl Chat {
                 text!("no-such-account", "there is no such account"),
             ));
         }
+
         let body = Body::Direct(Direct { nick, to, to_nick: self.nick_of(to), text });
         Ok((RoomId::direct(account, to), body))
     }
@@ -266,6 +272,7 @@ impl Chat {
             let reason = "the message id's time is in the future: use the server's clock";
             return Err(refusal(request, ErrorReason::BadMid, reason));
         }
+
         if extras.reply.is_some_and(|reply| reply.root.mid.unix_ms() > node.latest_id_ms(now)) {
             return Err(refusal(
                 request,
@@ -273,23 +280,27 @@ impl Chat {
                 "the replied-to message's id is in the future",
             ));
         }
+
         let to = if let Body::Direct(direct) = body {
             self.permit_direct(self.sessions.account(id), direct.to).map_err(refused)?
         } else {
             let Target::Room(room_ref) = &send.to else {
                 return Err(refused(access::no_such_room_id()));
             };
+
             let (by_id, name) = id_and_name(room_ref);
             if by_id.is_none() {
                 let account = self.sessions.account(id);
                 access::check_unambiguous(&self.state, account, name, room).map_err(refused)?;
             }
+
             // A removed user cannot post anything new. A retry of an earlier message still
             // succeeds.
             let permit = self.authorize_send(node, now, id, request, room, name)?;
             self.check_can_create(node, now, id, room, name, Naming::Implicit).map_err(refused)?;
             permit
         };
+
         if let Some(file) = &extras.file {
             files::check_limits(
                 node,
@@ -302,6 +313,7 @@ impl Chat {
         }
         let author = self.sessions.account(id);
         let mut extras = Cow::Borrowed(extras);
+
         // Beyond the limit, an ordinary message is better than a lost alert.
         if extras.is_urgent
             && author.is_app()
@@ -309,6 +321,7 @@ impl Chat {
         {
             extras.to_mut().is_urgent = false;
         }
+
         let extras = &*extras;
         let draft = Draft { to, author, body, extras };
         let (mentions, attention) = draft.resolve(self, node, now).map_err(refused)?;
@@ -319,11 +332,13 @@ impl Chat {
                 refusal(request, ErrorReason::Full, reason)
             })?;
         }
+
         let begins = matches!(body, Body::Direct(_)) && !self.state.has_direct(room);
         if begins {
             self.check_conversation_limit(node, id, room).map_err(refused)?;
             self.sessions.charge_extra(now, id, NEW_CONVERSATION);
         }
+
         let room_rate = node.config.limits.room_rate;
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         let account = session.account;
@@ -331,6 +346,7 @@ impl Chat {
         if let Some(wait) = session.requests.waits_for_earlier(now.time, send.mid) {
             return Err(busy(request, "an earlier message of yours must be sent first", wait));
         }
+
         let rate = self.sessions.rates.room(now.time, room, room_rate);
         rate.take(now.time, 1).map_err(|ms| {
             busy(request, text!("room-busy", "this room is receiving too many messages"), ms)
@@ -344,6 +360,7 @@ impl Chat {
         if attention.room_mention.is_some() {
             self.sessions.charge_extra(now, id, ROOM_MENTION);
         }
+
         let in_room = matches!(body, Body::Msg(_)).then_some(room);
         let access = self.withheld.newest_changes(&self.state, node, in_room);
         let manner = if extras.is_literal { Manner::Said } else { manner_of(body) };
@@ -362,6 +379,7 @@ impl Chat {
         if begins {
             self.sessions.rates.conversations_started.entry(account).or_default().insert(room);
         }
+
         let identity = Identity { room, account, mid: send.mid };
         self.sessions.recent.mids.record(identity, key, || content_hash(body));
         previews::request(self, node, identity, &send.text, send.mid);
@@ -391,6 +409,7 @@ impl Chat {
                 max
             ));
         }
+
         let max = limits.conversations_each;
         let account = self.sessions.all.get(&id).map(|session| session.account);
         let begun =
@@ -419,6 +438,7 @@ impl Chat {
             let reason = "another message was already sent with this id";
             return Err(refusal(send.request, ErrorReason::Conflict, reason));
         }
+
         self.wait_for(node, now, id, send, room, known.key);
         let event = known.key.event();
         if node.broadcast.durable().covers(event) {
@@ -460,6 +480,7 @@ impl Chat {
                 self.answer_stored(node, EventId { log, seq });
             }
         }
+
         for event in self.sessions.acks.expire(now.time) {
             if node.broadcast.durable().covers(event) {
                 self.answer_stored(node, event);
@@ -472,12 +493,14 @@ impl Chat {
         // Only up to what was delivered here. An acknowledgement implies everything before it in
         // the log, so it must not overtake entries that wait for a slow disk.
         let upto = node.broadcast.replicated_upto(log).min(node.broadcast.durable().upto(log));
+
         // A message that no server would show is not safe yet.
         let upto = if log == node.own_log() {
             self.withheld.replicated_with_dependencies(node, upto)
         } else {
             upto
         };
+
         let mut notices: BTreeMap<SessionId, Vec<(Mid, u16)>> = BTreeMap::new();
         for (seq, waiters) in self.sessions.acks.replicated(log, upto) {
             let replicas = self.replicas(node, EventId { log, seq });
@@ -490,6 +513,7 @@ impl Chat {
                 }
             }
         }
+
         for (session, mids) in notices {
             for mids in mids.chunks(NOTICES_MAX) {
                 let mids = mids.to_vec();

@@ -55,6 +55,7 @@ impl RequestContext<'_> {
         {
             return;
         }
+
         let mid = retry.map(|ids| ids.current);
         if let Err(rejection) = self.append_as_webhook(webhook, post, mid, is_urgent) {
             self.chat.refuse(self.node, self.id, rejection);
@@ -77,6 +78,7 @@ impl RequestContext<'_> {
                 MidLookup::New => {}
             }
         }
+
         match self.lookup {
             MessageLookup::Found(_) | MessageLookup::Deleted => self.done(),
             MessageLookup::Unknown if !uncached.is_empty() => {

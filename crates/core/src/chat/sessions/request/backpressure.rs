@@ -87,6 +87,7 @@ impl Sessions {
         if node.broadcast.next_seq().saturating_sub(safe) <= window {
             return false;
         }
+
         let share = (window / self.acks.sessions().max(1) as u64).max(SHARE_MIN);
         let is_held = self.all.get(&id).is_some_and(|session| session.causal.barrier > safe)
             && self.acks.count_of(id) as u64 >= share;

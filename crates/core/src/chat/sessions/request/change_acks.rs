@@ -36,6 +36,7 @@ impl RequestContext<'_> {
             }
             _ => return,
         };
+
         let is_safe =
             self.node.members().others().next().is_none() || self.is_replicated(key.event());
         if session.is_some_and(|session| session.client.change_status)

@@ -185,6 +185,7 @@ impl Chat {
         if self.verify_read(node, now, token, &rows) {
             return;
         }
+
         let began = self.sessions.reads.of.get(&token).map_or(0, |(_, position)| *position);
         let Some((id, reading)) = self.sessions.end_read(token) else { return };
         let is_current = self.sessions.refresh_rows(began, &mut rows);
@@ -198,6 +199,7 @@ impl Chat {
             ) if !is_current => Rows::TooFar(timeline_entries.first().map_or(Key::MIN, Line::key)),
             (_, rows) => rows,
         };
+
         match (reading, rows) {
             (ReadPurpose::Missed, rows) => self.on_missed_read(node, now, id, rows),
             (ReadPurpose::Open(pending), Rows::Page(timeline_entries, more)) => {
@@ -353,6 +355,7 @@ impl Chat {
             | ReadPurpose::Password(request, _) => request_id(request),
             ReadPurpose::Login(login) => login.request,
         };
+
         let reason = match rows {
             Rows::Failed(reason) => {
                 text!("disk-unreadable", "the disk could not be read: {reason}", reason)

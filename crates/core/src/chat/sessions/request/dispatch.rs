@@ -73,9 +73,11 @@ impl Chat {
     ) {
         let left = node.config.limits.requests_bytes.saturating_sub(self.sessions.inbox_bytes);
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
+
         // Its version is unknown before the attach, but a client that knows features skips unknown updates.
         session.client.text_codes |=
             session.phase == Phase::New && matches!(request, Request::Feature(_));
+
         match (&session.phase, request) {
             (Phase::Closing, _) => {}
             (Phase::New, Request::Attach(attach)) => self.attach(node, now, id, attach),
@@ -116,10 +118,12 @@ impl Chat {
                     let rejection = refusal(request_id(&request), ErrorReason::UnknownRequest, reason);
                     return self.refuse_at_once(node, id, rejection);
                 }
+
                 if let Some(reason) = size::too_long(&request) {
                     let rejection = refusal(request_id(&request), ErrorReason::Invalid, reason);
                     return self.refuse_at_once(node, id, rejection);
                 }
+
                 let bytes = size::bytes(&request);
                 let cost = rate_limit::cost(&request);
                 if !session.requests.fits(&node.config.limits, bytes, left) {
@@ -129,10 +133,12 @@ impl Chat {
                     }
                     return self.refuse_at_once(node, id, rejection);
                 }
+
                 let is_ping = matches!(request, Request::Ping(_));
                 if !is_ping {
                     session.requests.last = now.time;
                 }
+
                 self.sessions.enqueue_request(id, request, bytes, cost);
                 self.pump(node, now, id);
                 if is_ping {
@@ -155,6 +161,7 @@ impl Chat {
                     .inbox
                     .front()
                     .is_some_and(|queued| is_pipelined(&queued.request) || has_settled);
+
             if !ready {
                 let waits = !session.requests.inbox.is_empty()
                     || !session.pending.answers.is_empty()
@@ -166,6 +173,7 @@ impl Chat {
                 }
                 return;
             }
+
             let next = session.requests.inbox.front();
             if next.is_some_and(|queued| message_id(&queued.request).is_some())
                 && self.sessions.holds_message(node, id)
@@ -260,12 +268,14 @@ impl Chat {
             }
             _ => None,
         };
+
         let account = handler.written_for().unwrap_or_else(|| self.sessions.account(id));
         let change = mid.map(|mid| Identity::of_change(account, mid));
         if let Some(change) = change.filter(|change| self.sessions.needs_disk_lookup(id, change)) {
             let purpose = ReadPurpose::Change(Box::new(request));
             return self.sessions.read(node, id, purpose, Query::Message(change));
         }
+
         let made = change.and_then(|change| self.sessions.applied_change(id, &change));
         if let Some(seq) = made.and_then(|key| not_durable(node, key)) {
             // Another session just made this change. Respond once it is on disk.
@@ -274,6 +284,7 @@ impl Chat {
             }
             return self.sessions.requeue_front(id, request);
         }
+
         let whole = &request;
         let mut context = RequestContext {
             chat: self,
@@ -286,9 +297,11 @@ impl Chat {
             lookup: sought,
             audit_filter: AuditFilter::new(handler.audit()),
         };
+
         if let Some(key) = made {
             context.report_change(key);
         }
+
         let first_seq = context.node.broadcast.next_seq();
         let result = context.pass_gate(handler, made.is_some() && !bug!(MadeTwice));
         let next_seq = context.node.broadcast.next_seq();
@@ -297,12 +310,14 @@ impl Chat {
             let origin = context.node.config.me.origin;
             context.report_change(Key { hlc, origin, seq: next_seq - 1 });
         }
+
         // The disk's answer is outdated now. If the cache evicts the change before the request runs again, it would be written again.
         if next_seq > first_seq
             && let Some(session) = self.sessions.all.get_mut(&id)
         {
             session.requests.looked_up = None;
         }
+
         if let Err((code, reason)) = result {
             self.refuse(node, id, refusal(requested, code, reason));
         }

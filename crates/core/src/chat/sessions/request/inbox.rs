@@ -112,6 +112,7 @@ impl Sessions {
             // An idle session keeps no buffer.
             requests.inbox = VecDeque::new();
         }
+
         requests.inbox_bytes -= queued.bytes;
         self.inbox_bytes -= queued.bytes;
         Some(queued)

@@ -65,6 +65,7 @@ impl TokenBucket {
         let depth = self.span(u64::from(self.burst.max(1)));
         let debt = self.full_at.since(now);
         let allowed = depth.saturating_sub(self.span(units).min(depth));
+
         // One token of slack, so that rounding does not refuse a client that keeps exactly to the
         // rate.
         if debt > allowed + self.span(1) {

@@ -86,6 +86,7 @@ impl Chat {
         let is_retried = cause == ErrorReason::Busy && session.is_some_and(Session::is_live);
         let mut items: Vec<_> =
             if is_retried { None } else { self.text_code(id, &reason) }.into_iter().collect();
+
         // These tell a client how to go on with a login, so it needs them before its version is known.
         let is_login_step = matches!(
             cause,
@@ -96,12 +97,14 @@ impl Chat {
                 | ErrorReason::NoAccountYet
                 | ErrorReason::ApprovalPending
         );
+
         let reads_detail = |session: &Session| {
             session.supports_updates() || (is_login_step && session.client.text_codes)
         };
         if session.is_some_and(reads_detail) && cause.is_finer() {
             items.push(RefusalDetail { request, why: cause }.to_item());
         }
+
         items.push(Item::Refused(Refused {
             request,
             code: cause.into(),

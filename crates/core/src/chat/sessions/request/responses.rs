@@ -31,6 +31,7 @@ impl Chat {
             self.send_answer(node, id, answer);
             return;
         }
+
         let cost = session.pending.hold_answer(session.causal.barrier, answer);
         self.sessions.schedule.blocked.insert(id);
         self.sessions.traffic.add(cost, Recipients::One);
@@ -117,6 +118,7 @@ impl Chat {
             {
                 self.send_answer(node, id, answer);
             }
+
             if self.sessions.take_due_review(id) {
                 let now_ms = node.clock.client_time_ms(now);
                 let account = self.sessions.account(id);
@@ -139,6 +141,7 @@ impl Chat {
             if session.phase == Phase::Closing {
                 return false;
             }
+
             session.pending.queue.add(traffic, cost, to);
             let fits = session.pending.bytes() <= limit;
             if !fits {
@@ -146,10 +149,12 @@ impl Chat {
             }
             fits
         });
+
         if !ids.is_empty() {
             self.sessions.traffic.add(cost, to);
             self.output_translated(node, ids, item, cost);
         }
+
         for id in over {
             self.cut_off(node, id);
         }

@@ -51,6 +51,7 @@ fn shown_as(context: &RequestContext<'_>, name: &str) -> Result<Option<AccountId
     let state = context.state();
     let mut users = state.with_name(name);
     users.retain(|user| !state.hides_user(context.account(), *user));
+
     match users[..] {
         _ if context.account_named(name).is_ok() => Ok(None),
         [] => Ok(None),
@@ -85,6 +86,7 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
             text!("search-needs-word", "enter a word to search for; punctuation is ignored"),
         ));
     }
+
     let mut authors = Vec::new();
     let mut author_name = None;
     match search.from.as_deref().map(|name| name.trim_start_matches('@')) {
@@ -103,12 +105,14 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
             Some(Authors::Former(_)) => author_name = Some(fold(name)),
         },
     }
+
     authors.extend(
         authors
             .iter()
             .flat_map(|author| context.state().identities_of(*author))
             .collect::<Vec<_>>(),
     );
+
     let account = context.account();
     let mut candidates: BTreeSet<RoomId> = match &search.within {
         Some(Target::Room(name)) => [context.authorize_named(name, Permission::Read)?].into(),
@@ -124,9 +128,11 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
             visible_conversations(context.chat, account)
         }
     };
+
     if let Some(room) = candidates.first().copied().filter(|_| search.within.is_some()) {
         candidates.extend(readable_history(context, room).into_iter().map(Readable::room));
     }
+
     let rooms = searched(context.only_readable(candidates));
     if let Some(nick) = search.from.as_deref().filter(|nick| nick.ends_with(webhooks::NAME_SUFFIX))
     {
@@ -138,6 +144,7 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
         // An account without messages, because no authors would mean all.
         authors.push(AccountId::of_webhook(0));
     }
+
     let until = search.until_ms.map_or(Key::MAX, first_key_at);
     let query = Arc::new(SearchQuery {
         pattern,
@@ -149,6 +156,7 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
         within: Arc::clone(context.node.broadcast.durable()),
         lost: context.chat.withheld.lost().clone(),
     });
+
     let purpose = ReadPurpose::Search(Box::new(PendingSearch {
         request: context.request,
         raw_request: context.raw_request.clone(),
@@ -204,6 +212,7 @@ impl PendingSearch {
             // Dropping that room's hits is not enough, because `next` would still reveal them.
             return chat.sessions.requeue_front(session, self.raw_request);
         }
+
         let is_complete = self.was_complete && !found.is_cut && chat.is_complete(node, now);
         let mut results =
             SearchResultsFields { id: self.id, hits: Vec::new(), next: found.next, is_complete }
@@ -218,6 +227,7 @@ impl PendingSearch {
             }
             results.hits.push(hit);
         }
+
         let entries: Vec<Line> = results.hits.iter().map(|hit| hit.line.clone()).collect();
         chat.cover_with_token(node, session, &entries);
         chat.answer(node, session, results.to_item());
@@ -232,6 +242,7 @@ impl PendingSearch {
         {
             return None;
         }
+
         let matches = self.query.pattern.find(event.searchable_text()?)?;
         let room_name = chat.state.name(event.room).map(str::to_owned);
         Some(SearchHit::new(entry, room_name, matches))

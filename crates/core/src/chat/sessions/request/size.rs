@@ -37,6 +37,7 @@ pub(crate) fn too_long(request: &Request) -> Option<Text> {
             max
         ))
     });
+
     let has_message = || with_texts(request, |texts| texts.iter().any(|t| t.max == TEXT_BYTES_MAX));
     let has_list = || feature(request).is_some_and(|handler| handler.has_bounded_list());
     text.or_else(|| match request {

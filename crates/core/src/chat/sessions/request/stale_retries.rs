@@ -44,6 +44,7 @@ impl RequestContext<'_> {
     fn is_superseded(&self, register: &RegisterKey) -> bool {
         let session = self.chat.sessions.all.get(&self.id);
         let welcomed_ms = session.map_or(0, |session| session.causal.welcomed_ms);
+
         // 0 means an old client, or an ID without a time.
         let requested_ms = self.mid.map_or(0, Mid::unix_ms);
         let changed_ms = self.state().winner(register).map_or(0, |key| key.hlc.ms());

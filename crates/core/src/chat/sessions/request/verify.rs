@@ -82,6 +82,7 @@ impl Verifying {
             || batch.compact.is_some()
             || committed.annotated.values().any(|state| state.is_deleted);
         counting.changed |= removes && committed.sums.iter().any(|(of, _)| *of == counting.room);
+
         let room = counting.room;
         let entries = batch.entries.iter().zip(&committed.outcomes);
         for (entry, outcome) in entries.filter(|(entry, _)| entry.event.room == room) {
@@ -108,6 +109,7 @@ impl Verifying {
             counting.read(at.after);
             return (piece.next, Ok(piece.damage));
         }
+
         let before = self.counting.take();
         if let (Some(mut counting), Some(miscount)) = (before, piece.mismatch) {
             counting.read(miscount.last);
@@ -121,9 +123,11 @@ impl Verifying {
                     Ok(None),
                 );
             }
+
             self.begin(piece.next.as_ref());
             return (piece.next, Err(miscount));
         }
+
         self.begin(piece.next.as_ref());
         (piece.next, Ok(piece.damage))
     }
@@ -187,6 +191,7 @@ impl Chat {
             self.refuse_at_once(node, id, busy(request, reason, 1000));
             return;
         }
+
         let within = node.broadcast.durable().clone();
         let rooms: Arc<[RoomId]> = self.state.sums().map(|(room, _)| room).collect();
         let Some(at) = scrub::start(&within, &rooms) else {
@@ -194,6 +199,7 @@ impl Chat {
             self.deliver_answer(node, vec![id], Item::Verified(verified));
             return;
         };
+
         let token = self.sessions.read_token();
         let mut task = Verifying {
             session: id,
@@ -207,6 +213,7 @@ impl Chat {
             events: 0,
             reported_at: now.time,
         };
+
         task.begin(Some(&at));
         self.sessions.reads.verifying = Some(task);
         self.read_piece(node, at);
@@ -231,9 +238,11 @@ impl Chat {
         else {
             return false;
         };
+
         let session = task.session;
         let request = task.request;
         let gone = !self.sessions.all.contains_key(&session);
+
         let piece = match rows {
             Rows::Scrubbed(piece) => {
                 let mut piece = piece.clone();
@@ -250,6 +259,7 @@ impl Chat {
             },
         };
         task.events = task.events.saturating_add(piece.events);
+
         let events = task.events;
         let (next, found) = task.take(piece);
         let next = next.or_else(|| task.next_file(&node.broadcast.files));
@@ -263,6 +273,7 @@ impl Chat {
             self.sessions.reads.verifying = None; // nobody waits for it any more
             return true;
         }
+
         if let (Some(at), None) = (next, &damage) {
             let reported_at =
                 self.sessions.reads.verifying.as_mut().map(|task| &mut task.reported_at);
@@ -274,6 +285,7 @@ impl Chat {
             self.read_piece(node, at);
             return true;
         }
+
         self.sessions.reads.verifying = None;
         let reported = damage.as_deref().map(|error| self.redact_damage(error)).or(file_damage);
         let verified = Verified { request, events, done: true, damage: reported };

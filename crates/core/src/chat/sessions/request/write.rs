@@ -112,6 +112,7 @@ impl Chat {
         let Author { account, mid, seen } = author;
         let name = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
         Self::check_writable(node, RequestId(0))?;
+
         let register = RegisterKey::Feature(change.feature, room, change.about);
         let change = Change { nick: self.nick_of(account), ..change };
         let mut record = describe_change(&self.state, account, room, &change);
@@ -121,6 +122,7 @@ impl Chat {
         if let Some(record) = record {
             record.write(&self.state, node, now, mid, seen);
         }
+
         let identity = Identity { room, account, mid: name };
         let body = EncodedBody(Change::KIND, change.encode());
         let key = node
@@ -146,6 +148,7 @@ impl Chat {
         if let Ok(seen) = self.min_timestamp(node, now, seen, register) {
             return node.append_kind(now, seen, about, (kind, bytes));
         }
+
         let key = node.append_kind(now, seen, about, (kind, bytes.clone()))?;
         let winner = self.state.winner(&register).unwrap_or(key);
         node.append_override(now, winner.hlc, identity, EncodedBody(kind, bytes));
@@ -169,6 +172,7 @@ impl Chat {
             );
             return Err((ErrorReason::ClockSkew, reason));
         }
+
         // The clock does not follow a timestamp too far ahead, which must not mask the one within
         // reach.
         let seen = if node.clock.is_within_skew(now, seen) { seen } else { Hlc::default() };

@@ -110,6 +110,7 @@ impl Chat {
         {
             return Ok(());
         }
+
         let authorized = self.check_access(
             node.clock.client_time_ms(now),
             self.sessions.account(id),

@@ -44,9 +44,11 @@ impl Chat {
         if !self.is_free(room) || room.is_conversation() {
             return Ok(());
         }
+
         self.state.check_unreserved(self.sessions.account(id), name, naming)?;
         check_not_of_conversation(&node.config.token_key, name)?;
         self.check_name(node, now, name)?;
+
         let limits = &node.config.limits;
         let existing = self.state.existing_count() + self.sessions.uncommitted.creating.len();
         if existing >= limits.rooms
@@ -61,6 +63,7 @@ impl Chat {
             );
             return Err((ErrorReason::Full, reason));
         }
+
         let now_ms = node.clock.client_time_ms(now);
         let mut founded = 0;
         let mut deleted = 0;
@@ -71,10 +74,12 @@ impl Chat {
                 deleted_ms => deleted += usize::from(now_ms.saturating_sub(deleted_ms) < RECENT_MS),
             }
         }
+
         let deleted_max = limits.rooms_founded.saturating_mul(TOMBSTONES_FACTOR);
         if deleted >= deleted_max.max(1) {
             return Err(too_many_changes(deleted_max));
         }
+
         if founded >= limits.rooms_founded {
             let reason = text!(
                 "limit-own-rooms",
@@ -101,6 +106,7 @@ impl Chat {
         if !self.is_free(room) {
             return Ok(());
         }
+
         let body = creation(room, name);
         let write = RegisterWrite { register: RegisterKey::Room(room), room, mid };
         self.write(node, now, id, write, &body)?;

@@ -56,6 +56,7 @@ impl Chat {
                 Reach::Chat => true,
             })
             .collect();
+
         for account in affected {
             let conversations =
                 self.state.memberships(account).filter(|room| is_group_direct(&self.state, *room));
@@ -79,11 +80,13 @@ impl Chat {
             if reach != Reach::Chat && reach != Reach::Room(room) {
                 continue;
             }
+
             let moderators = self.state.members(room).filter(|user| {
                 self.state.rank(room, *user) > Rank::Member
                     && receives(&self.state, now_ms, *user, false, report.route)
             });
             sessions.extend(moderators.flat_map(|user| self.sessions.followers_of(user)));
+
             if reach == Reach::Chat {
                 let administrators = self.state.administrators().filter(|user| {
                     receives(
@@ -96,10 +99,12 @@ impl Chat {
                 });
                 sessions.extend(administrators.flat_map(|user| self.sessions.followers_of(user)));
             }
+
             let followers = self.sessions.followers_of(report.reporter);
             if followers.is_empty() {
                 continue;
             }
+
             let sees_change = match reach {
                 Reach::Room(_) => self.state.is_member(room, report.reporter),
                 Reach::Chat => !self.state.is_external(report.reporter),
@@ -108,6 +113,7 @@ impl Chat {
                 sessions.extend(followers);
             }
         }
+
         if !sessions.is_empty() {
             self.send_update(
                 node,

@@ -147,20 +147,24 @@ impl Chat {
         {
             return;
         }
+
         let is_expected = self.needs_no_alias(room, name);
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
         let RoomAddressing::Names(names) = &mut session.client.addressing else { return };
         if session.rooms.contains_key(&room) {
             return;
         }
+
         if names.len() >= ALIASES_MAX {
             names.retain(|room, _| session.rooms.contains_key(room));
         }
+
         if is_expected {
             names.remove(&room);
         } else {
             names.insert(room, (RoomId::public(name), name.to_owned()));
         }
+
         if names.is_empty() {
             self.sessions.index.with_aliases.remove(&id);
         } else {
@@ -178,6 +182,7 @@ impl Chat {
         {
             return;
         }
+
         let is_other = |open: &&RoomId| {
             (**open == room) != (session.client.addressing.id(**open) == legacy_id)
         };
@@ -206,6 +211,7 @@ impl Chat {
             node.emit(Output::Deliver { sessions: ids, item: Arc::new(item), cost });
             return;
         }
+
         let (apart, alike): (Vec<SessionId>, Vec<SessionId>) = ids
             .into_iter()
             .partition(|id| is_list || self.sessions.index.with_aliases.contains(id));
@@ -216,6 +222,7 @@ impl Chat {
             }
             node.emit(Output::Deliver { sessions: vec![id], item: Arc::new(item), cost });
         }
+
         if !alike.is_empty() {
             node.emit(Output::Deliver { sessions: alike, item: Arc::new(item), cost });
         }

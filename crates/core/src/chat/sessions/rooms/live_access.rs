@@ -27,6 +27,7 @@ impl LiveAccess<'_> {
         let uncommitted =
             self.uncommitted.kicking.get(&(room, account)).map(|kick| kick.removal.clone());
         access::check_permission(self.state, now_ms, account, room, uncommitted, permission)?;
+
         let is_participating = matches!(
             permission,
             Permission::Join

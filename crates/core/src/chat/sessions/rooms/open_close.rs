@@ -74,6 +74,7 @@ impl Chat {
             is_gateway && (is_group_direct(&self.state, room) || is_archived(&self.state, room))
         };
         let is_new = !session.rooms.contains_key(&room);
+
         // A gateway hears of a room when its user becomes a member, which they already are here.
         let needs_announcing = is_new && is_gateway && is_group_direct(&self.state, room);
         let counted = session.rooms.keys().filter(|open| !is_exempt(**open)).count();
@@ -85,6 +86,7 @@ impl Chat {
             );
             return Err((ErrorReason::Full, reason));
         }
+
         let account = session.account;
         let now_ms = node.clock.client_time_ms(now);
         let joinable = match open.mode {
@@ -97,14 +99,17 @@ impl Chat {
                 None
             }
         };
+
         if needs_announcing {
             GatewayContext::new(self, node, now).enter_room(id, room);
         }
+
         if let Some(permit) = joinable {
             if !self.state.is_member(room, account) {
                 Self::check_writable(node, open.request)?;
                 self.join(node, now, id, permit, name, mid)?;
             }
+
             // The membership must be on the disk before the room is shown as open.
             let own = node.own_log();
             let durable = node.broadcast.durable().upto(own);
@@ -115,6 +120,7 @@ impl Chat {
                 return Ok(());
             }
         }
+
         let position = self.sessions.recent.entries.end();
         let limit = open.last.min(PAGE_LINES_MAX) as usize;
         if limit == 0 {
@@ -128,6 +134,7 @@ impl Chat {
             );
             return Ok(());
         }
+
         let within = node.broadcast.durable().clone();
         let query = Query::Page { room, before: Key::MAX, limit, within };
         self.sessions.read(
@@ -190,8 +197,10 @@ impl Chat {
             self.sessions.requeue_front(id, open.into());
             return;
         };
+
         let cutoff = self.state.cutoff_ms(room);
         entries.retain(|entry| !entry.event.is_update() && is_retained(&entry.event, cutoff));
+
         // The user may have been removed during the read.
         let (_, name) = id_and_name(&open.room);
         let now_ms = node.clock.client_time_ms(now);
@@ -203,6 +212,7 @@ impl Chat {
             }
         };
         self.open_under(node, id, room, name);
+
         let since = node.clock.last();
         let opened = self.opened_room(id, room, name, since);
         let newest = entries.last().map_or(Key::MIN, Line::key);
@@ -213,6 +223,7 @@ impl Chat {
         let unreachable = node.unreachable();
         let name = opened.name.clone();
         let shown = entries.clone();
+
         let item = RoomOpened {
             request: open.request,
             room: opened,
@@ -246,6 +257,7 @@ impl Chat {
             GatewayContext::new(self, node, now).announce_closed(room, account);
             return Ok(true);
         }
+
         super::resign::before_leave(self, node, now, id, room)?;
         if self.state.is_visitor(account) {
             GatewayContext::new(self, node, now).leave_as_visitor(id, room, reason)?;
@@ -268,6 +280,7 @@ impl Chat {
         let (room, name) = self.resolve_room(node, id, &close.room)?;
         let account = self.sessions.account(id);
         let open = self.sessions.all.get(&id).is_some_and(|s| s.rooms.contains_key(&room));
+
         // This may be a retry after a failover.
         let left = matches!(self.state.membership(room, account), Some((_, Membership::Left)));
         let leaves =
@@ -275,6 +288,7 @@ impl Chat {
         if !leaves && !open && !left {
             return Err((ErrorReason::NotIn, text!("not-in-room", "you are not in {name}", name)));
         }
+
         self.leave_room(id, room, None);
         self.answer(node, id, Item::Done(Plain { request: close.request }));
         Ok(())
@@ -297,6 +311,7 @@ fn with_recent<'a>(
         if let Some(from) = cached.from {
             entries.retain(|entry| entry.key() != from);
         }
+
         let key = cached.entry.key();
         if oldest.is_none_or(|oldest| oldest < key)
             && let Err(position) = entries.binary_search_by_key(&key, Line::key)
@@ -304,9 +319,11 @@ fn with_recent<'a>(
             entries.insert(position, cached.entry.clone());
         }
     }
+
     if entries.len() < read {
         return None;
     }
+
     let over = entries.len().saturating_sub(limit);
     entries.drain(..over);
     Some(entries)

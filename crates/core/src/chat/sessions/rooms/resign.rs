@@ -33,12 +33,14 @@ pub(super) fn before_leave(
     {
         return Ok(());
     }
+
     let set_role = |chat: &mut Chat, node: &mut Node, account, role| {
         let nick = chat.nick_of(leaver);
         let account_nick = chat.nick_of(account);
         let write = RegisterWrite { register: RegisterKey::Role(room, account), room, mid: None };
         chat.write(node, now, id, write, &Body::Role(Role { nick, account, account_nick, role }))
     };
+
     let now_ms = node.clock.client_time_ms(now);
     if rank == Rank::Founder
         && let Some(heir) =

@@ -103,6 +103,7 @@ impl Chat {
             return Ok(room);
         }
         validate_room(name).map_err(|error| (ErrorReason::Invalid, error))?;
+
         // The ID that the name would get tells how many rooms have had it.
         if self.state.is_external(account) {
             return Ok(NO_ROOM);
@@ -129,6 +130,7 @@ impl Chat {
                 if self.was_accepted(Identity { room, account, mid }) {
                     return Ok(room); // an accepted message stays accepted
                 }
+
                 let was_in = self.state.membership(room, account).is_some();
                 if was_in && self.state.is_deleted(room) {
                     let reason = text!(
@@ -140,6 +142,7 @@ impl Chat {
                 Err(unknown)
             });
         }
+
         let found = self.id_for_name(node, id, name)?;
         let Some(room) = self.resolve_by_send_time(node, id, mid, found, name) else {
             let reason = text!(
@@ -148,6 +151,7 @@ impl Chat {
             );
             return Err((ErrorReason::Expired, reason));
         };
+
         self.record_alias(id, room, name);
         Ok(room)
     }
@@ -173,17 +177,21 @@ impl Chat {
         if let Some((room, _)) = rooms.iter().find(is_known) {
             return Some(*room);
         }
+
         let mut ms = mid.unix_ms();
         let skew = node.config.timing.max_skew_ms;
+
         // Names change at timestamps, which run ahead of the time after a fast clock's return.
         if ms.saturating_add(skew) >= session.causal.welcomed_ms && node.are_timestamps_ahead() {
             ms = node.clock.last().ms();
         }
+
         let meant_at = |ms| self.state.resolve_historic_for(session.account, name, ms);
         let meant = meant_at(ms);
         if meant == NameResolution::Deleted && !bug!(DeadNameReturns) {
             return None;
         }
+
         // With clock skew it could be the name's previous or next room, so prefer the one that the
         // session has open. For a client that does not follow renames, this also applies later.
         let [early, late] = [ms.saturating_sub(skew), ms.saturating_add(skew)];
@@ -261,6 +269,7 @@ impl Chat {
         if free_at < now {
             return Ok(());
         }
+
         let seconds = (free_at - now) / 1000 + 1;
         let reason = text!(
             "room-just-deleted",

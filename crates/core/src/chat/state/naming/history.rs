@@ -48,6 +48,7 @@ impl ReplicatedState {
             ClaimState::Deleted(at, upto_ms) => at.hlc.ms() <= at_ms && at_ms <= upto_ms,
             ClaimState::Current | ClaimState::Former => false,
         };
+
         let room = match self.resolve_at(name, at_ms) {
             None if claims.iter().any(went_with) => return NameResolution::Deleted,
             None => {

@@ -48,6 +48,7 @@ impl ReplicatedState {
         if private.is_empty() || bug!(PrivateNameFree) {
             return Ok(());
         }
+
         // The cluster's owner deletes an abandoned room in order to get its name back.
         let deleted = |room| self.author(registers::room_deletion(room)) == Some(account);
         let may_reuse = |claim: &Claim| self.is_insider(claim.room, account) || deleted(claim.room);
@@ -83,6 +84,7 @@ impl ReplicatedState {
             "{name} is ambiguous: a private room you have been in has or had that name",
             name
         );
+
         for room in [private, found] {
             let is_visible = RoomRules::of(self, room).door == Door::Open || may_see(room);
             let Some(current) = self.name(room).filter(|_| is_visible) else { continue };
@@ -124,6 +126,7 @@ impl ReplicatedState {
         if self.is_member(found, account) && !found.is_group() {
             return None;
         }
+
         let taken = self.claim(found, &fold(name), NOW)?;
         let renamed_by = self.author(registers::room_name(found, name_subkey(name)));
         let named_by = renamed_by.or_else(|| self.creator(found))?;

@@ -91,6 +91,7 @@ impl AuditEntry {
         let Some(action) = AuditAction::from_code(&self.action) else {
             return format!("{actor}: {} {target} {room}", self.action).trim_end().into();
         };
+
         // The owner is not told the rest of what happened in other users' private rooms.
         let target =
             if target.is_empty() { text!("audit-someone", "someone") } else { target.into() };

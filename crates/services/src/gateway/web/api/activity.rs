@@ -83,6 +83,7 @@ pub(super) async fn list(
         Filter::Threads => ActivityFilter::Threads,
         Filter::Saved => ActivityFilter::Saved,
     };
+
     let before = query.before.map(|Position(key)| key);
     let page = call.query(ListActivity::new(0, filter, before, limit(query.limit))).await?;
     let items = page.items.iter().filter_map(|item| {

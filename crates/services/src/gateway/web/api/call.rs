@@ -210,6 +210,7 @@ impl Call {
             let RoomInfo { id, name, .. } = self.find_room(name).await?;
             return Ok(Conversation { id, target: Target::Room(by_id(id, &name)), name });
         }
+
         let found = self.request(|request| Who { request, room: name.to_owned() }.into()).await;
         let user = match found.map(|mut items| items.pop()) {
             Ok(Some(Item::Participants(mut list))) => list.people.pop(),
@@ -279,6 +280,7 @@ impl Call {
             let reason = "several messages have this ID; add the account ID of the one's author";
             return Err(ApiError::because(ErrorReason::Conflict, reason));
         }
+
         let reason = "there is no such message, or it was deleted";
         let found = messages.pop().and_then(|message| Some((message.identity()?, message)));
         found.ok_or_else(|| ApiError::not_found("no-such-message", reason))

@@ -61,6 +61,7 @@ impl LastEventId {
         if !id.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f' | b'.')) {
             return None;
         }
+
         let hex = |digits| u64::from_str_radix(digits, 16).ok();
         let mut fields = id.split('.');
         let (horizon, digest) = fields.next().filter(|field| field.len() == 28)?.split_at(12);

@@ -87,6 +87,7 @@ pub(super) async fn stream(
         id.to_str().ok().and_then(LastEventId::parse).ok_or_else(|| ApiError::invalid(reason))
     });
     let last = last.transpose()?;
+
     let (durable, running) =
         inspect(&gateway, |replica| (replica.durable().clone(), replica.running_logs())).await?;
     let (vector, is_exact) =
@@ -104,6 +105,7 @@ pub(super) async fn stream(
         ends_at: None,
         has_ended: false,
     };
+
     let greeting =
         if is_exact { stream.keep_alive() } else { stream.event("gap", &GapObject::default()) };
     stream.greeting = Some(greeting);
@@ -128,12 +130,14 @@ impl EventStream {
         if self.has_ended || self.greeting.is_some() {
             return self.greeting.take();
         }
+
         let keep_alive = Instant::now() + KEEP_ALIVE;
         loop {
             if self.ends_at.is_some_and(|end| end <= Instant::now()) {
                 self.has_ended = true;
                 return Some(self.keep_alive());
             }
+
             let until = self.ends_at.map_or(keep_alive, |end| end.min(keep_alive));
             let text = match timeout_at(until, self.session.next()).await {
                 Ok(Ok(item)) => self.on_item(item).await,
@@ -191,6 +195,7 @@ impl EventStream {
             return Ok(None);
         }
         let room = self.name(entry.event.room).await?;
+
         // Only what is sent advances the cursor, because a reply shares its ID with updates that aren't.
         if let Some(update) = entry.event.update() {
             let Some(change) = Change::of(update, room) else { return Ok(None) };
@@ -224,6 +229,7 @@ impl Output for EventStream {
             (json!(["erased"]), generator.subschema_for::<Erased>()),
             (json!(["end"]), generator.subschema_for::<ApiError>()),
         ];
+
         let events = data.map(|(names, schema)| {
             let data =
                 json!({"type": "string", "contentMediaType": "application/json", "contentSchema": schema});
@@ -244,6 +250,7 @@ impl Output for EventStream {
         let mut response = Response::new(StreamBody::new(frames).boxed_unsync());
         set_header(&mut response, CONTENT_TYPE, "text/event-stream; charset=utf-8");
         set_header(&mut response, CACHE_CONTROL, "no-store");
+
         // The next request may have to reach another server with the same name.
         set_header(&mut response, CONNECTION, "close");
         // nginx would otherwise hold events back.

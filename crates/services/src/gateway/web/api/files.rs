@@ -74,11 +74,13 @@ pub(super) async fn receive(
         ErrorReason::Full => ApiError::too_large(rejection.reason),
         _ => rejection.into(),
     })?;
+
     let permit = call.gateway.admit_file_request(call.from).await?;
     let mut spool = call.gateway.0.transfers.files().spool(size).await?;
     let mut file = FileBody::open(&call.head.headers, body).await?;
     let name = name.or(file.name.take());
     let name = name.ok_or_else(|| ApiError::invalid("the query needs the file's `name`"))?;
+
     loop {
         call.deadline.extend();
         let (piece, is_last) = file.next(PIECE_BYTES).await?;
@@ -88,9 +90,11 @@ pub(super) async fn receive(
         }
         spool.append(piece).await?;
     }
+
     let attachment = spool.attachment(&name);
     let text = attachment.text_with(caption);
     extras.file = Some(Box::new(attachment));
+
     // Once the message is posted, its file must follow even if the client has left.
     let posted = tokio::spawn(async move {
         let _permit = permit;
@@ -109,10 +113,12 @@ pub(super) async fn post(
     let mut sent = to.post(call, text, extras).await?;
     let message = Identity { room: sent.room, account: call.account(), mid: sent.mid };
     let status = store(call, message, spool).await;
+
     // With a key, a retry completes the file. Without one, it would post another message.
     if status.is_err() && to.key.is_none() {
         _ = call.feature(DeleteMessage::new(message)).await;
     }
+
     let status = status?;
     sent.replicas = sent.replicas.min(status.replicas);
     if status.state != FileState::Replicated {
@@ -132,6 +138,7 @@ async fn store(
     if transfer.attachment().hash != spool.hash() {
         return Err(reused_key());
     }
+
     for part in transfer.status().await?.missing {
         transfer.write(part, spool.read(part).await?).await?;
         call.deadline.extend();

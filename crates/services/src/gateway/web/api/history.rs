@@ -85,6 +85,7 @@ pub(super) async fn page(mut call: Call, query: PageQuery, (): ()) -> Result<Jso
 
         return Ok(Json(Page::new(&call, &conversation, &page, page.lines.first())));
     };
+
     let selection = if skip_thread_only {
         Selection::RoomAfter { key, limit }
     } else {
@@ -162,11 +163,13 @@ pub(super) async fn search(
     if let Some(room) = &query.room {
         search.within = Some(call.find_conversation(room).await?.target);
     }
+
     search.from = query.from.map(|Text(nick)| nick);
     search.since_ms = query.since_ms.map(|Number(ms)| ms);
     search.until_ms = query.until_ms.map(|Number(ms)| ms);
     search.before = query.before.map(|Position(key)| key);
     search.limit = limit(query.limit);
+
     let items = match call.feature(search).await {
         // The query has no words, so nothing matches it.
         Err(rejection) if rejection.cause == ErrorReason::Invalid => {

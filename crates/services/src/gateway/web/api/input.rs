@@ -143,6 +143,7 @@ impl<T: DeserializeOwned + JsonSchema + Send + 'static> Input for Json<T> {
             let reason = "send the body as JSON, with `Content-Type: application/json`";
             return Err(ApiError::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "not-json", reason));
         }
+
         let bytes = body.read_all(JSON_BYTES_MAX).await?;
         // A struct would also accept an array of its fields.
         let object = serde_json::from_slice::<Map<String, Value>>(&bytes);

@@ -125,6 +125,7 @@ impl Destination {
             let mid = call.new_mid()?;
             sent = self.post_as(call, mid, text, extras).await;
         }
+
         match sent.map(|mut items| items.pop()) {
             Ok(Some(Item::Sent(sent))) => Ok(sent),
             Ok(_) => Err(ApiError::unexpected()),
@@ -155,6 +156,7 @@ impl Destination {
             message.layout = extras.layout.as_deref().cloned();
             return call.feature_as(mid, message).await;
         }
+
         let extras = extras.clone().of_kind(extras.kind.unwrap_or_default());
         let is_marked = extras.mark_for(&text).is_some();
         call.request(|request| {
@@ -225,6 +227,7 @@ pub(super) async fn forward(
         .ok_or_else(ApiError::unexpected)?;
     let text = forward_text(&forward.comment, &message_link::url(&address, original));
     check_text(&text).map_err(ApiError::invalid)?;
+
     let key = idempotency_key(&call)?;
     let conversation = call.find_conversation(&forward.to).await?;
     let to = Destination { conversation, reply: None, key, id: None };

@@ -54,6 +54,7 @@ impl FileBody {
         if !media_type.to_ascii_lowercase().starts_with("multipart/form-data") {
             return Ok(this);
         }
+
         this.delimiter =
             Some(format!("\r\n--{}", parameter(media_type, "boundary=").ok_or_else(malformed)?));
         this.fill(HEAD_BYTES_MAX).await?;

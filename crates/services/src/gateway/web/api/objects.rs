@@ -209,6 +209,7 @@ impl Message {
             }
             _ => return None,
         };
+
         let details = event.details();
         let recipient = |(account, nick): &(AccountId, String)| Recipient {
             nick: nick.clone(),
@@ -216,6 +217,7 @@ impl Message {
             acknowledged: details.is_acknowledged_by(*account),
             waiting: details.awaits_acknowledgement(*account),
         };
+
         let urgent_for = details.attention.urgent_for.iter().map(recipient).collect();
         let attention = details.attention;
         let reply = details.reply;
@@ -229,6 +231,7 @@ impl Message {
             name: file.name,
             r#type: file.media_type,
         });
+
         let content = event.content()?;
         Some(Self {
             call: content == Content::Call,
@@ -331,6 +334,7 @@ impl Change {
             added: None,
             reactions: None,
         };
+
         Some(match cause.action {
             MessageAction::Deleted => deletion,
             MessageAction::Edited => {

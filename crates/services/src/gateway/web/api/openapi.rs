@@ -30,12 +30,14 @@ fn document() -> Value {
         }
         errors.insert(status.as_str().to_owned(), response);
     }
+
     let mut paths = json!({});
     for route in ROUTES.iter() {
         let mut responses = (route.responses)(&mut outputs);
         for status in errors.keys() {
             responses[status] = json!({"$ref": format!("#/components/responses/{status}")});
         }
+
         let mut operation = json!({
             "operationId": route.id,
             "summary": route.summary,
@@ -47,11 +49,13 @@ fn document() -> Value {
         }
         paths[route.path][route.method.as_str().to_ascii_lowercase()] = operation;
     }
+
     let mut schemas = inputs.take_definitions(true);
     for (name, schema) in outputs.take_definitions(true) {
         debug_assert!(!schemas.contains_key(&name), "a request and a response are called {name}");
         schemas.insert(name, schema);
     }
+
     let token =
         json!({"type": "http", "scheme": "bearer", "description": "From `chatty token create`."});
     json!({
@@ -76,6 +80,7 @@ fn parameters(route: &Route, generator: &mut SchemaGenerator) -> Vec<Value> {
             "name": name, "in": "path", "required": true, "description": description, "schema": schema,
         }));
     }
+
     let query = (route.query)(generator).to_value();
     for (name, schema) in query["properties"].as_object().into_iter().flatten() {
         let mut schema = schema.clone();
@@ -83,6 +88,7 @@ fn parameters(route: &Route, generator: &mut SchemaGenerator) -> Vec<Value> {
         if let Some(kind) = schema["type"].get(0).cloned() {
             schema["type"] = kind;
         }
+
         let description = schema.as_object_mut().and_then(|schema| schema.remove("description"));
         let is_required =
             query["required"].as_array().is_some_and(|all| all.contains(&json!(name)));
@@ -90,6 +96,7 @@ fn parameters(route: &Route, generator: &mut SchemaGenerator) -> Vec<Value> {
             "name": name, "in": "query", "required": is_required, "description": description, "schema": schema,
         }));
     }
+
     all.extend(route.header.map(|header| {
         let schema = json!({"type": "string", "pattern": header.pattern});
         json!({"name": header.name, "in": "header", "description": header.description, "schema": schema})

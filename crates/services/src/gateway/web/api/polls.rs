@@ -51,6 +51,7 @@ impl Poll {
                 .map(|(_, nick)| nick.clone())
                 .collect(),
         };
+
         let options = poll.options.iter().enumerate().map(option).collect();
         Some(Self {
             question: poll.question.into(),

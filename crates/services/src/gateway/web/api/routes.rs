@@ -15,6 +15,7 @@ pub(super) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
     const REACTION: &str = "/rooms/{room}/messages/{mid}/reactions/{emoji}";
     const REMINDER: &str = "/rooms/{room}/messages/{mid}/reminder";
     const VOTES: &str = "/rooms/{room}/messages/{mid}/votes";
+
     vec![
         Route::new(Method::GET, "/me", rooms::me).named("getMe", "Get the token's account"),
         Route::new(Method::PATCH, "/me/profile", users::update)

@@ -123,6 +123,7 @@ pub(super) async fn respond(
     let host = head.headers.get(HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
     let origin = format!("{}://{host}", if is_secure { "https" } else { "http" });
     let client = Client { gateway: gateway.clone(), token: String::new(), origin, from, deadline };
+
     let route = head.uri.path().strip_prefix(PREFIX).unwrap_or_default().to_owned();
     let outcome = match route.split_once('/') {
         Some((links::FOLDER, sealed)) => {
@@ -143,6 +144,7 @@ pub(super) async fn respond(
         }
         _ => call_method(client, &route, &head, body).await,
     };
+
     let mut response = outcome.map_or_else(SlackError::into_response, |mut value| {
         value["ok"] = true.into();
         json_response(&value)
@@ -155,6 +157,7 @@ async fn call_method(mut client: Client, method: &str, head: &Parts, body: Reque
     if method == "api.test" {
         return Ok(json!({}));
     }
+
     let arguments = Arguments::read(head, body).await;
     let header =
         head.headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()?.split_once(' '));
@@ -167,6 +170,7 @@ async fn call_method(mut client: Client, method: &str, head: &Parts, body: Reque
                 .unwrap_or_else(|| SlackError::new("not_authed", "send a token")));
         }
     };
+
     let mut call = client.open().await?;
     let until = Instant::now() + PATIENCE;
     let outcome = match arguments {

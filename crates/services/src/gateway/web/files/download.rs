@@ -63,6 +63,7 @@ impl Download {
             (Content::Thumbnail, Some(thumbnail)) => (thumbnail.size.into(), thumbnail.hash),
             (Content::Thumbnail, None) => return Err(invalid("the file has no thumbnail")),
         };
+
         let tag = format!("\"{}\"", hex::encode(&hash));
         let mut response = match select(&request.headers, &tag, size) {
             Selection::NotModified => streamed(empty(StatusCode::NOT_MODIFIED)),
@@ -82,6 +83,7 @@ impl Download {
         };
         insert(&mut response, ETAG, tag);
         set_header(&mut response, ACCEPT_RANGES, "bytes");
+
         // The browser keeps a copy but asks before each use, so access is checked every time.
         set_header(&mut response, CACHE_CONTROL, "private, no-cache");
         Ok(response)
@@ -98,6 +100,7 @@ impl Download {
         let is_inline = media_type.is_some() && !has_flag(request, "download");
         let disposition = content_disposition(is_inline, &self.transfer.attachment().name);
         let len = range.end - range.start;
+
         let mut response = if request.method == Method::HEAD || range.is_empty() {
             streamed(empty(StatusCode::OK))
         } else {
@@ -118,6 +121,7 @@ impl Download {
         if parts.start() == parts.end() {
             return Ok(());
         }
+
         let status = self.transfer.status().await?;
         match status.missing.iter().find(|part| parts.contains(part)) {
             Some(part) if status.state == FileState::Incomplete => self.read(*part).await.map(drop),
@@ -132,6 +136,7 @@ impl Download {
                 if range.is_empty() {
                     return io::Result::Ok(None);
                 }
+
                 let part = match first {
                     Some(part) => Ok(part),
                     None => this.read(this.part_at(range.start)).await,

@@ -25,6 +25,7 @@ pub(super) fn select(headers: &HeaderMap, tag: &str, size: u64) -> Selection {
     if cached.any(|cached| cached == "*" || cached.trim_start_matches("W/") == tag) {
         return Selection::NotModified;
     }
+
     let is_same_file = headers.get(IF_RANGE).is_none_or(|expected| expected == tag);
     let range = headers.get(RANGE).filter(|_| is_same_file).and_then(|value| value.to_str().ok());
     match range.and_then(|range| parse_range(range, size)) {

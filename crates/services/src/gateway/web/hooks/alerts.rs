@@ -36,6 +36,7 @@ pub(super) fn reports(body: &[u8], request_key: &[u8]) -> Result<Vec<Report>, Ho
     if let Some(position) = alerts.iter().position(|alert| !alert.is_object()) {
         return Err(invalid(format!("alerts[{position}] is not an object; nothing was posted")));
     }
+
     // Of several reports of one alert, the last counts.
     let mut reports: Vec<Report> = Vec::new();
     let mut positions = BTreeMap::new();
@@ -49,10 +50,12 @@ pub(super) fn reports(body: &[u8], request_key: &[u8]) -> Result<Vec<Report>, Ho
             }
         }
     }
+
     reports.extend(left_out(&payload));
     if reports.is_empty() {
         return Err(invalid(r#""alerts" must be a list with at least one alert"#));
     }
+
     // If the rate limit stops the request, those that page have been stored.
     reports.sort_by_key(Report::is_resolved);
     Ok(reports)
@@ -140,6 +143,7 @@ fn labels(all: &Value, title: &str) -> Vec<Label> {
     let mut labels: Vec<_> = all.as_object().into_iter().flatten().map(label).collect();
     labels.retain(|label| label.name != "alertname" || label.value != title);
     labels.sort_by_key(|label| (label.name != "severity", label.name.clone()));
+
     let mut bytes = 0;
     labels.retain(|label| {
         bytes += label.bytes();
@@ -157,6 +161,7 @@ fn report(alert: &Value, payload: &Value) -> Report {
     let started_ms = time_ms(&alert["startsAt"]);
     let status = alert.get("status").unwrap_or(&payload["status"]);
     let resolved_ms = time_ms(&alert["endsAt"]).or(started_ms).unwrap_or(0);
+
     let fingerprint = match alert["fingerprint"].as_str().filter(|given| !given.is_empty()) {
         Some(given) => given.to_owned(),
         None => {
@@ -167,6 +172,7 @@ fn report(alert: &Value, payload: &Value) -> Report {
             )
         }
     };
+
     Report {
         fingerprint: hash(fingerprint.as_bytes()),
         started_ms,
@@ -198,9 +204,11 @@ fn other(payload: &Value, request_key: &[u8]) -> Result<Report, HookError> {
             r#"send Alertmanager's JSON, or an object such as {"text":"The site is down"}"#,
         ));
     }
+
     let slack_text = summary::plain(&chatty_archive::slack::payload_text(payload));
     let mut texts: Vec<_> = TEXT_KEYS.map(|key| string(&payload[key])).into_iter().collect();
     texts.insert(1, slack_text);
+
     let text = texts.join("\n");
     let mut all = text.lines().filter(|line| !one_line(line, usize::MAX).is_empty());
     let (title, description) = match all.next() {

@@ -39,6 +39,7 @@ pub(super) fn message(body: &[u8]) -> Result<Message, HookError> {
             r#"the payload needs "text", "blocks" or "attachments" with something to show"#;
         return Err(HookError::new(StatusCode::BAD_REQUEST, "no_text", reason));
     }
+
     // A sender can't be warned, so blocks that can't be stored are only shown as text.
     let layout =
         slack::message_layout(&payload, &Default::default(), text.len()).unwrap_or_default();
@@ -57,6 +58,7 @@ pub(super) fn parse(body: &str) -> Result<Value, HookError> {
         }),
         None => parse_json(body),
     };
+
     let expected = r#"send a JSON object such as {"text":"Hello"}"#;
     match parsed {
         Ok(payload) if payload.is_object() => Ok(payload),

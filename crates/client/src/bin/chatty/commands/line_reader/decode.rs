@@ -89,12 +89,14 @@ impl Utf16 {
             self.half = Some(byte);
             return;
         };
+
         let unit = (self.unit)([first, byte]);
         let high = self.high.take();
         if high.is_none() && (0xd800..0xdc00).contains(&unit) {
             self.high = Some(unit);
             return;
         }
+
         for decoded in char::decode_utf16(high.into_iter().chain([unit])) {
             match decoded {
                 // UTF-32 starts with the same BOM, and half of its units are zero.

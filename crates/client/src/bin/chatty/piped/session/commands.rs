@@ -109,6 +109,7 @@ impl Session {
         if let (Some(id), _) = id_and_name(&room) {
             self.conversations.left(id);
         }
+
         let chat = self.chat.clone();
         self.run(async move {
             // The lookup gives the name to print.
@@ -125,6 +126,7 @@ impl Session {
         if !is_open || self.chat.state().server.is_none() {
             return self.enter(name);
         }
+
         let chat = self.chat.clone();
         self.run(async move {
             let called = tokio::select! { biased;
@@ -162,6 +164,7 @@ impl Session {
             _ => None,
         };
         let Some(room) = self.target_room(named) else { return };
+
         match command {
             Command::Who(_) => self.lines(async move { queries::who(&chat, &room).await }),
             Command::Pins => self.lines(async move { queries::pins(&chat, &room).await }),
@@ -222,6 +225,7 @@ impl Session {
             Ok(Target::Room(room)) => Ok(Target::Room(self.conversations.qualified(&room))),
             other => other,
         };
+
         let conversation = match conversation {
             Ok(conversation) => conversation,
             Err(reason) if sends_message && is_ready => return self.reject_without_target(&reason),
@@ -229,6 +233,7 @@ impl Session {
             Err(reason) => return self.line(error(sanitize::one_line(&reason))),
         };
         let chat = self.chat.clone();
+
         // A message or a change is printed when it comes back from the server.
         self.run(async move {
             match command {
@@ -268,6 +273,7 @@ impl Session {
         if let Err(reason) = chatty_protocol::session::check_text(&text) {
             return self.reject(&reason);
         }
+
         self.last_id += 1;
         let id = self.last_id;
         let (room, nick) = match &mut target {
@@ -279,10 +285,12 @@ impl Session {
             Target::Nick(nick) => (None, Some(nick.as_str())),
             Target::Account(_) => (None, self.conversations.nick()),
         };
+
         let line = own_message(&self.chat.state().nick, nick, &text);
         self.line(line);
         self.unacknowledged.insert(id);
         self.echoes.expect(id, room, text.clone());
+
         // The receiver lives as long as the session.
         let _ = self.outgoing.send((id, target, text));
     }

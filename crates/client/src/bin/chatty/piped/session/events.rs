@@ -120,6 +120,7 @@ impl Session {
     fn on_message(&mut self, received: &Message) {
         self.remember(received.account, Some(received.key), &received.nick);
         let me = self.chat.state().account;
+
         // An outgoing direct message carries the recipient's current nickname.
         if let (Some(nick), Some(me), Some(other)) =
             (&received.to, me, self.conversations.account())
@@ -128,10 +129,12 @@ impl Session {
         {
             self.remember(other, Some(received.key), nick);
         }
+
         let room = received.to.is_none().then_some(received.room_id);
         if me == Some(received.account) && self.echoes.take_match(room, &received.text) {
             return;
         }
+
         let label = self.label_for(received);
         self.arrived(received.late, received.key, message(received, label));
     }
@@ -161,6 +164,7 @@ impl Session {
             self.early.insert(state.ticket, state.clone());
             return;
         };
+
         self.unacknowledged.remove(&id);
         if state.level == Level::Replicated {
             self.sent.remove(&state.ticket);

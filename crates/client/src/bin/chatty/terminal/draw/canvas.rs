@@ -59,12 +59,14 @@ impl<'a> Canvas<'a> {
                     end = at;
                     break;
                 }
+
                 self.cell(at, y, cluster, width, piece.style);
                 turns |= cluster.chars().any(is_right_to_left);
                 shown.push_str(cluster);
                 last = Some(at);
                 at += width;
             }
+
             if let Some(hit) = &piece.hit
                 && at > from
             {
@@ -77,6 +79,7 @@ impl<'a> Canvas<'a> {
                 self.drawn.hits.push((area, hit.clone()));
             }
         }
+
         if turns
             && let Some(last) = last
             && let Some(cell) = self.buffer.cell_mut((last, y))
@@ -135,6 +138,7 @@ impl<'a> Canvas<'a> {
                 }
             }
         }
+
         let apart = cluster.chars().map(|c| c.width().unwrap_or_default()).sum::<usize>();
         let apart = u16::try_from(apart).unwrap_or(u16::MAX);
         for reached in end..x.saturating_add(apart) {
@@ -154,6 +158,7 @@ impl<'a> Canvas<'a> {
         else {
             return false;
         };
+
         // The ID lets the terminal group the rows of one link.
         let number = stable_hash(link);
         let address = percent_encode(link);

@@ -121,12 +121,14 @@ impl ActivityPane {
                 .into_iter()
                 .collect::<Vec<_>>();
         };
+
         let at = self.sync(panel);
         let neighbour = |by: usize| {
             let now = FILTERS.iter().position(|(filter, _)| *filter == panel.filter);
             let (filter, _) = FILTERS[(now.unwrap_or_default() + by) % FILTERS.len()];
             vec![AttentionAction::OpenActivity(filter)]
         };
+
         match key {
             ActivityKey::Toggle => {
                 *self = Self::default();

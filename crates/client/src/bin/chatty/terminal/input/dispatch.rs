@@ -50,6 +50,7 @@ impl TerminalApp {
         let focus = self.focus_tracker.on_event(Instant::now(), &event);
         self.set_focus(focus);
         self.seeks_unread = false;
+
         if let Some(help) = &mut self.help {
             match help.on_event(&event) {
                 help::HelpOutcome::Handled => return Ok(RedrawUrgency::Now),
@@ -61,12 +62,14 @@ impl TerminalApp {
                 help::HelpOutcome::Forward => {}
             }
         }
+
         // A user lookup has finished since the last frame and changed the draft, so the user didn't
         // mean to send this text.
         let is_typing = !self.has_panel() && self.focus == Focus::Composer;
         if self.sync_draft() && is_typing && is_enter(&event) {
             return Ok(RedrawUrgency::Now);
         }
+
         self.sync_thread();
         let screen = self.snapshot(1);
         let focus = self.focus;
@@ -75,6 +78,7 @@ impl TerminalApp {
         if does.is_empty() && focus == self.focus {
             return Ok(RedrawUrgency::Tick);
         }
+
         for what in does {
             self.execute(what, &screen)?;
         }
@@ -93,6 +97,7 @@ impl TerminalApp {
             Sidebars::Shown if self.thread.is_some() => Open::Thread,
             Sidebars::Shown => Open::Nothing,
         };
+
         let context = KeyContext { list: &screen.conversations, open };
         let is_in_activity = open_panel(screen).is_some();
         match event {
@@ -233,6 +238,7 @@ impl TerminalApp {
         self.picker = None;
         self.search.is_open = false;
         self.focus = Focus::Composer;
+
         for action in self.activity.on_key(key, open_panel(screen)) {
             if matches!(action, AttentionAction::OpenItem(_)) {
                 self.selects_jump_target = false;
@@ -248,12 +254,14 @@ impl TerminalApp {
         if is_editing(screen) {
             return self.view.act(Action::Submit);
         }
+
         let help = Help::for_command(self.view.draft(), active_role(screen));
         let command = parse(self.view.draft());
         let transfer = match &command {
             ParsedInput::Message(command) => self.transfer(command, self.command_target),
             _ => None,
         };
+
         match command {
             // A refused command stays, so that the user can correct it.
             _ if transfer == Some(false) => return,
@@ -300,6 +308,7 @@ impl TerminalApp {
             self.sync_thread();
         }
         let before = self.snapshot(0).active.map(|active| active.id);
+
         // Without an open thread, this is an ordinary submit.
         self.view.act(Action::SubmitInThread);
         let screen = self.snapshot(1);
@@ -369,6 +378,7 @@ impl TerminalApp {
         if self.editor.text().is_empty() {
             return self.start_selection();
         }
+
         let last = self.completion.take();
         let view = &self.view;
         self.completion =

@@ -88,6 +88,7 @@ impl EmojiPicker {
                 |emoji: &String| self.reactions.iter().all(|reaction| reaction.emoji != *emoji);
             return used.chain(common.filter(|(emoji, _)| is_unused(emoji))).collect();
         }
+
         match lookup(&typed) {
             Some(emoji) if !typed.is_ascii() => vec![(emoji.to_owned(), emoji.to_owned())],
             _ => complete(&typed).iter().map(|found| named(found.emoji, found.name)).collect(),

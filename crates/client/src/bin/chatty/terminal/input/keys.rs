@@ -176,6 +176,7 @@ pub fn on_key(
     let key = latin(key);
     let was_prompted = std::mem::take(quit_prompt);
     let control = key.modifiers.contains(KeyModifiers::CONTROL);
+
     // In every state, or the `fg` that the user types next would end up here.
     if control && key.code == KeyCode::Char('z') {
         return vec![UiAction::Suspend];
@@ -183,10 +184,12 @@ pub fn on_key(
     if context.open == Open::Switcher {
         return vec![UiAction::Switcher(SwitcherKey::of(key))];
     }
+
     let alt = key.modifiers.contains(KeyModifiers::ALT);
     let shift = key.modifiers.contains(KeyModifiers::SHIFT);
     let is_empty = editor.text().is_empty();
     let is_composing = matches!(context.open, Open::Edit | Open::Reply);
+
     // Without mouse reporting, terminals send arrow keys for the wheel.
     let is_wheel = context.open == Open::SelectionMode && is_empty && !control;
     let what = match key.code {

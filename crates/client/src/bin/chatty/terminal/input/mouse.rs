@@ -30,6 +30,7 @@ pub fn on_mouse(event: MouseEvent, drawn: &FrameLayout, editor: &mut Editor) -> 
             UiAction::Scroll(scroll)
         }];
     }
+
     // A link lies within its entry, so the smallest target wins.
     let hits = drawn.hits.iter().filter(|(area, _)| within(area, event).is_some());
     let hit = hits.min_by_key(|(area, _)| u32::from(area.width) * u32::from(area.height));

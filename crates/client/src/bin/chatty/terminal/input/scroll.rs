@@ -21,6 +21,7 @@ impl TerminalApp {
         if is_up && self.cleared.take_if(|cleared| cleared.is_active(&screen)).is_some() {
             return; // The cleared messages are visible again.
         }
+
         self.reading.resume();
         let page = usize::from(self.drawn.timeline_rows).saturating_sub(OVERLAP).max(1);
         match scroll {
@@ -67,6 +68,7 @@ impl TerminalApp {
             self.seeks_unread = false;
             self.scroll_to_unread(entry);
         }
+
         if self.scroll_position.is_some_and(|position| self.entry(position.line).is_none()) {
             // If only the bottom entry was deleted, stay at the one above it.
             let mut above =
@@ -74,6 +76,7 @@ impl TerminalApp {
             self.scroll_position =
                 above.find(|position| self.entry(position.line).is_some()).copied();
         }
+
         self.continue_reading();
         self.follow_jump();
         match self.focus.entry() {
@@ -81,6 +84,7 @@ impl TerminalApp {
             _ => (self.focus, self.picker) = (Focus::Composer, None),
         }
         let screen = self.snapshot(entries);
+
         // Following the end of an old page would load and skip all the pages after it.
         if let Some(active) = screen.active.as_ref().filter(|active| active.has_unloaded_newer) {
             let last =
@@ -121,6 +125,7 @@ impl TerminalApp {
             self.cleared = None;
             return self.scroll_to_unread(target.entry);
         }
+
         let position = Some(ScrollPosition { line: target.entry, rows_below: 0 });
         self.scroll_position = position;
         self.cleared = None;
@@ -142,6 +147,7 @@ impl TerminalApp {
             self.scroll_position = at_bottom;
             drawn = self.draw_offscreen(at_bottom);
         }
+
         for _ in 0..REVEAL_STEPS_MAX {
             let step = match drawn.rows.iter().any(|position| position.line == id) {
                 true if drawn.highest == Some(id) && drawn.rows_above > 0 => drawn.rows_above,
@@ -151,9 +157,11 @@ impl TerminalApp {
             let Some(above) = drawn.rows.iter().rev().nth(step).or(drawn.rows.first()) else {
                 return;
             };
+
             self.scroll_position = Some(*above);
             drawn = self.draw_offscreen(self.scroll_position);
         }
+
         if drawn.highest != Some(id) {
             self.scroll_position = at_bottom;
         }
@@ -167,6 +175,7 @@ impl TerminalApp {
             return;
         }
         self.scroll_position = Some(first);
+
         // A step ends early at a tall entry, so it may take several.
         for _ in 0..REVEAL_STEPS_MAX {
             let drawn = self.draw_offscreen(self.scroll_position);
@@ -208,6 +217,7 @@ impl TerminalApp {
                 };
                 return;
             }
+
             if entries <= 1 {
                 // This entry or the next is taller than the screen, so move within it.
                 let (from, rows) = match now.rows_below {

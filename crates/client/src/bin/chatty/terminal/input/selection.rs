@@ -195,6 +195,7 @@ pub fn on_key(key: KeyEvent, selected: Selected<'_>, focus: Focus) -> Option<Sel
             _ => SelectionAction::Stay,
         });
     }
+
     let is_local = has_failed(entry) || matches!(entry.kind, EntryKind::Info | EntryKind::Error);
     let letter = match key.code {
         KeyCode::Up | KeyCode::BackTab => return Some(SelectionAction::Previous),
@@ -208,6 +209,7 @@ pub fn on_key(key: KeyEvent, selected: Selected<'_>, focus: Focus) -> Option<Sel
         KeyCode::Char(letter) if !is_local => latin_letter(letter),
         _ => return None,
     };
+
     let mut bound = MESSAGE_KEYS.iter().filter(|bound| bound.key == letter).peekable();
     bound.peek()?;
     Some(bound.find_map(|bound| (bound.action)(selected)).unwrap_or(SelectionAction::Stay))

@@ -189,6 +189,7 @@ impl Switcher {
             ConversationId::Room(_) => mark != "@",
             ConversationId::Person(_) => mark != "#",
         };
+
         let mut found = Vec::new();
         for entry in self.list.iter().filter(is_wanted) {
             let known = entry.name.to_lowercase();
@@ -198,6 +199,7 @@ impl Switcher {
                 found.push(((fit, entry.mentions == 0, entry.unread == 0, known), entry));
             }
         }
+
         found.sort_by(|(a, _), (b, _)| a.cmp(b));
         let is_joined = |room: &DirectoryRoom| {
             self.list.iter().any(|entry| entry.id == ConversationId::Room(room.id))
@@ -209,6 +211,7 @@ impl Switcher {
             .map(|(fit, room)| (fit, room.name.as_str()))
             .collect();
         unjoined.sort_unstable();
+
         let is_there = found.first().is_some_and(|((fit, ..), _)| *fit == MatchQuality::Exact)
             || unjoined.first().is_some_and(|(fit, _)| *fit == MatchQuality::Exact);
         let new = (!is_there && !name.is_empty()).then(|| match mark {
@@ -247,6 +250,7 @@ fn match_quality(name: &str, letters: &str) -> Option<MatchQuality> {
     if name.starts_with(letters) {
         return Some(MatchQuality::Prefix);
     }
+
     let begins_word = |(at, _): (usize, &str)| {
         name.get(..at).is_some_and(|before| !before.ends_with(char::is_alphanumeric))
     };
@@ -256,6 +260,7 @@ fn match_quality(name: &str, letters: &str) -> Option<MatchQuality> {
     if name.contains(letters) {
         return Some(MatchQuality::Contains);
     }
+
     let mut rest = name.chars();
     let mut wanted = letters.chars().filter(|c| !c.is_whitespace());
     wanted.all(|letter| rest.any(|c| c == letter)).then_some(MatchQuality::Subsequence)

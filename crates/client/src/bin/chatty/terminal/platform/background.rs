@@ -53,10 +53,12 @@ impl ResponseFilter {
             }
             _ => return self.release(event),
         }
+
         let is_answer = self.text.starts_with(RESPONSE_PREFIX) && self.text.len() <= RESPONSE_MAX;
         if !is_answer && !RESPONSE_PREFIX.starts_with(&self.text) {
             return self.release(event);
         }
+
         self.held.push(event);
         FilteredInput::Events(vec![])
     }
@@ -81,6 +83,7 @@ impl ResponseToken {
         let Event::Key(KeyEvent { code: KeyCode::Char(c), modifiers, .. }) = event else {
             return None;
         };
+
         let alt = KeyModifiers::ALT;
         let control = KeyModifiers::CONTROL;
         match c {
@@ -103,6 +106,7 @@ fn parse_background(answer: &str) -> Option<Background> {
     });
     let shares: Vec<u32> = shares.collect::<Option<_>>()?;
     let [red, green, blue, ..] = shares.as_slice() else { return None };
+
     // The perceived brightness, in thousandths.
     let light = (red * 213 + green * 715 + blue * 72) / 1000;
     Some(if light > 500 { Background::Light } else { Background::Dark })

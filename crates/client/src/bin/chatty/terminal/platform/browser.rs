@@ -17,6 +17,7 @@ pub fn open(link: &str) -> Result<(), &'static str> {
         return Err(NO_DESKTOP_HINT);
     }
     let program = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
+
     // The link is a single argument and starts with http or mailto.
     let mut opening = Command::new(program);
     opening.arg(link).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());

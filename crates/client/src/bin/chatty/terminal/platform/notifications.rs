@@ -115,6 +115,7 @@ impl Notifier {
             return None;
         }
         self.recent.insert(alert.conv, now);
+
         // A semicolon would end the title, and after a number would form a different command.
         let title = clean(alert.title).replace(';', ",");
         let text = clean(alert.text);
@@ -126,6 +127,7 @@ impl Notifier {
                 "\x1b]99;i=chatty:d=0;{title}\x1b\\\x1b]99;i=chatty:d=1:p=body;{text}\x1b\\"
             ),
         };
+
         Some(if self.is_in_tmux && !sequence.is_empty() {
             // tmux forwards this to its terminal if `allow-passthrough` is on.
             format!("\x07\x1bPtmux;{}\x1b\\", sequence.replace('\x1b', "\x1b\x1b"))

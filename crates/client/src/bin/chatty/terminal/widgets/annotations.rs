@@ -81,6 +81,7 @@ pub fn thread_row(
         (thread.last_reply_ms > 0, time, theme.dim),
         (!thread.repliers.is_empty(), format!(" · {}", names(&thread.repliers)), theme.dim),
     ];
+
     let mut row = Vec::new();
     for (_, text, style) in parts.into_iter().filter(|(is_known, ..)| *is_known) {
         let text = truncate(&text, width.saturating_sub(row_width(&row)));
@@ -102,6 +103,7 @@ pub fn link_rows(entry: &TimelineEntry, theme: &Theme, width: u16) -> Vec<Row<'s
                 .map(|line| StyledSpan::new(one_line(line), Style::new()).clickable(open.clone())),
         );
     }
+
     lines.extend(entry.preview.iter().map(|page| {
         StyledSpan::new(one_line(&format!("{} · {}", page.title, page.site)), theme.dim)
     }));
@@ -124,6 +126,7 @@ pub fn poll_rows(entry: &TimelineEntry, theme: &Theme, width: u16) -> Vec<Row<'s
         };
         vec![StyledSpan::new(label, style).clickable(toggle), StyledSpan::new(votes, theme.dim)]
     };
+
     let hint = match (poll.is_closed, poll.is_multiple) {
         (true, _) => "closed",
         (false, true) => "/vote 1 2 chooses several, not anonymously",
@@ -133,6 +136,7 @@ pub fn poll_rows(entry: &TimelineEntry, theme: &Theme, width: u16) -> Vec<Row<'s
         format!("{} · {hint}", count(poll.voters.into(), "voter", "voters")),
         theme.dim,
     )];
+
     (0..)
         .zip(&poll.options)
         .map(option)
@@ -158,6 +162,7 @@ pub fn with_buttons<'a>(rows: Vec<Row<'a>>, entry: &TimelineEntry, theme: &Theme
             style: span.style,
             hit: span.hit.clone(),
         };
+
         for button in &app.buttons {
             let label = format!("[{}]", button.label);
             let Some((before, after)) = rest.split_once(&label) else { continue };
@@ -183,6 +188,7 @@ pub fn reaction_rows(entry: &TimelineEntry, theme: &Theme, width: u16) -> Vec<Ro
         let label = count(entry.reply_count.into(), "reply", "replies");
         (label, theme.accent, Action::OpenThread(entry.id))
     });
+
     let buttons =
         entry.app.iter().filter(|app| app.text.is_none()).flat_map(|app| &app.buttons).map(
             |button| {
@@ -194,6 +200,7 @@ pub fn reaction_rows(entry: &TimelineEntry, theme: &Theme, width: u16) -> Vec<Ro
                 )
             },
         );
+
     let private = entry.app.iter().filter(|app| app.is_private).map(|_| {
         ("Only you can see this".to_owned(), theme.dim, Action::Apps(AppAction::Dismiss(entry.id)))
     });

@@ -35,6 +35,7 @@ pub fn draw(
     let start = from.unwrap_or(active_row / page * page).min(rows.count.saturating_sub(page));
     canvas.drawn.list = area;
     canvas.drawn.list_from = start;
+
     let end = rows.count.min(start + page);
     if rows.count > page {
         let seen =
@@ -48,6 +49,7 @@ pub fn draw(
         canvas.text(area.x + 1, area.y, room.saturating_sub(taken), &seen, canvas.theme.dim);
         canvas.text_right(area.x + 1, area.y, room, &calls, canvas.theme.alert);
     }
+
     for (row, y) in (start..end).zip(area.y + 1..area.bottom()) {
         if rows.blank == Some(row) {
             continue;
@@ -69,6 +71,7 @@ pub fn draw_activity(canvas: &mut Canvas<'_>, row: Rect, unread: u32, is_open: b
     };
     canvas.drawn.hits.push((row, ClickTarget::Activity));
     canvas.text(row.x + 1, row.y, 1, "0", theme.dim);
+
     let room = row.width.saturating_sub(4);
     canvas.text(row.x + 3, row.y, room, "Activity", style);
     if unread > 0 {
@@ -115,15 +118,18 @@ fn draw_entry(canvas: &mut Canvas<'_>, row: Rect, at: usize, entry: &Conversatio
     if at < SHORTCUTS {
         canvas.text(row.x + 1, row.y, 1, &(at + 1).to_string(), theme.dim);
     }
+
     let mut news: Row<'_> = Vec::new();
     if entry.has_draft && !entry.is_active {
         news.push(StyledSpan::new("…", theme.dim));
     }
+
     if has_news {
         let gap = if news.is_empty() { "" } else { " " };
         news.push(StyledSpan::new(gap, theme.dim));
         news.push(unread_badge(entry.unread, entry.mentions, theme));
     }
+
     // One column is free on the right. Three are used on the left: space, shortcut, space.
     let room = row.width.saturating_sub(4);
     let taken = row_width(&news);
@@ -179,6 +185,7 @@ pub fn draw_switcher(canvas: &mut Canvas<'_>, area: Rect, switcher: &SwitcherVie
             .hits
             .push((Rect::new(area.x, y, area.width, 1), ClickTarget::SwitcherMatch(at)));
         canvas.text(area.x, y, 1, sign, theme.accent);
+
         let mut left = room;
         if found.unread > 0 || found.mentions > 0 {
             let news = [unread_badge(found.unread, found.mentions, theme)];

@@ -44,6 +44,7 @@ pub fn draw_composer(
     for y in area.top()..area.bottom() {
         canvas.text(area.x, y, 1, "▏", theme.accent);
     }
+
     if written <= 1 && composer.rows.iter().all(String::is_empty) {
         let hint = match active {
             Some(ActiveConversation { read_only_reason: Some(reason), .. }) => reason.clone(),
@@ -53,6 +54,7 @@ pub fn draw_composer(
         };
         canvas.text(area.x + 1, area.y, width, &hint, theme.dim);
     }
+
     for (text, y) in composer.rows.iter().skip(first.into()).zip(area.top()..area.bottom()) {
         canvas.text(area.x + 1, y, width, text, Style::new());
     }
@@ -70,6 +72,7 @@ pub fn draw_hints(canvas: &mut Canvas<'_>, row: Rect, screen: &Snapshot, own: &U
         let selected = Selected { entry, screen };
         return draw_selection_hints(canvas, row, &selection_hints(selected, own.focus));
     }
+
     let mut line = String::new();
     for key in hints(screen, own, &canvas.drawn) {
         let gap = if line.is_empty() { "" } else { GAP };
@@ -92,6 +95,7 @@ fn selection_hints(selected: Selected<'_>, focus: Focus) -> Vec<SelectionHint> {
         let cancel = ("Esc".to_owned(), "cancel", SelectionAction::Stay);
         return vec![leave("Enter", "delete", Some(Action::DeleteMessage(id))), cancel];
     }
+
     let mut hints = Vec::new();
     if has_failed(entry) {
         hints.push(leave("Enter", "resend", Some(Action::Retry(entry.id))));
@@ -126,6 +130,7 @@ fn draw_selection_hints(canvas: &mut Canvas<'_>, row: Rect, hints: &[SelectionHi
         }
         line
     };
+
     // Of equally long lines, the last wins.
     let longest = [" ", "  ", GAP].map(line).into_iter().max_by_key(Vec::len);
     canvas.put(row.x, row.y, row.width, &longest.unwrap_or_default());
@@ -139,6 +144,7 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, drawn: &FrameLayout) -> Vec<&'sta
         let enter = if own.focus == Focus::Composer { "Enter open" } else { "Enter add or remove" };
         return vec![enter, "Up, Down choose", "Esc back"];
     }
+
     if let Some(panel) = open_panel(screen).filter(|_| own.activity.is_some()) {
         return match panel.filter {
             _ if panel.items.is_empty() => vec!["Esc close", "Left, Right filter"],
@@ -148,6 +154,7 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, drawn: &FrameLayout) -> Vec<&'sta
             }
         };
     }
+
     match own.search {
         Some(panel) if panel.has_results(screen.search.as_ref()) => {
             return vec!["Enter open", "Up, Down choose", "Esc close"];
@@ -155,18 +162,22 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, drawn: &FrameLayout) -> Vec<&'sta
         Some(_) => return vec!["Enter search", "Esc close"],
         None => {}
     }
+
     if !own.emoji.is_empty() {
         return vec!["Tab insert emoji", "Tab again: the next one"];
     }
+
     let active = screen.active.as_ref();
     match active.and_then(|active| active.composer_mode.as_ref()) {
         Some(ComposerMode::Edit(_)) => return vec!["Enter save", "Esc cancel"],
         Some(_) => return vec!["Enter send reply", "Esc cancel"],
         None => {}
     }
+
     if own.sidebars == Sidebars::Hidden {
         return vec!["Select with the mouse", "Esc back"];
     }
+
     let is_empty = own.composer.rows.iter().all(String::is_empty);
     let select = if is_empty { "Tab select" } else { "Alt-S select" };
     let mut keys = Vec::new();
@@ -174,6 +185,7 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, drawn: &FrameLayout) -> Vec<&'sta
     if entries.filter(|entry| drawn.shown.contains(&entry.id)).any(needs_acknowledgement) {
         keys.push(if is_empty { "Tab, then a: acknowledge" } else { "Alt-S, then a: acknowledge" });
     }
+
     if let Some(thread) = active.and_then(|active| active.thread.as_ref()) {
         keys.push("Esc close thread");
         if screen.activity.is_some() {
@@ -183,6 +195,7 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, drawn: &FrameLayout) -> Vec<&'sta
         keys.extend([select, "PgUp scroll"]);
         return keys;
     }
+
     let is_back = active.is_some_and(|active| is_scrolled_back(active, own));
     let is_unread_above = drawn.unread == UnreadPosition::Above && !own.has_shown_unread;
     let has_news = screen
@@ -194,16 +207,19 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, drawn: &FrameLayout) -> Vec<&'sta
         keys.extend((activity.unread > 0).then_some("Alt-0 activity"));
         keys.extend(activity.notifications.is_quiet.then_some("Notifications paused"));
     }
+
     if active.is_some_and(|active| is_away(active, &screen.me)) {
         // Without a reminder, a user could stay marked as away forever.
         keys.insert(0, "You are away: /back");
     }
+
     if screen.search.is_some() {
         keys.insert(0, "Ctrl-S results");
     }
     if is_back {
         keys.extend(["End newest", "PgDn down"]);
     }
+
     let is_behind = is_back || is_unread_above || own.has_skipped_unread;
     if is_behind && active.is_some_and(|active| active.unread > 0) {
         keys.push("Alt-R mark as read");
@@ -214,6 +230,7 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, drawn: &FrameLayout) -> Vec<&'sta
     if has_news {
         keys.push("Alt-A next unread");
     }
+
     keys.extend(["PgUp scroll", "/help", select]);
     if screen.search.is_none() {
         keys.push("Ctrl-S search");

@@ -23,6 +23,7 @@ pub fn draw_cluster(canvas: &mut Canvas<'_>, row: Rect, screen: &Snapshot) {
     if let Some(mine) = screen.servers.iter().find(|server| server.is_current) {
         signs.insert(0, StyledSpan::new(format!("{} ", mine.name), theme.dim));
     }
+
     let taken = row_width(&signs);
     let gap = 2;
     let mut x = row.x;
@@ -40,12 +41,14 @@ fn server_indicators(servers: &[ServerStatus], theme: &Theme) -> Row<'static> {
         let up = servers.iter().filter(|server| server.is_up).count();
         return vec![StyledSpan::new(format!("● {up} of {}", servers.len()), theme.accent)];
     }
+
     let (mine, others): (Vec<_>, Vec<_>) = servers.iter().partition(|server| server.is_current);
     let sign = |server: &ServerStatus| match server {
         ServerStatus { is_current: true, .. } => ("◉", theme.accent),
         ServerStatus { is_up: true, .. } => ("●", theme.accent),
         _ => ("○", theme.alert),
     };
+
     let mut row = Vec::new();
     for server in mine.into_iter().chain(others) {
         if !row.is_empty() {
@@ -82,19 +85,23 @@ pub fn draw_conversation(
     if let Some(app) = &screen.apps.draft_recipient {
         notes.insert(0, vec![StyledSpan::new(format!("sends to the app {app}"), theme.accent)]);
     }
+
     if let Some(call) = screen.calls.calls.iter().find(|call| call.conversation == active.id) {
         notes
             .push(vec![StyledSpan::new(format!("{} in a call", call.members.len()), theme.accent)]);
     }
+
     if active.pins > 0 {
         let pins = count(active.pins.into(), "pin", "pins");
         notes.push(vec![StyledSpan::new(pins, theme.accent)]);
     }
+
     if list == ListVisibility::Hidden {
         if let Some(activity) = screen.activity.as_ref().filter(|activity| activity.unread > 0) {
             let text = format!("Activity {}", conversation_list::count(activity.unread));
             notes.push(vec![StyledSpan::new(text, theme.alert).clickable(ClickTarget::Activity)]);
         }
+
         let others = screen.conversations.iter().filter(|entry| !entry.is_active);
         let calls: u32 = others.map(|entry| u32::from(entry.mentions)).sum();
         if calls > 0 {
@@ -102,6 +109,7 @@ pub fn draw_conversation(
         }
         notes.push(server_indicators(&screen.servers, theme));
     }
+
     let mut end = row.right();
     for note in notes.iter().rev() {
         let taken = row_width(note);
@@ -111,10 +119,12 @@ pub fn draw_conversation(
         if end.saturating_sub(row.x) < taken + 2 + needed {
             break;
         }
+
         end -= taken;
         canvas.put(end, row.y, taken, note);
         end -= 2;
     }
+
     let room = end.saturating_sub(row.x);
     let name = theme.unread.patch(theme.accent);
     let mut taken = canvas.text(row.x, row.y, room, &active.name, name) + 1;
@@ -122,6 +132,7 @@ pub fn draw_conversation(
         let left = room.saturating_sub(taken);
         taken += canvas.text(row.x + taken, row.y, left, PRIVATE_MARK, theme.dim) + 1;
     }
+
     taken += 1;
     let x = row.x + taken;
     let room = room.saturating_sub(taken);

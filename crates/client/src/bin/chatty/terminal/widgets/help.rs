@@ -136,6 +136,7 @@ impl Help {
             self.entries.iter().map(|entry| text_width(&entry.typed)).max().unwrap_or_default();
         let beside = headings.saturating_add(typed).saturating_add(GAP);
         let is_beside = width >= beside.saturating_add(DESCRIPTION_MIN_WIDTH);
+
         let mut rows = Vec::new();
         for entry in &self.entries {
             let heading = vec![StyledSpan::new(entry.heading, theme.accent)];
@@ -149,6 +150,7 @@ impl Help {
                 }
                 continue;
             }
+
             if !entry.heading.is_empty() {
                 rows.push(vec![(0, heading)]);
             }
@@ -173,9 +175,11 @@ pub fn draw(canvas: &mut Canvas<'_>, area: Rect, help: &Help) {
             canvas.put(area.x + 1 + column, y, width.saturating_sub(*column), pieces);
         }
     }
+
     let keys = if rows.len() > fits { "Up, Down, PgUp, PgDn more   Esc back" } else { "Esc back" };
     canvas.text(area.x + 1, last, width, keys, canvas.theme.dim);
     canvas.drawn.help_at = at;
+
     // No messages are visible, and there is no cursor.
     canvas.drawn.shown.clear();
     canvas.drawn.cursor = None;

@@ -28,6 +28,7 @@ pub fn draw(canvas: &mut Canvas<'_>, area: Rect, members: &MemberList, me: &str,
             canvas.text(area.x, y, area.width, &format!("and {others} more"), soft);
             return;
         }
+
         y += heading;
         if heading > 0 {
             canvas.text(area.x, y - 1, area.width, part, soft);
@@ -36,6 +37,7 @@ pub fn draw(canvas: &mut Canvas<'_>, area: Rect, members: &MemberList, me: &str,
         draw_member(canvas, Rect { y, height: 1, ..area }, person, me, clock_ms);
         y += 1;
     }
+
     let listed = u32::try_from(members.people.len()).unwrap_or(u32::MAX);
     if members.total > listed && y < area.bottom() {
         canvas.text(area.x, y, area.width, &format!("and {} more", members.total - listed), soft);
@@ -59,6 +61,7 @@ fn draw_member(canvas: &mut Canvas<'_>, row: Rect, person: &Member, me: &str, cl
     };
     let note = person.tag.or(person.is_external.then_some("external")).map_or(note, str::to_owned);
     canvas.drawn.hits.push((row, ClickTarget::Person(person.account)));
+
     let taken = if note.is_empty() { 0 } else { text_width(&note) + 1 };
     canvas.text(row.x, row.y, row.width.saturating_sub(taken), &person.nick, style);
     canvas.text_right(row.x, row.y, row.width, &note, theme.dim);

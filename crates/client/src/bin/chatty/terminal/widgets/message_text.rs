@@ -32,18 +32,21 @@ impl TextLayout<'_> {
                 flow.extend(inline(self.theme, span, self.style));
                 continue;
             };
+
             if has_text(&flow) {
                 rows.extend(wrap(&flow, self.width));
             }
             flow.clear();
             rows.extend(block);
         }
+
         for note in notes {
             if has_text(&flow) {
                 flow.push(StyledSpan::new("  ", self.style));
             }
             flow.push(note);
         }
+
         if has_text(&flow) || rows.is_empty() {
             rows.extend(wrap(&flow, self.width));
         }
@@ -86,6 +89,7 @@ impl TextLayout<'_> {
         if width < BLOCK_MIN_WIDTH {
             return block(self);
         }
+
         let mut rows = block(Self { width, ..self });
         for (index, row) in rows.iter_mut().enumerate() {
             let mark = if index == 0 { first } else { rest };

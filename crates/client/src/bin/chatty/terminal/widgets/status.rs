@@ -105,6 +105,7 @@ pub fn banner(
         let question = truncate("Delete this message for everyone?", width);
         return Some(vec![StyledSpan::new(question, theme.alert)]);
     }
+
     let text = match active.composer_mode.as_ref()? {
         ComposerMode::Reply(quote) => format!("Replying to {}", quote_text(quote)),
         _ => "Editing your message".to_owned(),

@@ -78,6 +78,7 @@ pub fn draw(
         if visible > 0 && (visible * 2 > height || visible * 2 >= usize::from(fits)) {
             canvas.drawn.shown.push(entry.id);
         }
+
         for (below, strip) in all.into_iter().rev().enumerate().skip(hidden) {
             if strips.len() >= usize::from(fits) {
                 break 'lines;
@@ -112,6 +113,7 @@ pub fn draw(
         if strip.part.is_separator() {
             continue;
         }
+
         if marked == Some(position.line) {
             canvas.text(area.x.saturating_sub(1), y, 1, "▌", canvas.theme.accent);
         }
@@ -138,6 +140,7 @@ fn unread_position(active: &ActiveConversation, highest: Option<&TimelineEntry>)
     if active.has_unread_above {
         return UnreadPosition::Above;
     }
+
     let at = |entry: &TimelineEntry| active.entries.iter().position(|other| other.id == entry.id);
     let first = active.entries.iter().find(|entry| entry.is_first_unread);
     match (first, highest) {
@@ -162,6 +165,7 @@ impl NamePlacement {
         if width < NAME_COLUMN_MIN_WIDTH {
             return Self::Above;
         }
+
         let names = active.entries.iter().filter_map(|entry| entry.author.as_ref());
         let widths =
             names.map(|who| text_width(&who.nick).max(who.shown_tag().map_or(0, text_width)));
@@ -221,10 +225,12 @@ impl TimelineLayout<'_> {
             strips.push(self.day_separator(day));
             before = None;
         }
+
         if entry.is_first_unread {
             strips.push(self.unread_separator());
             before = None;
         }
+
         match entry.kind {
             EntryKind::Event if !entry.is_placeholder => strips.extend(self.event_rows(entry)),
             _ => strips
@@ -245,6 +251,7 @@ impl TimelineLayout<'_> {
         let time = self
             .time(entry)
             .filter(|time| before.and_then(|entry| self.time(entry)).as_ref() != Some(time));
+
         let (sign, lead) = match entry.kind {
             EntryKind::Emote | EntryKind::Notice => {
                 let sign = if entry.kind == EntryKind::Emote { "*" } else { "-" };
@@ -257,6 +264,7 @@ impl TimelineLayout<'_> {
             EntryKind::Error => (Some(StyledSpan::new("!", self.theme.alert)), None),
             _ => (None, None),
         };
+
         let between = if entry.kind == EntryKind::Notice { ": " } else { " " };
         let is_named = entry.kind == EntryKind::Message && before.is_none();
         let tag = who
@@ -271,6 +279,7 @@ impl TimelineLayout<'_> {
             // The name column is too narrow for a tag, so it starts the text.
             lead.extend(tag.iter().flat_map(|tag| [tag.clone(), space()]));
         }
+
         if entry.urgency.is_some() && entry.alert.is_none() {
             lead.extend([StyledSpan::new("[URGENT]", self.theme.alert), space()]);
         }
@@ -278,6 +287,7 @@ impl TimelineLayout<'_> {
             lead.push(attachment::label(file, self.theme));
             lead.extend((!entry.text.is_empty()).then(space));
         }
+
         let edited = entry.is_edited.then(|| StyledSpan::new("(edited)", soft));
         let saved = entry.is_saved.then(|| StyledSpan::new("(saved)", soft));
         let notes = edited.into_iter().chain(saved).chain(self.delivery_note(entry));
@@ -286,6 +296,7 @@ impl TimelineLayout<'_> {
         } else {
             RowKind::First
         };
+
         match self.names {
             NamePlacement::Beside(names) => {
                 let name = who.filter(|_| is_named).map(|who| self.author_span(who, names));
@@ -305,6 +316,7 @@ impl TimelineLayout<'_> {
                     above.append(&mut time);
                     strips.push(ScreenRow { part: RowKind::First, parts: vec![(0, above)] });
                 }
+
                 strips.extend(self.quote(entry, INDENT));
                 time.extend(notes);
                 let rows = self.text(lead, entry, time, self.width.saturating_sub(INDENT));
@@ -325,6 +337,7 @@ impl TimelineLayout<'_> {
             let rows = wrap(&text, self.width.saturating_sub(INDENT));
             return stacked(RowKind::First, Vec::new(), INDENT, rows);
         };
+
         let mut beside = Vec::new();
         if let Some(who) = &entry.author
             && let Some(first) = text.first_mut()
@@ -356,10 +369,12 @@ impl TimelineLayout<'_> {
             entry.poll.as_ref().map_or(with_controls.unwrap_or(&entry.text), |poll| &poll.question);
         let rows = TextLayout { theme, style, width }.rows(lead, text, notes);
         let mut rows = super::annotations::with_buttons(rows, entry, theme);
+
         // A forward without a comment starts beside its author.
         if entry.quotation.is_some() {
             rows.pop_if(|row| row.iter().all(|span| span.text.is_empty()));
         }
+
         rows.extend(link_rows(entry, theme, width));
         rows.extend(poll_rows(entry, theme, width));
         rows.extend(urgency_rows(entry, theme, width));
@@ -480,6 +495,7 @@ impl TimelineLayout<'_> {
         let is_first =
             highest.map(|entry| entry.id) == active.entries.first().map(|entry| entry.id);
         let day = highest.and_then(|entry| self.day(entry)).map(|day| self.day_name(day));
+
         let before = match active.history {
             HistoryState::Loading if is_first => Some("loading older messages"),
             HistoryState::Complete if is_first && let Some(thread) = &active.thread => {
@@ -494,6 +510,7 @@ impl TimelineLayout<'_> {
             HistoryState::Complete if is_first => Some("start of conversation"),
             _ => None,
         };
+
         match (day, before) {
             (Some(day), Some(before)) => Some(format!("{day}, {before}")),
             (day, before) => day.or(before.map(str::to_owned)),

@@ -65,10 +65,12 @@ impl FeatureHandler for GetLoginStatus {
 pub(crate) fn setting_changed(context: &mut CommitContext<'_>) {
     let about = context.change.about;
     let is_changed = |setting| registers::cluster_setting(setting).key.about == about;
+
     // Without a provider, passwords count again.
     if is_changed(REQUIRE_SECOND_FACTOR) || is_changed(SSO_ISSUER) {
         context.review_all_sessions();
     }
+
     if [REQUIRE_SECOND_FACTOR, SSO_ISSUER, SSO_NAME, SSO_DAYS, SSO_ADMIN_GROUP]
         .into_iter()
         .any(is_changed)

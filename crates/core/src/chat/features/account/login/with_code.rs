@@ -67,6 +67,7 @@ fn apply_login_change(
     if login.change.is_some() {
         Inactivity::Suspended.check(state, context.clock_ms(), account)?;
     }
+
     if let Some(LoginChange::LinkProvider { proof }) = &login.change {
         let proof = Proof::open(context, proof)?;
         proof.check_unrevoked(context, account)?;
@@ -74,17 +75,20 @@ fn apply_login_change(
         if found.is_linked_to(state, account) {
             return Ok(current);
         }
+
         accounts::check_linkable(context, &found, account)?;
         require_password_in_use(context, account)?;
         attempt.check_code(context, &login.code)?;
         let link = accounts::link(context, &found, account, &proof)?;
         return Ok(CredentialChanges { link, ..current });
     }
+
     require_password_in_use(context, account)?;
     let age_ms = context.clock_ms().saturating_sub(current.factor.since.ms());
     if current.factor.id == attempt.id && age_ms < RETRY_MS {
         return Ok(current);
     }
+
     let factor: Option<StoredFactor> = match &login.change {
         Some(LoginChange::Enrol { setup, code }) => {
             Some(attempt.confirm_setup(context, setup, code, &login.code)?)
@@ -103,6 +107,7 @@ fn apply_login_change(
         _ if state.lacks_required_factor(account) => return Err(factor_required()),
         _ => return attempt.check_code(context, &login.code).map(|()| current),
     };
+
     let register = registers::second_factor(account);
     let factor = context.change_credential(account, register, attempt.id, &(attempt.id, factor))?;
     Ok(CredentialChanges { factor, ..current })

@@ -52,6 +52,7 @@ impl Resolution {
             {
                 return Self { subject, derived, account, predecessors };
             }
+
             predecessors.push(account);
             position += 1;
         }
@@ -84,6 +85,7 @@ pub(crate) fn check_linkable(
         );
         return Err((ErrorReason::Conflict, reason));
     }
+
     let is_other =
         |subject: Subject| subject.issuer == found.subject.issuer && subject != found.subject;
     if state.link(account).flatten().is_some_and(is_other) {
@@ -93,6 +95,7 @@ pub(crate) fn check_linkable(
         );
         return Err((ErrorReason::Conflict, reason));
     }
+
     if state.wanted_nick(account).is_none() && state.accounts() >= context.limits().accounts {
         let reason = text!(
             "limit-accounts",
@@ -123,6 +126,7 @@ pub(crate) fn link(
             )?;
         }
     }
+
     let address = proof.email.0.as_deref().unwrap_or_default();
     if account == found.derived
         && !proof.identity.is_admin
@@ -130,6 +134,7 @@ pub(crate) fn link(
     {
         keep_guest_external(context, account)?;
     }
+
     // The link comes last, so that the next login completes what a crash interrupts.
     context.give_name(account, nick_candidates(&proof.identity))?;
     confirm(context, found, account, proof)?;
@@ -153,6 +158,7 @@ pub(super) fn confirm(
     let previous_name = context.state().confirmation(account).full_name;
     let full_name = imported_field(ProfileField::Name, &identity.full_name).unwrap_or_default();
     let zone = imported_field(ProfileField::TimeZone, &identity.time_zone).unwrap_or_default();
+
     // What the user has chosen here stays.
     for (field, value, replaceable) in [
         (ProfileField::Name, &full_name, previous_name),
@@ -163,6 +169,7 @@ pub(super) fn confirm(
             context.write_own_of(account, registers::profile_text(account, field), value)?;
         }
     }
+
     adopt_verified(context, account, email.0.as_deref().unwrap_or_default());
     let admin_group =
         context.state().cluster_setting(SSO_ADMIN_GROUP).filter(|_| identity.is_admin);
@@ -190,6 +197,7 @@ fn inherit_restrictions(
             &(term, reason.as_str(), Trailing::ABSENT),
         )?;
     }
+
     for (room, by) in newer_restrictions(context.state(), BANS, earlier, account) {
         if let Some(ban) =
             StoredBan::of(context.state(), room, earlier).filter(|ban| !ban.is_expired(now_ms))
@@ -201,6 +209,7 @@ fn inherit_restrictions(
             )?;
         }
     }
+
     for (room, by) in newer_restrictions(context.state(), QUIET, earlier, account) {
         if members::is_quiet(context.state(), room, earlier) {
             context.write_own_of(
@@ -239,6 +248,7 @@ impl RequestContext<'_> {
         if self.state().has_registered(account) {
             return Ok(());
         }
+
         let own = self.state().wanted_nick(account).map(str::to_owned);
         let mut candidates = own.clone().into_iter().chain(candidates);
         let name =

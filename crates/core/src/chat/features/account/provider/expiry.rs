@@ -75,13 +75,16 @@ pub(crate) fn on_checked(chat: &mut Chat, node: &mut Node, now: Now, is_reachabl
     if node.state() != ServerState::Ready {
         return;
     }
+
     let Chat { state, sessions, .. } = &*chat;
     let connected = sessions.index.all().filter(|(_, id)| is_reachable || !sessions.is_api(*id));
+
     // This includes accounts whose registers were lost, for example in a restore.
     let mut accounts: BTreeSet<AccountId> = connected.map(|(account, _)| account).collect();
     if is_reachable {
         accounts.extend(state.features_everywhere(PROVIDER_LINK).map(|(.., account)| account));
     }
+
     let is_due = |account: &AccountId| {
         let Some(due_ms) = renew_by_ms(state, *account) else { return false };
         let extended_ms = state.extended_until_ms(*account);
@@ -93,10 +96,12 @@ pub(crate) fn on_checked(chat: &mut Chat, node: &mut Node, now: Now, is_reachabl
         let is_due = if is_reachable { due_ms.max(extended_ms) <= now_ms } else { needs_extension };
         is_due && !state.is_login_expired(*account)
     };
+
     let lapse = Lapse {
         confirmed_by_ms: now_ms.saturating_sub(validity_ms(state)),
         extended_to_ms: now_ms,
     };
+
     for account in accounts.into_iter().filter(is_due).take(BATCH_MAX).collect::<Vec<_>>() {
         if is_reachable {
             write(chat, node, now, account, registers::lapse(account), &lapse);
@@ -131,6 +136,7 @@ pub(crate) fn on_denied(chat: &mut Chat, node: &mut Node, now: Now, identity: &P
                 Default::default(),
             );
         }
+
         write(
             chat,
             node,

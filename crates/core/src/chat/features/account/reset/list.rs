@@ -45,6 +45,7 @@ impl FeatureHandler for ListResetLinks {
                 )
             })
             .collect();
+
         links.sort_by_key(|link| std::cmp::Reverse(link.expires_ms));
         links.iter().take(LISTED_MAX).for_each(|link| context.answer(link.to_item()));
         context.done();

@@ -93,6 +93,7 @@ fn describe_in_room(
     if actor == AccountId::new(0) {
         return None;
     }
+
     let subject = AccountId::new(change.about);
     let value = change.value.as_slice();
     let draft = |action: Action| Draft::new(action, actor);
@@ -191,6 +192,7 @@ fn describe_in_cluster(
         let room = terms.room;
         Some(draft(action).target(creator).room(room).detail(&InvitationId::of(id).to_string()))
     };
+
     Some(match change.feature {
         kinds::OWNER => match kinds::ownership(about).decode(value)?.account {
             owner if owner == actor => draft(Action::OwnershipClaimed),

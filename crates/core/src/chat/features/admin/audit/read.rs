@@ -116,6 +116,7 @@ pub(crate) fn finish_read(
     if let Err((code, reason)) = chat.actor(session).require(state, ChatRank::Administrator) {
         return chat.refuse(node, session, refusal(request_id, code, reason));
     }
+
     let shown = |(key, id, record): (Key, Mid, AuditRecord)| {
         let record = if is_visible(state, now_ms, reader, &record) {
             record
@@ -126,6 +127,7 @@ pub(crate) fn finish_read(
         };
         Some(audit_entry(state, id.to_string(), key.hlc.ms(), record))
     };
+
     let entries = found.records.into_iter().filter_map(shown).collect();
     let page = AuditPageFields {
         request,

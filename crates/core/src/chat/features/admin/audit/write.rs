@@ -107,6 +107,7 @@ impl Draft {
                 format!("the audit log lacks a {code}, because this server can't write"),
             );
         }
+
         let marker = started_ms(state).is_none().then(|| registers::audit_used().change(&()));
         let id = self.id(node, now, change_id);
         let value = to_bytes(&self.into_record(state));
@@ -117,6 +118,7 @@ impl Draft {
             merge: Merge::First,
             value,
         };
+
         for change in marker.into_iter().chain([record]) {
             if let Err(error) =
                 node.append_change(now, seen, (RoomId::cluster(), NOBODY, EVENT_MID), &change)
@@ -159,6 +161,7 @@ impl Draft {
             .filter(|room| is_public(state, *room))
             .and_then(|room| state.name(room))
             .map(str::to_owned);
+
         AuditRecord {
             action: action.code().into(),
             actor,

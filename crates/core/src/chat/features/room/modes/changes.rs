@@ -80,6 +80,7 @@ impl Snapshot {
         changes.retain(|mode| {
             !before.modes.contains(mode) || (opened && *mode == RoomMode::MembersOnly(false))
         });
+
         for account in self.moderators.symmetric_difference(&before.moderators) {
             if state.is_member(room, *account) {
                 let is_moderator = self.moderators.contains(account);
@@ -104,6 +105,7 @@ fn entry(state: &ReplicatedState, now_ms: u64, room: RoomId, change: &Change) ->
             .map(|stored| (stored.list, stored.mask))?,
         _ => return None,
     };
+
     let is_listed = masks::contains(state, room, list, &mask)
         || banned_account(state, now_ms, room, list, &mask).is_some();
     Some(RoomMode::Mask(list, mask, is_listed))

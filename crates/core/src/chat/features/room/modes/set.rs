@@ -114,11 +114,13 @@ fn write_mode(
     ) {
         policy::require_lasting_role(context, room)?;
     }
+
     let posting = Posting::of(context.state(), room);
     match &request.mode {
         RoomMode::Private(on) => {
             let join_policy = if *on { Door::Invited } else { Door::Open };
             context.describe_as(policy::door_word(join_policy).into());
+
             // The default listing follows the join policy, so the current one is stored first.
             let listing = RoomRules::of(context.state(), room).listing;
             if !context.state().has(registers::listing(room)) {
@@ -224,6 +226,7 @@ fn set_moderator(
     if is_set {
         return Ok(());
     }
+
     if !on && account != context.account() {
         return Err((
             ErrorReason::OpsOnly,
@@ -252,9 +255,11 @@ fn set_voice(
     } else {
         context.require_authority_over(account, Some(room))?;
     }
+
     if modes::is_voiced(context.state(), room, account) == on && context.is_caught_up() {
         return Ok(());
     }
+
     let full = text!(
         "limit-voiced-users",
         "this room has reached the limit of {max} voiced users",
@@ -280,6 +285,7 @@ fn add_mask(
         );
         return Err((ErrorReason::Invalid, reason));
     }
+
     let state = context.state();
     if masks::contains(state, room, list, &mask) {
         if context.is_caught_up() {
@@ -309,6 +315,7 @@ fn remove_mask(
     if let Some(account) = banned {
         lift_ban(context, room, account)?;
     }
+
     // The requester may have seen the mask on another server.
     let may_be_listed = banned.is_none() && !context.is_caught_up();
     if may_be_listed || masks::contains(context.state(), room, list, &mask) {

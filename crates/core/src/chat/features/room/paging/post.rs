@@ -52,6 +52,7 @@ impl Ids {
             let times_ms = vec![previous_ms, current_ms, current_ms + RETRY_PERIOD_MS];
             return Self { random, current_ms, same_from_ms: previous_ms, times_ms };
         };
+
         let first_ms = started_ms.saturating_sub(SENDER_SKEW_MS);
         let since_ms = (now_ms % DAY_MS + DAY_MS - first_ms % DAY_MS) % DAY_MS;
         let current_ms = now_ms.saturating_sub(since_ms);
@@ -59,6 +60,7 @@ impl Ids {
             (current_ms.saturating_sub(first_ms) / DAY_MS).clamp(1, RESOLVED_DAYS_MAX);
         let earlier = (1..=earlier_days).filter(|_| report.is_resolved());
         let earlier = earlier.map(|days| current_ms.saturating_sub(days * DAY_MS));
+
         // Another server's clock may have begun the next day.
         let times_ms = earlier.chain([current_ms, current_ms + DAY_MS]).collect();
         Self { random, current_ms, same_from_ms: current_ms, times_ms }
@@ -124,6 +126,7 @@ impl<'a, 'b> Posting<'a, 'b> {
         if let Some(fallback) = fallback.as_mut().filter(|_| is_escalated) {
             fallback.after_minutes = 0;
         }
+
         let is_unpaged = recipients.is_empty();
         let paging =
             AlertContent { report: Report::default(), fired_ms, group, fallback, is_unpaged };
@@ -183,6 +186,7 @@ impl<'a, 'b> Posting<'a, 'b> {
             }
             return Ok(());
         }
+
         self.pay()?;
         let paging = if report.is_resolved() { before } else { &self.paging };
         let report = Report { started_ms: before.report.started_ms, ..report.clone() };
@@ -203,6 +207,7 @@ impl<'a, 'b> Posting<'a, 'b> {
         if is_repeat {
             trailer.extensions.set_streamed();
         }
+
         let edit = AnnotationKind::Edit { text: content.text(), salt: self.context.next_salt() };
         let trailer = |length: usize| trailer.encode(BODY_BYTES_MAX.saturating_sub(length));
         let by = (self.webhook.account, mid);
@@ -226,11 +231,13 @@ fn candidates(
         let ids = Ids::of(report, context.clock_ms());
         messages.extend(ids.times_ms.iter().map(|time_ms| identity(ids.at(*time_ms))));
     }
+
     // These may have other IDs, because of retention or another start.
     let open = &context.pushes().open_alerts;
     messages.extend(
         open.unread_in_room(webhook.room).filter(|message| message.account == webhook.account),
     );
+
     for (message, alert) in open.in_room(webhook.room) {
         let is_named =
             reports.iter().any(|report| report.fingerprint == alert.content.report.fingerprint);
@@ -238,6 +245,7 @@ fn candidates(
             messages.push(message);
         }
     }
+
     messages.sort_unstable();
     messages.dedup();
     messages
@@ -263,6 +271,7 @@ impl FeatureHandler for PostAlerts {
         else {
             return Err((ErrorReason::Invalid, "this webhook pages nobody".into()));
         };
+
         if self.reports.len() > ALERTS_PER_REQUEST_MAX || !self.reports.iter().all(Report::is_valid)
         {
             return Err((ErrorReason::Invalid, "too many alerts, or one is too long".into()));
@@ -271,6 +280,7 @@ impl FeatureHandler for PostAlerts {
             context.look_up_all(candidates(context, &webhook, &self.reports));
             return Ok(());
         };
+
         let stored: Vec<_> = lines.iter().filter_map(Stored::of).collect();
         context.require_writable_server()?;
         let mut posting = Posting::new(context, webhook, group);

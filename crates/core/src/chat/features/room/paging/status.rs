@@ -59,6 +59,7 @@ pub(crate) fn health(chat: &Chat, now_ms: u64) -> PagingHealth {
             None => {}
         }
     }
+
     // A revoked webhook's alerts still page.
     for (source, alerts) in chat.pushes.open_alerts.by_webhook() {
         let team = OnCallTeam::of(chat, now_ms, source.room, source.webhook, source.group);
@@ -82,12 +83,14 @@ impl FeatureHandler for GetPaging {
         if !pay_scan(context) {
             return Ok(());
         }
+
         let state = context.state();
         let user = context.account();
         let now_ms = context.clock_ms();
         let rank = context.chat_rank();
         let mut status = PagingStatus::default();
         status.ntfy = ntfy::status(state, context.pushes(), user).unwrap_or_default();
+
         // Like the list of groups, other people are not shown to external members.
         let is_full_member = rank >= ChatRank::Member;
         for (webhook, group) in StoredWebhook::ever_paging(state) {
@@ -96,6 +99,7 @@ impl FeatureHandler for GetPaging {
             if open == 0 && webhook.was_revoked(state) {
                 continue;
             }
+
             let team = context.on_call_team(webhook.room, webhook.account, group);
             let is_unreachable = team.reaches_nobody();
             let can_read = context.authorize(webhook.room, Permission::Read).is_ok();
@@ -111,6 +115,7 @@ impl FeatureHandler for GetPaging {
             if !(can_read && is_concerned) && rank < ChatRank::Administrator {
                 continue;
             }
+
             let [members, fallback_members] = [&team.members, &team.fallback_members].map(|all| {
                 let shown = all
                     .iter()
@@ -119,6 +124,7 @@ impl FeatureHandler for GetPaging {
                     .map(|member| OnCall::new(context.nick_of(member.account), member.reach))
                     .collect()
             });
+
             let described = PagingWebhookFields {
                 id: webhook.id(),
                 name: if can_read { webhook.name.clone() } else { String::new() },
@@ -137,6 +143,7 @@ impl FeatureHandler for GetPaging {
             };
             status.webhooks.push(described.build());
         }
+
         let groups = state.user_group_names().filter(|_| is_full_member);
         for group in groups.into_iter().flatten() {
             status.fallbacks.extend(state.fallback(group).map(|to| (group.to_owned(), to)));

@@ -102,6 +102,7 @@ impl StoredWebhook {
             .ok_or_else(|| {
                 (ErrorReason::Unknown, "there is no such webhook; check the URL".into())
             })?;
+
         let (code, reason) = match Self::find(state, account(key, random)) {
             Some(webhook) if webhook.is_revoked(state) && !bug!(RevokedWebhookPosts) => {
                 (ErrorReason::BadLink, "this webhook was revoked")

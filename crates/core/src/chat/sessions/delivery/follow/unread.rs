@@ -128,6 +128,7 @@ impl Chat {
                 (self.room_for(now_ms, account, room, name), mentions)
             }
         };
+
         let conversation = Conversation {
             room,
             with,

@@ -34,6 +34,7 @@ impl Chat {
         if !is_late && followers.flush_at.is_none_or(|at| at > now.time) {
             return;
         }
+
         if followers.last_flush + TICK <= now.time {
             followers.last_flush = now.time;
             self.distribute_changes(now);
@@ -50,11 +51,13 @@ impl Chat {
                 followers.mark_stale(now.time, id, room);
             }
         }
+
         for (account, room) in std::mem::take(&mut followers.changed_for) {
             for id in self.sessions.followers_of(account) {
                 self.sessions.followers.mark_stale(now.time, id, room);
             }
         }
+
         for account in std::mem::take(&mut self.sessions.followers.settings_changed) {
             self.recount(now, account);
         }
@@ -73,6 +76,7 @@ impl Chat {
                 left -= self.update_follower(node, now, id, left);
             }
         }
+
         self.load_histories(node);
         let followers = &mut self.sessions.followers;
         followers.flush_at = (!followers.due.is_empty()).then(|| now.time + BATCH_PAUSE);
@@ -92,6 +96,7 @@ impl Chat {
         if follower.waits(now.time) {
             return 0;
         }
+
         let reader = follower.reader.clone();
         let now_ms = node.clock.client_time_ms(now);
         let mut mine = ConversationsUpdate::default();
@@ -111,9 +116,11 @@ impl Chat {
                 self.send_update(node, vec![id], &std::mem::take(&mut mine));
             }
         }
+
         if mine != ConversationsUpdate::default() {
             self.send_update(node, vec![id], &mine);
         }
+
         if let Some(request) = self.sessions.followers.on_sent(now.time, id) {
             self.send_still_loading(node, id, reader.account);
             self.answer(node, id, Item::Done(Plain { request }));
@@ -150,6 +157,7 @@ impl Chat {
         if follower.explained.len() >= EXPLAINED_MAX {
             follower.explained.clear();
         }
+
         let account = follower.reader.account;
         if follower.explained.insert(reason.clone())
             && let Err(denied) =
@@ -192,10 +200,12 @@ impl Chat {
             }
             return;
         }
+
         self.sessions.followers.enter(id, room);
         if is_recounted && self.is_known(reader.account, room) {
             mine.later.push(room);
         }
+
         if self.can_count(reader, room) {
             if let Some((conversation, read)) = self.conversation(now_ms, id, reader, room) {
                 mine.conversations.push(conversation);

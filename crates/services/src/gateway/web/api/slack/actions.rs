@@ -37,6 +37,7 @@ fn value_of(source: &Value, control: &Control, values: &[String]) -> Value {
             converted.next().unwrap_or_default()
         }
     };
+
     let text = |value: &str| value.into();
     let (key, value) = match control.kind {
         Kind::Select | Kind::MultiSelect | Kind::Overflow | Kind::Radio | Kind::Checkboxes => {
@@ -103,6 +104,7 @@ pub(super) fn action(source: &Value, control: &Control, values: &[String]) -> Va
         }
         return action;
     }
+
     let mut action = value_of(source, control, values);
     if control.path.ends_with("_button") {
         action["type"] = "feedback_buttons".into();
@@ -110,6 +112,7 @@ pub(super) fn action(source: &Value, control: &Control, values: &[String]) -> Va
     for key in ["text", "style", "placeholder"].into_iter().filter(|key| !element[key].is_null()) {
         action[key] = element[key].clone();
     }
+
     action["block_id"] = control.block_id.as_str().into();
     action["action_id"] = control.action_id.as_str().into();
     action

@@ -37,6 +37,7 @@ impl Arguments {
         } else {
             fields.extend(form(body));
         }
+
         for (name, code) in NESTED {
             let Some(value) = fields.get_mut(name) else { continue };
             if let Value::String(json) = value {
@@ -46,6 +47,7 @@ impl Arguments {
                     serde_json::from_str(json).unwrap_or(Value::Bool(false))
                 };
             }
+
             if !value.is_array() && !value.is_null() {
                 return Err(SlackError::new(code, format!("`{name}` must be a JSON array")));
             }

@@ -49,6 +49,7 @@ pub(super) async fn post(
         message["thread_ts"] = ts(reply.root.mid).into();
         message["parent_user_id"] = ids::user_id(reply.root.author).into();
     }
+
     Ok(content.warn(
         json!({ "channel": channel_id(&to.conversation), "ts": ts(sent.mid), "message": message }),
     ))
@@ -74,6 +75,7 @@ pub(super) async fn post_ephemeral(call: &mut Call, arguments: &Arguments) -> Ou
         // The core knows whether this answers a command in a room that the app can't see.
         Err(error) => ids::decode('C', &channel).map(RoomId::new).ok_or(error)?,
     };
+
     let content = Content::of(call, &arguments.0).await?;
     let id = call.new_mid()?;
     content.reply_privately(call, user, room, id).await?;
@@ -117,6 +119,7 @@ impl Subject {
     pub(super) async fn edit(&self, call: &mut Call, edit: EditAsApp) -> Result<Mid, SlackError> {
         let last = self.entry.event.details().annotations.and_then(|state| state.edit);
         let random = call.new_mid()?;
+
         // A `ts` leaves out an ID's last bits, and must differ too.
         let next = last.map_or(0, |edit| {
             edit.mid.bits().saturating_add(1 << 40 | random.bits() & 0xffff_ffff)

@@ -43,6 +43,7 @@ fn shown_part(arguments: &Value, directory: &Directory) -> Value {
         Value::from_iter(given.map(|key| (*key, arguments[*key].clone())))
     };
     let flattened = |keys: &[&str]| payload_text_with(&part(keys), &directory.names);
+
     // A message that has only attachments is read back with those as its text, which an update must not add to them.
     let is_repeated = list(arguments, "blocks").next().is_none()
         && list(arguments, "attachments").next().is_some()
@@ -83,6 +84,7 @@ impl Content {
                 |markdown| markdown_with(markdown, &directory.names),
             )
             .replace("\r\n", "\n");
+
         if text.trim().is_empty() {
             text = buttons
                 .iter()
@@ -90,12 +92,14 @@ impl Content {
                 .collect::<Vec<_>>()
                 .join(" ");
         }
+
         // Blocks can have more buttons than the clients of 0.4.0 get.
         let have_fitted = button::fit(&buttons);
         buttons.truncate(BUTTONS_MAX);
         while !button::fit(&buttons) {
             buttons.pop();
         }
+
         let used = text.len() + to_bytes(&buttons).len();
         let layout =
             markdown.map_or_else(|| message_layout(&payload, &directory, used), |_| Ok(None));
@@ -106,6 +110,7 @@ impl Content {
         {
             text = format!("[{}]", control.label);
         }
+
         if text.is_empty() {
             let reason = "send `text`, `blocks` or `attachments` with something to show";
             Err(warning.map_or_else(
@@ -175,6 +180,7 @@ pub(super) async fn directory(call: &mut Call, json: &str) -> Result<Directory, 
     if found.is_empty() {
         return Ok(directory);
     }
+
     // An app that can only post can't list them.
     if found.iter().any(|id| id.starts_with('S'))
         && let Ok(groups) = users::all_groups(call).await
@@ -183,6 +189,7 @@ pub(super) async fn directory(call: &mut Call, json: &str) -> Result<Directory, 
             .names
             .extend(groups.into_iter().map(|group| (ids::group_id(&group.name), group.name)));
     }
+
     let app = call.account();
     let filled = inspect(&call.gateway, move |replica| {
         for id in found {
@@ -220,10 +227,12 @@ fn buttons(payload: &Value) -> Vec<Button> {
     });
     let legacy = list(payload, "attachments")
         .flat_map(|of| list(of, "actions").map(move |action| (action, &of["callback_id"], true)));
+
     // One with a URL is a link in the text.
     let all = current
         .chain(legacy)
         .filter(|(element, ..)| element["type"] == "button" && text(&element["url"]).is_empty());
+
     all.map(|(element, group, is_legacy)| {
         let mut button = Button::default();
         let confirm = &element["confirm"];
@@ -233,6 +242,7 @@ fn buttons(payload: &Value) -> Vec<Button> {
             Some("danger") => ButtonStyle::Danger,
             _ => ButtonStyle::Plain,
         };
+
         if confirm.is_object() {
             let question = format!("{} {}", text(&confirm["title"]), text(&confirm["text"]));
             button.question = if question.trim().is_empty() {
@@ -241,6 +251,7 @@ fn buttons(payload: &Value) -> Vec<Button> {
                 question.trim().to_owned()
             };
         }
+
         button.block_id = text(group);
         button.action_id = text(&element[if is_legacy { "name" } else { "action_id" }]);
         button.value = text(&element["value"]);

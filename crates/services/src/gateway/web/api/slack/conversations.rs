@@ -97,6 +97,7 @@ impl Channel {
                     },
                     ..Room::default()
                 };
+
                 Self {
                     id: encode('C', info.id.bits()),
                     created: history.created_ms / 1000,
@@ -155,6 +156,7 @@ pub(super) async fn list(call: &mut Call, arguments: &Arguments, is_own: bool) -
             .filter(|(user, _)| *user != app)
             .map(|(user, _)| Channel::direct(call, user)),
     );
+
     all.retain(|channel| {
         types.iter().any(|wanted| wanted == channel.kind())
             && (!is_own || channel.room.as_ref().is_none_or(|room| room.is_member))
@@ -265,6 +267,7 @@ pub(super) async fn invite(call: &mut Call, arguments: &Arguments) -> Outcome {
         let code = if users.is_empty() { "no_user" } else { "too_many_users" };
         return Err(SlackError::new(code, format!("name 1 to {INVITED_MAX} users")));
     }
+
     // As in Slack, nobody is added unless everyone can be. Those who are in the room already don't keep the others out.
     let mut newcomers = Vec::new();
     let mut already_in = None;
@@ -276,9 +279,11 @@ pub(super) async fn invite(call: &mut Call, arguments: &Arguments) -> Outcome {
             Err(error) => return Err(error),
         }
     }
+
     if let Some(error) = already_in.filter(|_| newcomers.is_empty()) {
         return Err(error);
     }
+
     for user in newcomers {
         call.change(ChangeAppRoom::new(room, AppRoomChange::Add(user))).await?;
     }

@@ -46,6 +46,7 @@ pub(super) async fn of(
         )
     })
     .await?;
+
     let (channel, kind) = match user {
         // Its uploads wait there.
         Some(user) if user == app => return Ok(Vec::new()),
@@ -53,6 +54,7 @@ pub(super) async fn of(
         None if room.is_conversation() => (encode('C', room.bits()), "mpim"),
         None => (encode('C', room.bits()), if is_private { "group" } else { "channel" }),
     };
+
     let first = match event.update() {
         Some(update) => change(update, &channel, team),
         None if event.text().is_none() => of_room(event, team),
@@ -62,6 +64,7 @@ pub(super) async fn of(
     };
     let Some(mut first) = first else { return Ok(Vec::new()) };
     let is_membership = first["type"].as_str().is_some_and(|name| name.starts_with("member_"));
+
     first["channel"] = channel.into();
     first["channel_type"] = match (is_membership, is_private) {
         (false, _) => kind,
@@ -70,6 +73,7 @@ pub(super) async fn of(
     }
     .into();
     first["event_ts"] = first["ts"].clone();
+
     let is_mentioned = user.is_none()
         && event.actor != app
         && event.details().mentioned.iter().any(|(_, mentioned)| mentioned == app);
@@ -102,9 +106,11 @@ fn of_room(event: &Event, team: &str) -> Option<Value> {
 fn change(update: MessageUpdate, channel: &str, team: &str) -> Option<Value> {
     let cause = update.cause?;
     let subject = update.message;
+
     // What a message said before is no longer stored.
     let mut previous = objects::by(subject.account, subject.mid, team);
     previous["text"] = "".into();
+
     let mut event = match cause.action {
         MessageAction::Deleted => {
             json!({ "type": "message", "subtype": "message_deleted", "hidden": true, "deleted_ts": ts(subject.mid), "previous_message": previous })

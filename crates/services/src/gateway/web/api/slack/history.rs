@@ -36,6 +36,7 @@ async fn bounds(
         let Some(ts) = arguments.text(name) else { continue };
         let ms =
             ids::unix_ms(&ts).ok_or_else(|| SlackError::new(code, "that is not a timestamp"))?;
+
         // A message's position may be later than its timestamp.
         *bound = match find_message(call, conversation, &ts).await {
             Ok((_, entry)) if arguments.flag("inclusive") => {
@@ -74,6 +75,7 @@ pub(super) async fn history(client: &Client, call: &mut Call, arguments: &Argume
     let limit = arguments.limit(PAGE_LINES_MAX);
     let mut entries = Vec::new();
     let mut has_more = true;
+
     // A page of the store also has joins and topics.
     while has_more && entries.len() < limit as usize {
         let found = call.select(&conversation, Selection::RoomBefore { key, limit }).await?;
@@ -87,6 +89,7 @@ pub(super) async fn history(client: &Client, call: &mut Call, arguments: &Argume
                 .filter(|entry| entry.key() > oldest && entry.identity().is_some()),
         );
     }
+
     has_more |= entries.len() > limit as usize;
     entries.truncate(limit as usize);
     page(client, call, &conversation, &entries, has_more).await
@@ -102,6 +105,7 @@ pub(super) async fn replies(client: &Client, call: &mut Call, arguments: &Argume
     if root != message {
         first = ids::find_in_thread(call, &conversation, &ids::ts(root.mid)).await?.1;
     }
+
     let (oldest, latest) = bounds(call, &conversation, arguments).await?;
     let cursor = cursor(arguments)?;
     let after = cursor.unwrap_or(oldest);
@@ -114,9 +118,11 @@ pub(super) async fn replies(client: &Client, call: &mut Call, arguments: &Argume
         before = found.lines.first().map(Line::key).filter(|key| found.more && *key > after);
         entries.extend(found.lines.into_iter().rev().filter(|entry| entry.key() > after));
     }
+
     let has_tombstone = cursor.is_none() && first.is_none();
     entries.extend(first.filter(|_| cursor.is_none()));
     entries.reverse();
+
     let limit = arguments.limit(PAGE_LINES_MAX) as usize;
     let mut page = page(
         client,
@@ -126,6 +132,7 @@ pub(super) async fn replies(client: &Client, call: &mut Call, arguments: &Argume
         entries.len() > limit,
     )
     .await?;
+
     if let Some(messages) = page["messages"].as_array_mut().filter(|_| has_tombstone) {
         let ts = ids::ts(root.mid);
         let text = "This message was deleted.";

@@ -146,6 +146,7 @@ pub(super) async fn find_in_thread(
         Err(SlackError(error)) if error.code == "message_not_found" => {}
         found => return found.map(|(message, entry)| (message.into(), Some(entry))),
     }
+
     let (first, last) = id_range(ts).ok_or_else(no_message)?;
     let mut key = Key { hlc: Hlc::at_ms(first.unix_ms()), ..Key::MIN };
     for _ in 0..THREAD_PAGES_MAX {
@@ -177,6 +178,7 @@ pub(super) async fn find_channel(
     if let Some(user) = decode('D', channel).or_else(|| decode('U', channel)) {
         return Ok(direct(call, AccountId::new(user)));
     }
+
     let account = call.account();
     let room = decode('C', channel).map(RoomId::new);
     let unknown = || SlackError::new("channel_not_found", "there is no such room");

@@ -88,6 +88,7 @@ impl<'a> Builder<'a> {
             (replica.user(user).nick, name)
         })
         .await?;
+
         Ok(Self {
             client,
             interaction,
@@ -151,6 +152,7 @@ impl<'a> Builder<'a> {
         payload["channel"] = json!({ "id": self.channel, "name": self.channel_name });
         payload["message_ts"] = ts(id).into();
         payload["container"] = json!({ "type": "message", "message_ts": ts(id), "channel_id": self.channel, "is_ephemeral": message.is_none() });
+
         if let Some(message) = message {
             let conversation = ids::find_channel(&mut self.call, &self.channel).await?;
             let (_, entry) = self
@@ -232,6 +234,7 @@ impl<'a> Builder<'a> {
             }
             _ => self.interactive("block_actions").await?,
         };
+
         let action = used(input).map(|(control, values)| actions::action(&source, control, values));
         let state = actions::state(&source, &input.layout, &input.values);
         let ticket = trigger(&self.call, self.interaction);
@@ -244,6 +247,7 @@ impl<'a> Builder<'a> {
             state,
         )
         .await?;
+
         if let Some(mut action) = action {
             action["action_ts"] = self.now.as_str().into();
             payload["actions"] = json!([action]);
@@ -266,6 +270,7 @@ impl<'a> Builder<'a> {
                 }));
             }
         }
+
         let mut payload = self.interactive("view_submission").await?;
         payload["response_urls"] = urls.into();
         Ok(payload)

@@ -25,6 +25,7 @@ pub(super) async fn react(call: &mut Call, arguments: &Arguments, add: bool) -> 
             "nothing has changed",
         ));
     }
+
     call.change(React::new(message, emoji, add)).await.map_err(|error| {
         SlackError::from(error)
             .renamed("invalid_arguments", "invalid_name")
@@ -56,6 +57,7 @@ pub(super) async fn pin(call: &mut Call, arguments: &Arguments, add: bool) -> Ou
             "nothing has changed",
         ));
     }
+
     let change = if add { AppRoomChange::Pin } else { AppRoomChange::Unpin };
     call.change(ChangeAppRoom::new(message.room, change(message.into()))).await?;
     Ok(json!({}))

@@ -94,11 +94,13 @@ fn message(event: &Event, Reader { origin, team, room }: &Reader) -> Option<Valu
         });
         message["blocks"] = [section].into_iter().chain(actions).collect();
     }
+
     message["text"] = text.into();
     if let Some(layout) = details.extensions.layout() {
         message.as_object_mut()?.remove("blocks");
         add_layout(&mut message, Some(&layout));
     }
+
     let state = details.annotations.unwrap_or_default();
     if let Some(reply) = details.reply {
         message["thread_ts"] = ts(reply.root.mid).into();
@@ -107,9 +109,11 @@ fn message(event: &Event, Reader { origin, team, room }: &Reader) -> Option<Valu
         message["thread_ts"] = ts(event.mid).into();
         message["reply_count"] = state.replies.into();
     }
+
     if let Some(edit) = state.edit.filter(|edit| edit.edited_ms().is_some()) {
         message["edited"] = json!({ "user": user_id(event.actor), "ts": ts(edit.mid) });
     }
+
     if !state.reactions.is_empty() {
         let reactions = state.reactions.iter().map(|reaction| {
             let users: Vec<_> = reaction.users.iter().map(|(user, _)| user_id(*user)).collect();
@@ -117,6 +121,7 @@ fn message(event: &Event, Reader { origin, team, room }: &Reader) -> Option<Valu
         });
         message["reactions"] = reactions.collect();
     }
+
     if let Some(file) = details.file {
         let room: String = form_urlencoded::byte_serialize(room.as_bytes()).into_iter().collect();
         let url = format!(

@@ -36,6 +36,7 @@ impl WebGateway {
             from: Ipv4Addr::LOCALHOST.into(),
             deadline: Deadline::after(limit),
         };
+
         self.0.runtime.spawn(async move {
             let sent = tokio::time::timeout(limit, send(&client, &request)).await;
             match sent.unwrap_or_else(|_| Err(SlackError::new("operation_timeout", ""))) {
@@ -107,6 +108,7 @@ async fn read(response: Response<Incoming>) -> Outcome {
     if !response.status().is_success() {
         return Err(SlackError::new("dispatch_failed", response.status().to_string()));
     }
+
     let body = Limited::new(response.into_body(), RESPONSE_BYTES_MAX)
         .collect()
         .await

@@ -69,6 +69,7 @@ pub(super) async fn acknowledge(
             .await
             .map(drop);
     }
+
     call.feature(AcknowledgeInteraction::new(user, id)).await?;
     let keys = ["text", "markdown_text", "blocks", "attachments"];
     if keys.iter().any(|key| !response[key].is_null() && response[key] != "") {
@@ -106,6 +107,7 @@ async fn answer_form(
         }
         Some(_) => return Err(SlackError::invalid("unknown `response_action`")),
     };
+
     let view = View::check(call, Arguments(response).object("view")?, true).await?;
     let ticket = interactions::trigger(call, interaction);
     view.show(call, &ticket, &stack, step).await?;
@@ -133,6 +135,7 @@ async fn respond(
     if is_deletion && original.is_none() {
         return Ok(json!({}));
     }
+
     // As in Slack, the response to a click replaces its message unless it says otherwise.
     let replaces =
         arguments.text("replace_original").is_none() || arguments.flag("replace_original");

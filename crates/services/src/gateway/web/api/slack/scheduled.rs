@@ -27,12 +27,14 @@ pub(super) async fn schedule(call: &mut Call, arguments: &Arguments) -> Outcome 
     if at_ms <= call.now_ms() {
         return Err(SlackError::new("time_in_past", "`post_at` must be in the future"));
     }
+
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
     let channel = ids::channel_id(&conversation);
     let mut content = Content::of(call, &arguments.0).await?;
     if content.layout.take().is_some() {
         content.warning = Some("a scheduled message has only text".into());
     }
+
     let (to, extras) = chat::destination(call, conversation, arguments).await?;
     let request = ScheduleMessage::new(
         to.conversation.target,
@@ -59,6 +61,7 @@ pub(super) async fn list(call: &mut Call, arguments: &Arguments) -> Outcome {
     };
     let mut all = waiting(call).await?;
     all.retain(|plan| plan.failure.is_none() && only.is_none_or(|room| room == plan.message.room));
+
     let describe = |Scheduled { message, content, .. }: Scheduled| {
         let channel = content
             .to
@@ -81,6 +84,7 @@ pub(super) async fn cancel(call: &mut Call, arguments: &Arguments) -> Outcome {
             "no such message waits; it may have been sent",
         )
     })?;
+
     let request = CancelScheduled::new(plan.message, plan.content.site);
     for pause_ms in CONFIRMATION_PAUSES_MS {
         tokio::time::sleep(Duration::from_millis(pause_ms)).await;

@@ -55,6 +55,7 @@ pub(super) fn upgrade(client: Client, head: &mut Parts) -> Result<StreamedRespon
         .extensions
         .remove::<OnUpgrade>()
         .ok_or_else(|| closed("the connection can't be upgraded"))?;
+
     client.gateway.clone().0.runtime.spawn(async move {
         let mut stream = websocket::open(TokioIo::new(upgraded.await.map_err(closed)?)).await;
         let ended = serve(&client, &mut stream).await;
@@ -84,19 +85,23 @@ async fn serve(client: &Client, stream: &mut Stream) -> Result<(), SlackError> {
     let team = ids::team_id(&call);
     let id = call.new_mid()?.bits() as u64;
     drop(call);
+
     let mut hello = Some(
         json!({ "type": "hello", "num_connections": 1, "connection_info": { "app_id": encode('A', app.bits()) } }),
     );
+
     loop {
         let mut socket = Socket::take_over(client, stream, app, &team, id).await?;
         if let Some(hello) = hello.take() {
             write(socket.stream, Message::text(hello.to_string())).await?;
         }
+
         if let Err(error) = socket.run().await {
             _ = timeout(2 * CLOSE_LIMIT, socket.release()).await;
             return Err(error);
         }
         drop(socket);
+
         // Its session counts it towards the server's limits while it waits.
         let _session = client.open().await?;
         while inspect(&client.gateway, move |replica| replica.app_socket(app)).await?.is_open {
@@ -156,6 +161,7 @@ impl<'a> Socket<'a> {
         state.id = id;
         state.is_open = true;
         state.cursor = cursor.to_string();
+
         let mut socket = Self {
             client,
             stream,
@@ -244,6 +250,7 @@ impl<'a> Socket<'a> {
             }
             Ok::<_, SlackError>(())
         };
+
         _ = timeout(CLOSE_LIMIT, confirm).await;
         self.state.is_open = false;
         self.session
@@ -324,6 +331,7 @@ impl<'a> Socket<'a> {
         else {
             return Ok(());
         };
+
         if time_ms + AGE_MAX_MS < self.now_ms() {
             self.state.missed += 1;
         } else {
@@ -337,6 +345,7 @@ impl<'a> Socket<'a> {
                 self.send("events_api", payload).await?;
             }
         }
+
         self.cursor.raise(id.log, id.seq);
         self.has_news = true;
         Ok(())
@@ -347,6 +356,7 @@ impl<'a> Socket<'a> {
         let Ok(payload) = interactions::payload(self.client, &interaction).await else {
             return Ok(());
         };
+
         let now_ms = self.now_ms();
         self.unacknowledged.retain(|_, envelope| now_ms < envelope.deadline_ms + INTERACTION_MS);
         if now_ms <= interaction.deadline_ms {

@@ -47,6 +47,7 @@ pub(super) async fn append(call: &mut Call, arguments: &Arguments, is_last: bool
     if details.extensions.layout().is_some() || !details.buttons.is_empty() {
         return Err(SlackError::new("message_not_in_streaming_state", "that message is complete"));
     }
+
     let before = subject.entry.event.text().filter(|text| *text != WAITING).unwrap_or_default();
     let text = extended(before.to_owned(), arguments);
     let payload = match arguments.0["blocks"].as_array().filter(|blocks| !blocks.is_empty()) {
@@ -56,17 +57,20 @@ pub(super) async fn append(call: &mut Call, arguments: &Arguments, is_last: bool
             json!({ "blocks": Value::from_iter([&answer].into_iter().chain(blocks).cloned()) })
         }
     };
+
     let content = Content::of(call, &payload).await?;
     let mut edit = content.edit_of(subject.message);
     edit.extensions.set_streamed();
     if is_last && content.layout.is_none() && content.buttons.is_empty() {
         edit.extensions.set_layout(&Default::default());
     }
+
     subject.edit(call, edit).await?;
     if is_last {
         // Only a new message ends a status by itself.
         _ = call.feature(SetAppStatus::new(subject.message.room, String::new())).await;
     }
+
     let mut response = subject.response();
     response["message"] = objects::written(call, subject.message.mid, &content, arguments);
     Ok(content.warn(response))

@@ -39,6 +39,7 @@ pub(super) async fn begin(client: &Client, call: &mut Call, arguments: &Argument
             call.feature(DeleteMessage::new(message)).await?;
         }
     }
+
     call.feature(CheckUpload::new(length)).await?;
     let id = call.new_mid()?;
     Ok(
@@ -73,6 +74,7 @@ pub(super) async fn complete(call: &mut Call, arguments: &Arguments) -> Outcome 
     if let Some(comment) = arguments.text("initial_comment") {
         caption = Content::of(call, &json!({ "text": comment })).await?.text;
     }
+
     for file in arguments.0["files"].as_array().into_iter().flatten() {
         let missing = || SlackError::new("file_not_found", "upload the file's bytes first");
         let id = file["id"]
@@ -101,6 +103,7 @@ pub(super) async fn complete(call: &mut Call, arguments: &Arguments) -> Outcome 
                 spool.append(source.read(Part::Piece(piece)).await?.into()).await?;
                 call.deadline.extend();
             }
+
             let rest = if attachment.size == 0 {
                 Vec::new()
             } else {
@@ -137,6 +140,7 @@ pub(super) async fn info(client: &Client, call: &mut Call, arguments: &Arguments
                 .await
                 .map_err(|error| error.renamed("channel_not_found", "file_not_found"))?,
         };
+
     let found = ids::find_message(call, &conversation, &ids::ts(mid)).await;
     let (_, entry) = found.map_err(|error| error.renamed("message_not_found", "file_not_found"))?;
     let message = Reader::new(client, call, room).await?.message(&entry.event).unwrap_or_default();

@@ -94,6 +94,7 @@ impl User {
         let status = user.status.unwrap_or_default();
         let emoji = Some(&status.emoji).filter(|emoji| !emoji.is_empty());
         let zone = TimeZone::get(&user.time_zone).unwrap_or(TimeZone::UTC);
+
         let profile = Profile {
             title: user.title,
             real_name: real_name.clone(),
@@ -112,6 +113,7 @@ impl User {
             api_app_id: account.is_app().then(|| encode('A', account.bits())),
             ..Profile::default()
         };
+
         Self {
             id: user_id(account),
             team_id: team_id(call),
@@ -143,6 +145,7 @@ pub(super) async fn find(call: &mut Call, account: AccountId) -> Result<UserProf
             .ok_or_else(missing)?;
         return Ok(profile);
     }
+
     let mut list = call.query(GetProfiles::new(vec![account], Vec::new())).await?;
     list.profiles.pop().ok_or_else(missing)
 }
@@ -196,6 +199,7 @@ pub(super) async fn list(call: &mut Call, arguments: &Arguments) -> Outcome {
         after.map(|position| position.0),
         arguments.limit(PROFILES_MAX as u32),
     );
+
     let page = call.query(search).await?;
     let members: Vec<_> = page.profiles.into_iter().map(|user| User::new(call, user)).collect();
     let next = page.next.map(|next| UserPosition(next).to_string()).unwrap_or_default();

@@ -49,6 +49,7 @@ impl View {
         if json.len() > JSON_BYTES_MAX {
             return Err(too_large());
         }
+
         let (kind, surface) =
             if is_modal { ("modal", Surface::Modal) } else { ("home", Surface::Home) };
         if source["type"] != kind {
@@ -60,6 +61,7 @@ impl View {
         } else if source["external_id"].as_str().is_some_and(|id| !id.is_empty()) {
             return Err(invalid("chatty has no external IDs; use the view's `id`", "/external_id"));
         }
+
         for (path, max) in LIMITS {
             if source
                 .pointer(path)
@@ -69,6 +71,7 @@ impl View {
                 return Err(invalid(&format!("must be less than {} characters", max + 1), path));
             }
         }
+
         assign_ids(&mut source);
         let parts =
             draw(&source, surface, &content::directory(call, &json).await?).map_err(|error| {
@@ -76,6 +79,7 @@ impl View {
                     error.to_string().replace("[json-pointer:", "[json-pointer:/view"),
                 )
             })?;
+
         let packed = pack(&source);
         let sealed = inspect(&call.gateway, move |replica| replica.seal_app_view(&packed)).await?;
         let layout = Layout { parts, source: sealed.into() };
@@ -102,12 +106,14 @@ impl View {
         modal.close = plain_label(&source["close"]);
         modal.reports_closing = source["notify_on_close"] == true;
         modal.closes_all = source["clear_on_close"] == true;
+
         let mut replaces = None;
         match step {
             Step::Open(trigger) => modal.trigger = Some(trigger),
             Step::Push(trigger) => (modal.trigger, modal.is_pushed) = (Some(trigger), true),
             Step::Update(hash) => replaces = hash,
         }
+
         let version = next_version(call.now_ms());
         let initial: Vec<_> = layout.controls().map(|control| control.initial.clone()).collect();
         let state = actions::state(&source, &layout, &initial);
@@ -116,6 +122,7 @@ impl View {
         if to_bytes(&content).len() > VIEW_BYTES_MAX {
             return Err(too_large());
         }
+
         call.feature(ShowView::new(ticket.user, content)).await?;
         Ok(json!({ "view": object(call, ticket, source, stack, version, state).await? }))
     }
@@ -155,6 +162,7 @@ pub(super) async fn object(
     if ids.is_empty() {
         ids.push(ticket.seal_for(call, Target::Home).await?);
     }
+
     let defaults = json!({
         "private_metadata": "", "callback_id": "", "external_id": "", "title": null, "submit": null, "close": null,
         "clear_on_close": false, "notify_on_close": false,
@@ -164,6 +172,7 @@ pub(super) async fn object(
             view[key] = value.clone();
         }
     }
+
     let app = call.account().bits();
     view["id"] = json!(ids.last());
     view["root_view_id"] = json!(ids.first());
@@ -192,6 +201,7 @@ pub(super) async fn open(call: &mut Call, arguments: &Arguments, is_pushed: bool
             "open a modal as soon as the user has asked for it",
         ));
     }
+
     let (mut stack, step) =
         if is_pushed { (modals.clone(), Step::Push(*id)) } else { (Vec::new(), Step::Open(*id)) };
     if stack.len() >= MODALS_MAX {
@@ -200,6 +210,7 @@ pub(super) async fn open(call: &mut Call, arguments: &Arguments, is_pushed: bool
             format!("{MODALS_MAX} modals can be on top of each other"),
         ));
     }
+
     stack.push(call.new_mid()?);
     view.show(call, ticket, &stack, step).await
 }
@@ -213,6 +224,7 @@ pub(super) async fn update(call: &mut Call, arguments: &Arguments) -> Outcome {
     if arguments.text("view_id").is_none() && arguments.text("external_id").is_some() {
         return Err(SlackError::invalid("chatty has no external IDs; send `view_id`"));
     }
+
     let not_found =
         || SlackError::new("not_found", "there is no such view, or it is older than a day");
     let ticket = Ticket::open(call, &arguments.required("view_id")?).await?;

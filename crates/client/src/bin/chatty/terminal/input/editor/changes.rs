@@ -41,6 +41,7 @@ impl Editor {
         if self.password.is_some() {
             return self.replace(from, to, "");
         }
+
         let piece = self.slice(from, to).to_owned();
         match last {
             LastEdit::Cut if from < self.cursor => self.cut.insert_str(0, &piece),
@@ -95,6 +96,7 @@ impl Editor {
         if at > self.history.len() || at == self.at {
             return;
         }
+
         if self.at == self.history.len() {
             self.draft = if self.password.is_some() { String::new() } else { self.text.clone() };
         }
@@ -136,6 +138,7 @@ pub(super) fn clean(text: &str) -> String {
         '\u{2028}' | '\u{2029}' | '\u{feff}' => true,
         c => c.is_control(),
     };
+
     let mut clean = String::with_capacity(text.len());
     let mut rest = text;
     while let Some(at) = rest.find(is_odd) {

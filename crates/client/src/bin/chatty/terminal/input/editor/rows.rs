@@ -46,12 +46,14 @@ impl Editor {
     pub(super) fn rows(&self, columns: usize) -> Vec<Range<usize>> {
         // Nothing is wrapped before the first view.
         let room = if columns == 0 { usize::MAX } else { columns.max(4) - 1 };
+
         // A very long line is wrapped from an offset that stays fixed while the user types.
         let start = self.text.floor_char_boundary((self.cursor / NEAR).saturating_sub(1) * NEAR);
         let end = self.text.floor_char_boundary(self.cursor + NEAR);
         let mut rows = Vec::new();
         let mut from = start;
         let mut used = 0;
+
         // The offset after the row's last space, and the width up to there.
         let mut blank = None;
         for (at, sign) in self.slice(start, end).grapheme_indices(true) {
@@ -66,12 +68,14 @@ impl Editor {
                 blank = None;
                 continue;
             }
+
             if is_over && at > from {
                 let (cut, before) = blank.take().unwrap_or((at, used));
                 rows.push(from..cut);
                 from = cut;
                 used = used - before;
             }
+
             used += sign.width();
             if sign == " " {
                 blank = Some((after, used));
@@ -104,6 +108,7 @@ impl Editor {
     fn move_to(&mut self, rows: &[Range<usize>], to: usize, column: usize) {
         let Some(row) = rows.get(to) else { return };
         let text = self.slice(row.start, row.end);
+
         // The position after a wrapped row's last grapheme belongs to the next row.
         let is_broken = rows.get(to + 1).is_some_and(|next| next.start == row.end);
         let last = text.graphemes(true).next_back().filter(|_| is_broken).map_or(0, str::len);
