@@ -38,7 +38,7 @@ use chatty_protocol::features::admin::audit::{AuditCategory, AuditPage, ReadAudi
 use chatty_protocol::features::admin::census::{CensusPage, GetCensus};
 use chatty_protocol::features::admin::chat_name::{ChatInfo, SetChatName};
 use chatty_protocol::features::admin::cluster_settings::{
-    ClusterSettingList, ErasureWarning, ListClusterSettings, SetClusterSetting,
+    ErasureWarning, ListClusterSettings, SetClusterSetting,
 };
 use chatty_protocol::features::admin::external::{
     External, ExternalAccounts, InviteExternal, SetExternal,

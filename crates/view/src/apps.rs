@@ -10,9 +10,8 @@ use std::sync::Arc;
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::app_views::{AppSurfaces, AppView, FormAnswered};
 use chatty_protocol::features::apps::{
-    APPS_SINCE, AppCredentials, AppInfo, AppList, AppSetup, ChangeApp, CreateApp,
-    InteractionHandled, ListApps, PrivateReply, RemoveApp, ReplaceAppTokens, UseCommand,
-    posting_only,
+    APPS_SINCE, AppCredentials, AppInfo, AppSetup, ChangeApp, CreateApp, InteractionHandled,
+    ListApps, PrivateReply, RemoveApp, ReplaceAppTokens, UseCommand, posting_only,
 };
 use chatty_protocol::features::room::add::AddMember;
 use chatty_protocol::features::user_ref::UserRef;

@@ -3,15 +3,12 @@
 mod uploads;
 
 use chatty_protocol::event::Identity;
-use chatty_protocol::features::timeline::files::GetFileTickets;
 
 use crate::conversations::Conversations;
-use crate::conversations::timeline::{RawEntry, Timeline};
+use crate::conversations::timeline::RawEntry;
 use crate::file_tickets::Tickets;
 use crate::files::uploads::Uploads;
 use crate::model::{ConversationId, FileStatus, FileSummary};
-use crate::requests::RequestPurpose;
-use crate::requests::messages::MessageRequest;
 use crate::session::Session;
 pub use uploads::Destination;
 

@@ -3,10 +3,9 @@
 //! An imported room that is the earlier history of a direct conversation stays among the conversations, where it holds
 //! its subscription and its unread count. Front ends never see it: its messages belong to the direct conversation.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use chatty_protocol::features::room::imported_direct::{DirectState, ImportedDirect};
+use chatty_protocol::features::room::imported_direct::DirectState;
 use chatty_protocol::id::{AccountId, RoomId};
 use chatty_protocol::session::Line;
 use chatty_protocol::types::message::MessageRef;

@@ -10,8 +10,6 @@ pub(crate) mod thread;
 
 use chatty_protocol::features::timeline::read_messages::Selection;
 use chatty_protocol::id::AccountId;
-use chatty_protocol::time::Key;
-use chatty_protocol::types::message::MessageRef;
 pub(crate) use chatty_protocol::types::message_link as link;
 
 use crate::messages::entries::Deleted;

@@ -3,7 +3,7 @@
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::account::ntfy::{Ntfy, NtfyStatus, SetNtfy, TestPage};
 use chatty_protocol::features::room::paging::{
-    AcknowledgeAlerts, GetPaging, PagingStatus, RevokePagingWebhook, SetFallback,
+    AcknowledgeAlerts, GetPaging, RevokePagingWebhook, SetFallback,
 };
 use chatty_protocol::features::{Feature, FeatureUpdate as _, Query as _};
 use chatty_protocol::id::AccountId;

@@ -8,7 +8,7 @@ use chatty_protocol::event::{Body, Identity};
 use chatty_protocol::features::admin::server_list::ServerReachability;
 use chatty_protocol::features::room::imported_direct::ReadDirectHistory;
 use chatty_protocol::features::timeline::read_messages::{ReadMessages, Selection};
-use chatty_protocol::features::{Feature, FeatureUpdate as _, Query};
+use chatty_protocol::features::{Feature, Query};
 use chatty_protocol::id::{AccountId, Mid, RoomId};
 use chatty_protocol::session::{ACTIVITY_SINCE, ANNOTATIONS_SINCE, Item, Level, Target};
 use chatty_protocol::time::Time;

@@ -48,8 +48,8 @@ use crate::files::{Destination, Files};
 use crate::follower::Follower;
 use crate::messages::{Messages, link};
 use crate::model::{
-    AccountState, Action, AttentionAction, ConversationId, EntryId, EntryKind, Notification,
-    PeopleAction, Upload, UserGroupsState, Visibility,
+    AccountState, Action, AttentionAction, ConversationId, EntryId, EntryKind, PeopleAction,
+    Upload, UserGroupsState, Visibility,
 };
 use crate::navigation::Navigation;
 use crate::offline::cache::Cache;

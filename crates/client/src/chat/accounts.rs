@@ -1,7 +1,7 @@
 //! Password accounts: registration, login, and the devices on which an account is logged in.
 
 use chatty_protocol::client::Failure;
-use chatty_protocol::features::account::devices::{DeviceList, ListDevices, RevokeDevice};
+use chatty_protocol::features::account::devices::{ListDevices, RevokeDevice};
 use chatty_protocol::features::account::password::ChangePassword;
 use chatty_protocol::features::account::register::RegisterAccount;
 use chatty_protocol::features::account::reset::{
@@ -16,7 +16,7 @@ pub use chatty_protocol::types::secret::Secret;
 
 use super::logins::Credentials;
 use super::task::Call;
-use super::{Audience, Chat, ConnectError, Events, Options, SignIn, unexpected_answer};
+use super::{Audience, Chat, ConnectError, Events, Options, SignIn};
 use crate::cluster::Cluster;
 use crate::identity::{IdentityAt, IdentityFile, nick_in};
 

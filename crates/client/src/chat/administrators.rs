@@ -7,7 +7,7 @@ use chatty_protocol::features::admin::account_list::{
 use chatty_protocol::features::admin::administrators::SetAdministrator;
 use chatty_protocol::features::admin::audit::{AuditPage, ReadAuditLog};
 
-use super::{Chat, unexpected_answer};
+use super::Chat;
 
 impl Chat {
     /// Appoints or removes an administrator. Only the owner can do this.

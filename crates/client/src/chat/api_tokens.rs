@@ -2,11 +2,10 @@
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::account::api_tokens::{
-    ApiToken, ApiTokenId, ApiTokenList, CreateApiToken, CreatedApiToken, ListApiTokens,
-    RevokeApiToken,
+    ApiToken, ApiTokenId, CreateApiToken, CreatedApiToken, ListApiTokens, RevokeApiToken,
 };
 
-use super::{Chat, unexpected_answer};
+use super::Chat;
 
 impl Chat {
     /// Creates an API token. It works until it is revoked, the password is changed, or this device

@@ -2,14 +2,13 @@
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::apps::{
-    AppCredentials, AppInfo, AppList, AppSetup, ChangeApp, CreateApp, ListApps, RemoveApp,
-    ReplaceAppTokens,
+    AppCredentials, AppInfo, AppSetup, ChangeApp, CreateApp, ListApps, RemoveApp, ReplaceAppTokens,
 };
 use chatty_protocol::features::room::add::AddMember;
 use chatty_protocol::features::user_ref::UserRef;
 use chatty_protocol::id::AccountId;
 
-use super::{Chat, unexpected_answer};
+use super::Chat;
 
 impl Chat {
     /// Creates an app, as an administrator.

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use chatty_protocol::client::Failure;
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::timeline::activity::{
-    ActivityFilter, ActivityKind, ActivityPage, ITEMS_MAX, ListActivity,
+    ActivityFilter, ActivityKind, ITEMS_MAX, ListActivity,
 };
 use chatty_protocol::features::timeline::flags::{CHANGES_MAX, FlagChange, MarkAllRead, SetFlags};
 use chatty_protocol::id::RoomId;
 use chatty_protocol::time::Key;
 
-use super::{Chat, unexpected_answer};
+use super::Chat;
 use crate::activity::DetailedMessage;
 
 /// An item in Activity.

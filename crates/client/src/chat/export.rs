@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::profiles::{
-    CustomEmoji, EmojiList, GetProfiles, ImageData, ImageId, PROFILES_MAX, ProfileList, ReadImage,
-    UserProfile, WatchEmoji,
+    CustomEmoji, GetProfiles, ImageId, PROFILES_MAX, ReadImage, UserProfile, WatchEmoji,
 };
 use chatty_protocol::features::room::export::{ExportStep, NextExportStep};
 use chatty_protocol::features::room::export_details::{ExportDetails, GetExportDetails};

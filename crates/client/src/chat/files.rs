@@ -4,9 +4,7 @@ use std::io::Write;
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::event::Identity;
-use chatty_protocol::features::timeline::files::{
-    CheckUpload, FileAccess, FileTickets, GetFileTickets,
-};
+use chatty_protocol::features::timeline::files::{CheckUpload, FileAccess, GetFileTickets};
 use chatty_protocol::session::{Code, Level, Target};
 use chatty_protocol::types::file::Attachment;
 use chatty_protocol::types::message::{Extras, Reply};

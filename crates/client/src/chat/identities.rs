@@ -3,7 +3,7 @@
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::admin::census::LIST_ENTRIES_MAX;
 use chatty_protocol::features::admin::identities::{
-    AssignIdentity, IdentityList, ImportedIdentity, ListIdentities,
+    AssignIdentity, ImportedIdentity, ListIdentities,
 };
 use chatty_protocol::features::invite::{
     ClaimIdentity, GetIdentityOffer, INVITEES_MAX, IdentityOffer, InviteIdentities,

@@ -3,10 +3,10 @@
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::admin::chat_name::{ChatInfo, GetChatInfo, SetChatName};
 use chatty_protocol::features::invite::{
-    CreatedInvitation, InvitationInfo, InvitationList, Invite, ListInvitations, RevokeInvitations,
+    CreatedInvitation, InvitationInfo, Invite, ListInvitations, RevokeInvitations,
 };
 
-use super::{Chat, unexpected_answer};
+use super::Chat;
 use chatty_protocol::features::admin::external::InviteExternal;
 
 impl Chat {

@@ -2,9 +2,7 @@
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::account::app_passwords::CreateAppPassword;
-use chatty_protocol::features::account::approval::{
-    ApproveDevice, AwaitApproval, FindApproval, WaitingDevice,
-};
+use chatty_protocol::features::account::approval::{ApproveDevice, AwaitApproval, FindApproval};
 use chatty_protocol::features::account::login::{GetLoginStatus, Login, LoginWithCode};
 use chatty_protocol::features::account::provider::UnlinkProvider;
 use chatty_protocol::session::ErrorReason;
@@ -17,7 +15,7 @@ pub use chatty_protocol::features::account::second_factor::FactorSetup;
 use super::accounts::device_name;
 use super::connect::random_bytes;
 use super::task::SESSION;
-use super::{Audience, Chat, ConnectError, Events, Options, SignIn, unexpected_answer};
+use super::{Audience, Chat, ConnectError, Events, Options, SignIn};
 use crate::cluster::Cluster;
 use crate::driver::Driver;
 

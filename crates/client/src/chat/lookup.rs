@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use chatty_protocol::client::{Answer, Failure};
+use chatty_protocol::client::Failure;
 use chatty_protocol::features::timeline::read_messages::{ReadMessages, SELECTED_MAX, Selection};
 use chatty_protocol::id::{AccountId, Mid, Origin, RoomId};
 use chatty_protocol::session::{Code, Line, PAGE_LINES_MAX, Page, Target, id_and_name};
@@ -10,8 +10,8 @@ use chatty_protocol::time::{Hlc, Key};
 use chatty_protocol::types::message::MessageRef;
 use chatty_protocol::types::strings::name::fold;
 
+use super::Chat;
 use super::messages::DetailedHistory;
-use super::{Chat, unexpected_answer};
 use crate::activity::DetailedMessage;
 
 /// The maximum clock skew between servers. A younger message may not have reached this server yet.

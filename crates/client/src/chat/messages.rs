@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use chatty_protocol::client::{Answer, ClientRequest, Failure, MessageState, Ticket};
+use chatty_protocol::client::{ClientRequest, Failure, MessageState, Ticket};
 use chatty_protocol::id::{RoomId, ServerName};
 use chatty_protocol::session::{
     CloseMode, Level, Line, MARKS_MAX, Mode, PAGE_LINES_MAX, Page, RoomOpened, Target, check_text,
@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 
 use super::rooms_and_nicks::check_room_ref;
 use super::task::Call;
-use super::{Chat, invalid, unexpected_answer};
+use super::{Chat, invalid};
 use crate::activity::DetailedMessage;
 use crate::events::Message;
 

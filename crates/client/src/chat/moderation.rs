@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use chatty_protocol::client::{Answer, ClientRequest, Failure};
+use chatty_protocol::client::{ClientRequest, Failure};
 use chatty_protocol::event::{Rank, Retention};
 use chatty_protocol::features::TopicLine;
 use chatty_protocol::features::account::settings::Switch;
@@ -16,8 +16,8 @@ use chatty_protocol::features::room::section::SetSection;
 use chatty_protocol::features::user_ref::UserRef;
 use chatty_protocol::session::TopicIs;
 
+use super::Chat;
 use super::rooms_and_nicks::check_room_ref;
-use super::{Chat, unexpected_answer};
 
 fn by_nick(nick: &str) -> UserRef {
     UserRef::Nick(nick.to_owned())

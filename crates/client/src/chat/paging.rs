@@ -9,7 +9,7 @@ use chatty_protocol::features::room::paging::{
 use chatty_protocol::features::room::webhooks::{CreateWebhook, CreatedWebhook};
 use chatty_protocol::time::Key;
 
-use super::{Chat, unexpected_answer};
+use super::Chat;
 
 impl Chat {
     /// Like [`Self::create_webhook`], for one whose alerts page a user group.

@@ -1,12 +1,12 @@
 //! A room's pinned messages.
 
-use chatty_protocol::client::{Answer, Failure};
+use chatty_protocol::client::Failure;
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::timeline::pins::{ListPins, Pin, Place};
 use chatty_protocol::id::Mid;
 use chatty_protocol::session::{Code, Target, id_and_name};
 
-use super::{Chat, unexpected_answer};
+use super::Chat;
 use crate::activity::DetailedMessage;
 use crate::events::Message;
 

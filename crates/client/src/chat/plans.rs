@@ -5,15 +5,14 @@ use std::time::Duration;
 use chatty_protocol::client::Failure;
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::timeline::plans::{
-    AccessEnd, CONFIRMATION_PAUSES_MS, CancelScheduled, Cancellation, ListPlans, MessageScheduled,
-    Plans, ScheduleMessage, Scheduled,
+    AccessEnd, CONFIRMATION_PAUSES_MS, CancelScheduled, ListPlans, ScheduleMessage, Scheduled,
 };
 use chatty_protocol::session::Code;
 use chatty_protocol::session::Target;
 use chatty_protocol::types::content::Kind;
 use chatty_protocol::types::message::Extras;
 
-use super::{Chat, unexpected_answer};
+use super::Chat;
 
 impl Chat {
     /// Has the servers send a message at this Unix millisecond, and returns its ID. Of the extras, only a reply counts.

@@ -1,7 +1,7 @@
 //! Users' profiles.
 
 use chatty_protocol::client::Failure;
-use chatty_protocol::features::profiles::{GetProfiles, ProfileList, UpdateProfile, UserProfile};
+use chatty_protocol::features::profiles::{GetProfiles, UpdateProfile, UserProfile};
 use chatty_protocol::id::AccountId;
 use chatty_protocol::session::Code;
 

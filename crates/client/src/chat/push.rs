@@ -1,12 +1,10 @@
 //! Web Push subscriptions, for clients that receive pushes themselves.
 
 use chatty_protocol::client::Failure;
-use chatty_protocol::features::account::push::{
-    GetPushKey, PushKey, SubscribePush, UnsubscribePush,
-};
+use chatty_protocol::features::account::push::{GetPushKey, SubscribePush, UnsubscribePush};
 use chatty_protocol::types::push::Subscription;
 
-use super::{Chat, unexpected_answer};
+use super::Chat;
 
 impl Chat {
     /// The cluster's VAPID public key, which a push service needs to create a subscription.

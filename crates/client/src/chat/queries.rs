@@ -1,6 +1,6 @@
 //! Queries for the room list, a room's members and the cluster's status.
 
-use chatty_protocol::client::{Answer, ClientRequest, Failure};
+use chatty_protocol::client::{ClientRequest, Failure};
 use chatty_protocol::session::{Participant, Participants, RoomInfo, RoomList, Status, check_nick};
 
 use super::rooms_and_nicks::check_room_ref;

@@ -1,6 +1,6 @@
 //! A room's key, member limit, topic lock, voiced members and masks.
 
-use chatty_protocol::client::{Answer, Failure};
+use chatty_protocol::client::Failure;
 use chatty_protocol::features::account::settings::Switch;
 use chatty_protocol::features::room::entry::JoinRoom;
 use chatty_protocol::features::room::modes::{
@@ -9,8 +9,8 @@ use chatty_protocol::features::room::modes::{
 use chatty_protocol::session::{PAGE_LINES_MAX, RoomOpened};
 use chatty_view::model::RoomRestrictions;
 
+use super::Chat;
 use super::rooms_and_nicks::check_room_ref;
-use super::{Chat, unexpected_answer};
 
 impl Chat {
     /// Like [`Self::join`], for a room that has a key.

@@ -3,7 +3,7 @@
 //! Calls about an existing room also accept its ID, as formatted by
 //! [`by_id`](chatty_protocol::session::by_id).
 
-use chatty_protocol::client::{Answer, ClientRequest, Failure};
+use chatty_protocol::client::{ClientRequest, Failure};
 use chatty_protocol::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use chatty_protocol::id::RoomId;
 use chatty_protocol::session::{Code, Named, TopicIs, check_nick, check_room, id_and_name};

@@ -3,10 +3,10 @@
 use std::ops::Range;
 
 use chatty_protocol::client::Failure;
-use chatty_protocol::features::timeline::search::{HITS_MAX, Search, SearchResults};
+use chatty_protocol::features::timeline::search::{HITS_MAX, Search};
 use chatty_protocol::time::Key;
 
-use super::{Chat, unexpected_answer};
+use super::Chat;
 use crate::activity::DetailedMessage;
 
 /// A message that matches a search.

@@ -2,11 +2,11 @@
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::members::user_groups::{
-    ListUserGroups, RemoveUserGroup, SetUserGroup, UserGroup, UserGroups,
+    ListUserGroups, RemoveUserGroup, SetUserGroup, UserGroup,
 };
 use chatty_protocol::features::user_ref::UserRef;
 
-use super::{Chat, unexpected_answer};
+use super::Chat;
 
 impl Chat {
     /// The user groups, by name.

@@ -2,10 +2,10 @@
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::room::webhooks::{
-    CreateWebhook, CreatedWebhook, ListWebhooks, RevokeWebhook, WebhookInfo, WebhookList,
+    CreateWebhook, CreatedWebhook, ListWebhooks, RevokeWebhook, WebhookInfo,
 };
 
-use super::{Chat, unexpected_answer};
+use super::Chat;
 
 impl Chat {
     /// Creates a webhook that posts in a room. An empty name gives it the default one. Its URLs

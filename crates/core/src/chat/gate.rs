@@ -26,7 +26,6 @@ use super::state::account_kinds::{Ability, AccountKind, not_a_person};
 use super::state::ownership::owner;
 use super::state::{Refusal, ReplicatedState};
 use crate::bugs::bug;
-use crate::chat::Chat;
 use crate::chat::access::{self, Credential, Inactivity, Scope};
 use crate::chat::features::account::api_tokens;
 use crate::chat::features::account::reset::logout_reason;

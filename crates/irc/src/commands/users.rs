@@ -1,9 +1,9 @@
 //! A user's own status and profile, and looking up single users.
 
 use chatty_protocol::features::members::away::{AWAY_BYTES_MAX, SetAway};
-use chatty_protocol::features::members::lookup::{FindUsers, FoundUser, User, UserList};
+use chatty_protocol::features::members::lookup::{FindUsers, FoundUser, User};
 use chatty_protocol::features::members::profile::{Profile, SetProfile};
-use chatty_protocol::features::profiles::profile::{GetProfiles, ProfileList};
+use chatty_protocol::features::profiles::profile::GetProfiles;
 use chatty_protocol::id::AccountId;
 use chatty_protocol::session::ErrorReason;
 use chatty_protocol::types::mask;

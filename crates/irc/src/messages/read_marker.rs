@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use chatty_protocol::features::Mark;
-use chatty_protocol::features::account::positions::{ReadTime, ReadTimeChanged, ReadTimes};
+use chatty_protocol::features::account::positions::{ReadTime, ReadTimeChanged};
 use chatty_protocol::id::RoomId;
 
 use super::history::{parse_timestamp, position_at};

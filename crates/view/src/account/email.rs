@@ -13,9 +13,8 @@ use chatty_protocol::session::RawUpdate;
 use crate::account::Account;
 use crate::account::invitations::expiry_ms;
 use crate::model::{AccountState, EmailAction, EmailState};
-use crate::requests::RequestPurpose;
 use crate::requests::account::Refresh;
-use crate::session::{NO_CONVERSATION, Session};
+use crate::session::Session;
 
 /// The progress of [`EmailAction::InviteIdentities`]. Each batch first gets its invitations, and then its emails.
 #[derive(Clone, Debug, Default)]

@@ -8,8 +8,7 @@ use chatty_protocol::id::AccountId;
 
 use crate::account::Account;
 use crate::model::IdentitySummary;
-use crate::requests::RequestPurpose;
-use crate::session::{NO_CONVERSATION, Session};
+use crate::session::Session;
 
 /// The most identities that are stored. Servers import no more than this.
 const IDENTITIES_MAX: usize = 100_000;

@@ -2,8 +2,7 @@
 
 use chatty_protocol::features::admin::chat_name::SetChatName;
 use chatty_protocol::features::invite::{
-    CreatedInvitation, InvitationInfo, InvitationList, Invite, LISTED_MAX, ListInvitations,
-    RevokeInvitations,
+    CreatedInvitation, InvitationInfo, Invite, LISTED_MAX, ListInvitations, RevokeInvitations,
 };
 use chatty_protocol::features::{FeatureUpdate as _, Query as _};
 use chatty_protocol::id::RoomId;

@@ -4,7 +4,7 @@ use chatty_protocol::client::Failure;
 use chatty_protocol::event::Identity;
 use chatty_protocol::features::timeline::activity::{GetThreads, ITEMS_MAX, ThreadSummary};
 use chatty_protocol::id::RoomId;
-use chatty_protocol::time::{Key, Time};
+use chatty_protocol::time::Time;
 use chatty_protocol::types::message::MessageRef;
 
 use crate::attention::items::Items;

@@ -1,7 +1,5 @@
 //! Starts an edit in the composer, and shows its mode.
 
-use chatty_protocol::types::message::{MessageRef, Reply};
-
 use crate::composer::Composer;
 use crate::conversations::Conversations;
 use crate::conversations::composer_mode::Mode;

@@ -1,7 +1,5 @@
 //! Applies the user's preferences to the entries of a conversation.
 
-use chatty_protocol::features::FeatureUpdate as _;
-
 use crate::conversations::{Conversations, timeline};
 use crate::model::ConversationId;
 use crate::preferences::Preferences;

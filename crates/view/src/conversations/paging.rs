@@ -1,7 +1,7 @@
 //! Loads a conversation's history: the newest page when it opens, and older ones as the user
 //! scrolls up.
 
-use chatty_protocol::client::{ClientRequest, Failure};
+use chatty_protocol::client::ClientRequest;
 use chatty_protocol::features::timeline::read_messages::Selection;
 use chatty_protocol::session::Target;
 use chatty_protocol::time::Key;

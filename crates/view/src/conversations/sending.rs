@@ -1,9 +1,6 @@
 //! Splits a long text into several messages.
 
-use chatty_protocol::client::{Failure, MessageState, Ticket};
-use chatty_protocol::event::{Identity, TEXT_BYTES_MAX};
-use chatty_protocol::session::Level;
-use chatty_protocol::types::message::MessageRef;
+use chatty_protocol::event::TEXT_BYTES_MAX;
 use chatty_protocol::types::message_style::Manner;
 
 /// The maximum number of messages that one text is split into: 1 MB.

@@ -6,7 +6,7 @@ use chatty_protocol::client::{Ticket, named};
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::room::policy::{Door, RoomRules};
 use chatty_protocol::features::timeline::conversations::{ReadUpto, UNREAD_COUNT_MAX};
-use chatty_protocol::id::{AccountId, Log, RoomId};
+use chatty_protocol::id::{Log, RoomId};
 use chatty_protocol::session::{Mode, by_id};
 use chatty_protocol::time::{Key, Time};
 use chatty_protocol::types::message::MessageRef;

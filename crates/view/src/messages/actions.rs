@@ -11,7 +11,6 @@ use chatty_protocol::features::timeline::polls::Vote;
 use chatty_protocol::id::Mid;
 use chatty_protocol::types::annotation::check_reaction;
 use chatty_protocol::types::message::MessageRef;
-use serde::{Deserialize, Serialize};
 
 use crate::change_queue::{ChangeQueue, QUEUED_MAX};
 use crate::conversations::Conversations;

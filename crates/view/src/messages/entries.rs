@@ -1,12 +1,11 @@
 //! Turns the events that a server sends into entries, unless they are known to be deleted.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
 use chatty_protocol::event::Identity;
 use chatty_protocol::id::AccountId;
 use chatty_protocol::session::Line;
 use chatty_protocol::time::Key;
-use chatty_protocol::types::message::{Annotations, MessageRef, MessageUpdate};
 
 use crate::conversations::timeline::RawEntry;
 use crate::conversations::{Conversations, entry_text};

@@ -6,9 +6,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use chatty_protocol::client::Failure;
-use chatty_protocol::features::timeline::annotations::MessagesStale;
 use chatty_protocol::features::timeline::read_messages::{SELECTED_MAX, Selection};
-use chatty_protocol::session::{Code, Page};
+use chatty_protocol::session::Page;
 use chatty_protocol::time::Time;
 use chatty_protocol::types::message::MessageRef;
 

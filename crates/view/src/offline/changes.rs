@@ -5,11 +5,7 @@
 
 use std::borrow::Cow;
 
-use chatty_protocol::client::{Failure, Ticket};
-use chatty_protocol::event::Identity;
-use chatty_protocol::id::{AccountId, Mid};
 use chatty_protocol::types::message::Reaction;
-use serde::{Deserialize, Serialize};
 
 use crate::conversations::timeline::RawEntry;
 use crate::messages::actions::send_change;

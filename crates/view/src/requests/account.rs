@@ -1,9 +1,6 @@
 //! Why a request about the account or the cluster was sent.
 
 use chatty_protocol::event::Rank;
-use chatty_protocol::features::FeatureUpdate as _;
-use chatty_protocol::features::admin::appoint::Appoint;
-use chatty_protocol::features::admin::free_name::FreeName;
 use chatty_protocol::id::RoomId;
 use chatty_protocol::session::Participant;
 use chatty_protocol::types::secret::Secret;

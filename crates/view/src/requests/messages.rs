@@ -1,7 +1,5 @@
 //! Why a request about messages was sent.
 
-use chatty_protocol::features::timeline::annotations::React;
-use chatty_protocol::features::timeline::polls::Vote;
 use chatty_protocol::time::Key;
 use chatty_protocol::types::message::MessageRef;
 use serde::{Deserialize, Serialize};

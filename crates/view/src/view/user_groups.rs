@@ -2,7 +2,7 @@
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::members::user_groups::{
-    ListUserGroups, RemoveUserGroup, SetUserGroup, UserGroupNames, UserGroups,
+    ListUserGroups, RemoveUserGroup, SetUserGroup, UserGroupNames,
 };
 use chatty_protocol::features::user_ref::UserRef;
 use chatty_protocol::features::{Feature, FeatureUpdate, Query as _};

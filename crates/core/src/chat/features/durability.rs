@@ -11,7 +11,6 @@ use super::{FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, cost};
 use crate::chat::access::Permission;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::types::id::Mid;
-use crate::wire::session::Item;
 
 impl FeatureHandler for WatchChange {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);

@@ -26,7 +26,6 @@ pub use profile::{GetProfiles, PROFILES_MAX, ProfileList, UserProfile, UserStatu
 pub use read_image::{ImageData, ReadImage};
 pub(crate) use update::imported_field;
 pub use update::{NAME_CHARS_MAX, STATUS_CHARS_MAX, TITLE_CHARS_MAX, UpdateProfile};
-pub(crate) use visibility::Viewer;
 
 /// Updates the watchers of a profile or of the custom emoji, and erases what the change replaced.
 pub(super) fn changed(context: &mut CommitContext<'_>) {

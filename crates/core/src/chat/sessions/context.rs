@@ -19,40 +19,19 @@ mod writes;
 
 pub(crate) use commit::CommitContext;
 
-use std::sync::Arc;
-
-use chatty_protocol::features::Open;
-use serde::Serialize;
-
-use super::request::disk_reads::ReadPurpose;
-use super::request::uncommitted::UncommittedKick;
-use crate::chat::access::{self, BanRemaining, Denied, Permission, Removal, Scope};
-use crate::chat::author::Author;
-use crate::chat::features::admin::audit::{AuditFilter, describe_event};
-use crate::chat::gate::{Audit, Readable, Writable};
-use crate::chat::history::retention::write_cutoff;
-use crate::chat::lists::{ListEntry, split_into_chunks};
+use crate::chat::Chat;
+use crate::chat::access::{self, Denied, Permission};
+use crate::chat::features::admin::audit::AuditFilter;
+use crate::chat::gate::{Audit, Writable};
 use crate::chat::message_lookup::MessageLookup;
-use crate::chat::presence::Presence;
-use crate::chat::registers::TypedKey;
-use crate::chat::sessions::PAGE_BYTES_MAX;
-use crate::chat::sessions::delivery::pending::PendingResponse;
-use crate::chat::sessions::request::write::RegisterWrite;
 use crate::chat::sessions::rooms::live_access::LiveAccess;
 use crate::chat::state::bans::AddressBan;
 use crate::chat::state::{Refusal, ReplicatedState};
-use crate::chat::{Chat, registers};
 use crate::node::Node;
-use crate::store::register::RegisterKey;
-use crate::store::scheduled::FoundPlans;
-use crate::store::{Query, Selection};
 use crate::text;
-use crate::types::content::Content;
-use crate::types::event::{Body, EncodedBody, Event, Identity, Join, Kick};
-use crate::types::id::{AccountId, EventId, Mid, RequestId, RoomId, ServerName, SessionId};
-use crate::types::time::{Hlc, Key, Now};
-use crate::types::vector::Vector;
-use crate::wire::session::{ErrorReason, Item, Line, Mode, Plain, Request, id_and_name};
+use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
+use crate::types::time::Now;
+use crate::wire::session::{ErrorReason, Request, id_and_name};
 
 /// A request being executed, and a feature's access to the server.
 pub(crate) struct RequestContext<'a> {

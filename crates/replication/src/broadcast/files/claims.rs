@@ -13,7 +13,7 @@ use chatty_protocol::types::file::FileKey;
 use chatty_protocol::types::id::LinkId;
 use chatty_protocol::types::setting_table::FILES_LIMIT_MAX;
 use chatty_protocol::types::time::Time;
-use chatty_protocol::wire::frame::{FILE_KEYS_MAX, FILES_FROM, FileClaims, FileRange, Frame};
+use chatty_protocol::wire::frame::{FILE_KEYS_MAX, FileClaims, FileRange};
 
 use super::FileLedger;
 

@@ -26,7 +26,7 @@ use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
 use crate::types::token::{LoginClaims, TokenKey};
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 impl StoredApiToken {
     fn info(self, id: ApiTokenId) -> ApiToken {

@@ -19,7 +19,7 @@ use crate::types::id::DeviceId;
 use crate::types::secret::Secret;
 use crate::types::token::LoginClaims;
 use crate::types::{first_sixteen, to_bytes};
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 /// The device that a password would be. It has 128 random bits, so a fast hash is enough.
 pub(crate) fn device_of(password: &Secret) -> DeviceId {

@@ -12,9 +12,7 @@ pub use chatty_protocol::features::account::approval::{
 
 use super::register::{check_device, device_text};
 use crate::chat::accounts::{DeviceOrigin, GUEST_DEVICE};
-use crate::chat::features::{
-    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::CONVERSATION;
 use crate::chat::state::logins::Generation;
@@ -24,7 +22,7 @@ use crate::types::id::{AccountId, DeviceId, RoomId};
 use crate::types::secret::Secret;
 use crate::types::to_bytes;
 use crate::wire::frame::RawEphemeral;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 /// The number of the ephemeral event that announces a waiting device.
 pub(crate) const WAITING_EVENT: u16 = 9;

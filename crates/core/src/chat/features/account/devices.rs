@@ -21,7 +21,7 @@ use crate::types::audit::AuditAction;
 use crate::types::id::DeviceId;
 use crate::types::strings::hex;
 use crate::types::token::DeviceScope;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for ListDevices {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);

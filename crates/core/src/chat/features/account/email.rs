@@ -16,7 +16,7 @@ use chatty_protocol::features::admin::account_list::ACCOUNTS_PER_PAGE;
 use super::register::password_text;
 use crate::chat::access::{Scope, check_active};
 use crate::chat::features::{
-    CommitContext, FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
+    CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::notifications::email::letters::Letter;
@@ -35,7 +35,7 @@ use crate::types::secret_link::SECRET_BYTES_MAX;
 use crate::types::setting_kind::public_name;
 use crate::types::to_bytes;
 use crate::types::token::TokenKey;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 /// How long a link in an email works.
 const VALID_MS: u64 = 86_400_000;

@@ -8,10 +8,10 @@ use crate::chat::features::{
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::push::Pushes;
+use crate::chat::registers;
 use crate::chat::registers::values::StoredSubscription;
 use crate::chat::sessions::messages::format::require_format_7;
 use crate::chat::state::ReplicatedState;
-use crate::chat::{Chat, registers};
 use crate::text;
 use crate::types::id::AccountId;
 use crate::types::push::{Authority, ENDPOINT_BYTES_MAX, Endpoint, Subscription};

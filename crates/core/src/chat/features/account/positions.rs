@@ -15,14 +15,12 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::history::positions;
 use crate::chat::history::positions::PositionKey;
 use crate::chat::registers::READ_TIME;
-use crate::chat::registers::values::Position;
-use crate::chat::sessions::gateway::replay;
 use crate::node::Node;
 use crate::text;
 use crate::types::id::RoomId;
 use crate::types::time::{Key, Now};
 use crate::wire::frame::RawEphemeral;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for GetCursor {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);

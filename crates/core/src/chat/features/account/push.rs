@@ -10,9 +10,7 @@ pub use chatty_protocol::features::account::push::{
 use crate::bugs::bug;
 use crate::chat::author::Author;
 use crate::chat::features::account::settings::Switch;
-use crate::chat::features::{
-    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::push::Test;
 use crate::chat::registers::values::StoredSubscription;
@@ -26,7 +24,7 @@ use crate::types::first_sixteen;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::push::{ENDPOINT_BYTES_MAX, Endpoint, Subscription, SubscriptionId};
 use crate::types::time::{Hlc, Now};
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 /// The maximum number of rooms for which an account has turned on [`SetNotifyAll`].
 const NOTIFY_ALL_MAX: usize = 10_000;

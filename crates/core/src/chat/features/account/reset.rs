@@ -48,7 +48,7 @@ use crate::types::secret::Secret;
 use crate::types::time::Hlc;
 use crate::types::token::{DeviceScope, LoginClaims, TokenKey};
 use crate::types::translatable::Text;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 pub use list::{ListResetLinks, ResetLinkInfo, RevokeResetLink};
 

@@ -15,7 +15,6 @@ use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::state::ReplicatedState;
 use crate::chat::state::profiles::{ProfileField, searchable};
 use crate::types::id::AccountId;
-use crate::wire::session::Item;
 
 fn chat_role(state: &ReplicatedState, account: AccountId) -> ChatRole {
     match ChatRank::of(state, account) {

@@ -6,9 +6,7 @@ pub use chatty_protocol::features::admin::chat_name::{
 };
 
 use super::owner::cluster_role;
-use crate::chat::features::{
-    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::state::ReplicatedState;
@@ -18,7 +16,7 @@ use crate::types::event::Rank;
 use crate::types::id::AccountId;
 use crate::types::strings::invisible::visible_label;
 use crate::types::translatable::Text;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 pub(crate) fn chat_info(state: &ReplicatedState, user: AccountId) -> ChatInfo {
     let role = cluster_role(state, user);

@@ -11,7 +11,6 @@ use crate::chat::features::{
     CommitContext, FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
-use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::node::setting_table::{
@@ -21,7 +20,7 @@ use crate::store::Query;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::setting_kind::Kind;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.apply_settings();

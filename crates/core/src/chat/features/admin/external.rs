@@ -18,7 +18,7 @@ use crate::chat::state::ReplicatedState;
 use crate::node::setting_table::{GUESTS, Setting};
 use crate::text;
 use crate::types::audit::AuditAction;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 pub(crate) fn status(state: &ReplicatedState, account: AccountId) -> Option<ExternalStatus> {
     let external = state.external(account);

@@ -6,7 +6,6 @@ use crate::chat::Chat;
 use crate::chat::access::Scope;
 use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::wire::session::Item;
 
 pub(crate) fn health_report(chat: &Chat) -> HealthReport {
     HealthReport::new(chat.problems.all())

@@ -25,7 +25,7 @@ use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::to_bytes;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 /// The size of a list entry in bytes, excluding its strings.
 const ENTRY_BYTES: usize = 64;

@@ -4,9 +4,8 @@ use chatty_protocol::features::admin::roster::ServerRosterFields;
 pub use chatty_protocol::features::admin::roster::{GetRoster, ServerRoster};
 
 use crate::chat::access::Scope;
-use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::wire::session::Item;
 
 impl FeatureHandler for GetRoster {
     const ACCESS: Access<Self> =

@@ -9,7 +9,7 @@ use crate::chat::gate::posting_only;
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::values::StoredApiToken;
 use crate::types::audit::AuditAction;
-use crate::wire::session::{Item, validate_nick};
+use crate::wire::session::validate_nick;
 
 const RESPONSIBLE: &str = "Its responsible user, while they are an administrator";
 

@@ -30,7 +30,7 @@ use crate::types::image::digest;
 use crate::types::secret::Secret;
 use crate::types::secret_link::SECRET_BYTES_MAX;
 use crate::types::to_bytes;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 pub(super) fn identity_offer(
     state: &ReplicatedState,

@@ -9,9 +9,7 @@ use crate::chat::features::account::email::{
     EmailInvitation, EmailPersonalInvitations, InvitationsEmailed, RECIPIENTS_MAX, address_text,
     language_text, link_text, parse_address, require_email,
 };
-use crate::chat::features::{
-    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::notifications::email::letters::Letter;
 use crate::chat::notifications::email::limits::Limit;
@@ -21,7 +19,7 @@ use crate::text;
 use crate::types::id::AccountId;
 use crate::types::secret::Secret;
 use crate::types::token::TokenKey;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 /// The creator of an invitation, if it can still be used.
 pub(crate) fn inviter(

@@ -18,7 +18,6 @@ use crate::chat::registers::INVITATION;
 use crate::chat::registers::values::InvitationAudience;
 use crate::types::event::Rank;
 use crate::types::id::RoomId;
-use crate::wire::session::Item;
 
 /// Bytes of a list entry, without its names.
 const ENTRY_BYTES: usize = 64;

@@ -23,7 +23,7 @@ use crate::types::id::AccountId;
 use crate::types::secret::Secret;
 use crate::types::to_bytes;
 use crate::types::token::TokenKey;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 /// The maximum number of invitations for one identity. They are stored permanently.
 const PER_IDENTITY_MAX: usize = 100;

@@ -5,18 +5,16 @@ pub use chatty_protocol::features::members::lookup::{
 };
 
 use crate::chat::access::{Permission, is_public};
-use crate::chat::features::profiles::Viewer;
 use crate::chat::features::{
     FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, Needs, Readable, Scopes};
 use crate::chat::lists::ListEntry;
-use crate::chat::sessions::gateway::users::user;
 use crate::chat::state::modes::privileges;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::mask;
 use crate::types::strings::name::fold;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 /// The encoded size of a [`User`] without their texts, in bytes.
 const USER_BYTES: usize = 48;

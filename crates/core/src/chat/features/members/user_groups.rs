@@ -6,16 +6,14 @@ use crate::chat::author::Author;
 use crate::chat::features::admin::audit::{AuditAction, Draft};
 use crate::chat::features::room::paging;
 use crate::chat::features::user_ref::UserRef;
-use crate::chat::features::{
-    FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::{self, USER_GROUP};
 use crate::chat::state::ReplicatedState;
 use crate::chat::state::account_kinds::Ability;
 use crate::text;
 use crate::types::id::AccountId;
-use crate::wire::session::{ErrorReason, Item, validate_nick};
+use crate::wire::session::{ErrorReason, validate_nick};
 
 pub(crate) fn names(state: &ReplicatedState) -> Option<UserGroupNames> {
     let count = |name: &str| u8::try_from(state.user_group_members(name).len()).unwrap_or(u8::MAX);

@@ -8,7 +8,6 @@ use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::sessions::request::write::RegisterWrite;
 use crate::chat::state::members::has_unused_admission;
 use crate::store::register::{Membership, RegisterKey};
 use crate::text;

@@ -6,16 +6,14 @@ pub use chatty_protocol::features::moderation::quiet::{
 
 use crate::chat::access::{Permission, is_founder, is_silenced};
 use crate::chat::features::account::settings::Switch;
-use crate::chat::features::{
-    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::Trailing;
 use crate::chat::state::members::read_only_predecessors;
 use crate::text;
 use crate::types::audit::AuditAction;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 pub(crate) use crate::chat::state::members::is_quiet;
 

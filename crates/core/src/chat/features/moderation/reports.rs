@@ -21,7 +21,7 @@ use crate::types::event::{BODY_BYTES_MAX, Identity};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Now;
 use crate::types::to_bytes;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 /// The most that a report's event holds besides its evidence: the reporter's name, the route and some IDs.
 const HEADER_BYTES_MAX: usize = 300;

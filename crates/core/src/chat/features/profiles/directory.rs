@@ -5,7 +5,6 @@ pub use chatty_protocol::features::profiles::directory::{
 };
 
 use super::PROFILES_MAX;
-use super::visibility::Viewer;
 use crate::chat::access::is_removed;
 use crate::chat::features::profiles::profile::user_profile;
 use crate::chat::features::{
@@ -13,7 +12,6 @@ use crate::chat::features::{
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::state::profiles::searchable;
-use crate::wire::session::Item;
 
 /// The words of a query beyond this many are ignored.
 const WORDS_MAX: usize = 8;

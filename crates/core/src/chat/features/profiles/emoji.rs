@@ -21,7 +21,7 @@ use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::image::{ImageChange, ImageId, ImageSubject, check_image, digest};
 use crate::types::to_bytes;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 /// The maximum number of custom emoji.
 pub(crate) const EMOJI_MAX: usize = 2000;

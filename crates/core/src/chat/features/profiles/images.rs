@@ -6,7 +6,7 @@ use super::visibility::Viewer;
 use crate::chat::access::Scope;
 use crate::chat::features::profiles::emoji::stored_emoji;
 use crate::chat::features::timeline::files::authorize_transfer;
-use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::state::ReplicatedState;
 use crate::chat::{Chat, registers};
@@ -16,7 +16,7 @@ use crate::types::file_ticket::{Bearer, FileTicket};
 use crate::types::id::{AccountId, EventId, Mid, RoomId};
 use crate::types::image::{ImageChange, ImageId, ImageSubject, check_image, digest};
 use crate::types::to_bytes;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 use crate::wire::transfer::{RefusalCode, TransferRefusal};
 
 /// What an image ticket has in place of a message, so that a file's ticket can't serve as one.

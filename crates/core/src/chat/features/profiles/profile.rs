@@ -6,12 +6,9 @@ pub use chatty_protocol::features::profiles::profile::{
 
 use super::images::photo_of;
 use super::update::resembles_label;
-use super::visibility::Viewer;
 use crate::chat::access::suspension;
 use crate::chat::features::account::notifications::preferences_of;
-use crate::chat::features::{
-    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::presence::Presence;
 use crate::chat::registers;
@@ -19,7 +16,7 @@ use crate::chat::state::ReplicatedState;
 use crate::chat::state::profiles::ProfileField;
 use crate::text;
 use crate::types::id::AccountId;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 /// What every user can know about an account.
 pub(super) fn bare_profile(state: &ReplicatedState, account: AccountId) -> UserProfile {

@@ -6,7 +6,6 @@ use super::images::locate_for;
 use crate::chat::Chat;
 use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::node::Node;
 use crate::store::{Entry, Query};
 use crate::types::id::{EventId, RequestId, SessionId};

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use super::UserProfile;
 use crate::chat::Chat;
 use crate::chat::access::{Permission, is_public};
-use crate::chat::features::RequestContext;
 use crate::chat::features::profiles::profile::{bare_profile, user_profile};
 use crate::node::Node;
 use crate::types::id::{AccountId, RoomId};

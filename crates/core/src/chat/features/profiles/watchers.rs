@@ -14,7 +14,6 @@ use crate::node::Node;
 use crate::types::id::{AccountId, SessionId};
 use crate::types::image::digest;
 use crate::types::to_bytes;
-use crate::wire::session::Item;
 
 /// The watching sessions, and what has changed since their last update.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]

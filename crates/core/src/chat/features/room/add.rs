@@ -13,9 +13,7 @@ use crate::bugs::bug;
 use crate::chat::access::{Denied, Permission};
 use crate::chat::author::Author;
 use crate::chat::features::moderation::admit::{check_admissible, not_addable};
-use crate::chat::features::{
-    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers::ADDED;
 use crate::chat::sessions::messages::mentions::{at_mentions, mentioned_groups};
@@ -27,7 +25,7 @@ use crate::types::audit::AuditAction;
 use crate::types::event::{GROUP_MENTIONS_MAX, TEXT_BYTES_MAX};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 impl FeatureHandler for AddMember {
     const ACCESS: Access<Self> = Access::new(

@@ -13,7 +13,7 @@ use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers::DEFAULT_ROOM;
 use crate::chat::state::ReplicatedState;
 use crate::chat::state::rules::is_archived;
-use crate::chat::{Chat, access, registers};
+use crate::chat::{access, registers};
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::RoomId;

@@ -12,9 +12,7 @@ use crate::chat::features::account::settings::ignores;
 use crate::chat::features::moderation::admit;
 use crate::chat::features::room::open::open_with_key;
 use crate::chat::features::room::policy::room_details;
-use crate::chat::features::{
-    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::sessions::gateway::activity::own_sessions;
 use crate::chat::state::modes::privileges;
@@ -25,7 +23,7 @@ use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Now;
 use crate::wire::frame::RawEphemeral;
-use crate::wire::session::{ErrorReason, Item, Mode, id_and_name};
+use crate::wire::session::{ErrorReason, Mode, id_and_name};
 
 /// The number of the ephemeral event for an invitation that admits nobody. Its payload is the
 /// invited account.

@@ -23,7 +23,6 @@ use crate::chat::state::members::is_quiet;
 use crate::chat::state::rules::is_archived;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::message::MessageRef;
-use crate::wire::session::Item;
 
 fn has_restricted_users(state: &ReplicatedState, room: RoomId) -> bool {
     let users = |kind| state.features(kind, room).map(|(user, ..)| AccountId::new(user));

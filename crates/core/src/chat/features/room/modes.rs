@@ -10,9 +10,7 @@ pub use chatty_protocol::features::room::modes::{
 use chatty_protocol::features::room::policy::{Door, Listing, RoomRules};
 
 use crate::chat::access::Permission;
-use crate::chat::features::{
-    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::BANS;
@@ -20,7 +18,6 @@ use crate::chat::state::bans::StoredBan;
 use crate::chat::state::modes::Posting;
 use crate::chat::state::{ReplicatedState, masks, modes};
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::Item;
 
 pub(crate) use changes::ModesBefore;
 pub(crate) use set::{changed, resume_moderating};

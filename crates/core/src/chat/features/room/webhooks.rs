@@ -38,7 +38,7 @@ use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::secret::Secret;
 use crate::types::strings::name::fold;
-use crate::wire::session::{ErrorReason, Item, validate_nick};
+use crate::wire::session::{ErrorReason, validate_nick};
 
 pub use post::{PostUrgentWebhook, PostWebhook, RetryIds};
 pub(crate) use stored::StoredWebhook;

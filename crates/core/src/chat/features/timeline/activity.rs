@@ -10,7 +10,7 @@ pub use chatty_protocol::features::timeline::activity::{
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::notifications::activity::{requests, watchers};
+use crate::chat::notifications::activity::requests;
 
 pub use crate::store::activity::{ActivityFilter, ActivityKind};
 

@@ -6,11 +6,10 @@ use crate::bugs::bug;
 use crate::chat::access::Permission;
 use crate::chat::features::account::settings::ignores;
 use crate::chat::features::room::imported_direct::readable_history;
-use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::Readable;
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::store::is_before_cutoff;
-use crate::wire::session::Item;
 
 /// The maximum number of files examined for one response.
 const SCANNED_MAX: usize = 1000;

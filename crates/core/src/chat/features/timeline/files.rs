@@ -8,9 +8,7 @@ use crate::bugs::bug;
 use crate::chat::access::{Credential, Permission, Scope};
 use crate::chat::features::timeline::read_messages::SELECTED_MAX;
 use crate::chat::features::timeline::replies::message_texts;
-use crate::chat::features::{
-    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes, check_credential};
 use crate::chat::state::ReplicatedState;
 use crate::chat::{Chat, access};
@@ -25,7 +23,7 @@ use crate::types::id::AccountId;
 use crate::types::message::{Extras, MessageRef};
 use crate::types::time::Now;
 use crate::types::translatable::Arg;
-use crate::wire::session::{ErrorReason, Item, Line, ServerState};
+use crate::wire::session::{ErrorReason, Line, ServerState};
 use crate::wire::transfer::{RefusalCode, TransferRefusal};
 
 /// A new message's file counts as being uploaded for this long, even before a piece has arrived.

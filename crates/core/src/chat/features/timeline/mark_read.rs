@@ -5,7 +5,6 @@ pub use chatty_protocol::features::timeline::mark_read::Mark;
 
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
-use crate::chat::notifications::activity::watchers;
 use crate::types::id::RoomId;
 use crate::types::time::Key;
 use crate::wire::session::{ErrorReason, MARKS_MAX};

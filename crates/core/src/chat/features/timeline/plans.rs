@@ -5,7 +5,6 @@ pub use chatty_protocol::features::timeline::plans::*;
 use super::annotations::find;
 use super::replies::message_texts;
 use crate::bugs::bug;
-use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::features::account::provider::expiry::renew_by_ms;
 use crate::chat::features::{
@@ -13,8 +12,7 @@ use crate::chat::features::{
 };
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::message_lookup::MessageLookup;
-use crate::chat::notifications::activity::{self, requests::can_show};
-use crate::chat::scheduler::execute::{check_author, current_text};
+use crate::chat::notifications::activity::requests::can_show;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
 use crate::chat::sessions::messages::mentions::mentioned_users;
 use crate::store::Query;

@@ -5,10 +5,9 @@ pub use chatty_protocol::features::timeline::polls::*;
 use super::annotations::{REACTIONS_MAX, authorize_deletion, find};
 use crate::chat::access::Permission;
 use crate::chat::features::admin::audit::Draft;
-use crate::chat::features::{FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::message_lookup::MessageLookup;
-use crate::chat::sessions::messages::format;
 use crate::store::Query;
 use crate::text;
 use crate::types::audit::AuditAction;
@@ -17,7 +16,7 @@ use crate::types::event::Identity;
 use crate::types::id::{AccountId, Mid};
 use crate::types::message::MessageDetails;
 use crate::types::note::{MessageNote, Notes};
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 /// A poll's state. `None` means that the request runs again after a disk read.
 fn find_poll(

@@ -9,7 +9,7 @@ use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::types::event::TEXT_BYTES_MAX;
 use crate::types::message::Extras;
-use crate::wire::session::{Level, Request, Send, Target};
+use crate::wire::session::Target;
 
 impl FeatureHandler for SendReply {
     const ACCESS: Access<Self> = Access::new(

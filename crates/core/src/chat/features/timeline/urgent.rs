@@ -8,13 +8,10 @@ use super::replies::message_texts;
 use crate::chat::access::Permission;
 use crate::chat::access::Scope;
 use crate::chat::features::timeline::files::check_attachment;
-use crate::chat::features::{
-    FeatureHandler, FeatureUpdate, Refusal, RequestContext, TextField, cost,
-};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::types::id::ServerName;
 use crate::types::message::Extras;
-use crate::wire::session::Item;
 
 impl FeatureHandler for SendMessage {
     const ACCESS: Access<Self> = Access::new(

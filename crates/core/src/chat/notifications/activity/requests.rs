@@ -9,17 +9,14 @@ use chatty_protocol::features::timeline::activity::{
 };
 use chatty_protocol::features::timeline::flags::{CHANGES_MAX, FlagChange, MarkAllRead, SetFlags};
 
-use super::{NewFlag, all_read, begin_using, query, thread_read, unmark, write_flags};
+use super::{NewFlag, all_read, query, thread_read, unmark};
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::Permission;
-use crate::chat::features::admin::audit::AuditFilter;
-use crate::chat::gate::{Audit, Readable};
-use crate::chat::message_lookup::MessageLookup;
+use crate::chat::gate::Readable;
 use crate::chat::registers::FLAG;
 use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::delivery::pages::PAGE_BYTES_MAX;
-use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::refuse::refusal;
 use crate::chat::state::Refusal;
 use crate::node::Node;
@@ -32,7 +29,7 @@ use crate::types::id::{Mid, RequestId, RoomId, SessionId};
 use crate::types::message::MessageRef;
 use crate::types::time::{Key, Now};
 use crate::types::vector::Vector;
-use crate::wire::session::{ErrorReason, Item, Line, Request};
+use crate::wire::session::{ErrorReason, Line, Request};
 
 /// A request whose disk read is in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -15,7 +15,6 @@ use super::recent::RecentFlags;
 use super::{all_read, begin_using, has_begun, query, unmark, write_flags};
 use crate::bugs::bug;
 use crate::chat::presence::NOTIFIED;
-use crate::chat::sessions::context::RequestContext;
 use crate::chat::{Chat, registers as kinds};
 use crate::io::{Output, Severity};
 use crate::node::Node;

@@ -22,7 +22,7 @@ use crate::types::id::{AccountId, DeviceId, Mid, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::time::Hlc;
 use crate::types::token::{DeviceScope, LoginClaims};
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 /// The longest chain of devices that each approved the next and are all still logged in.
 const APPROVERS_MAX: usize = 32;

@@ -33,7 +33,7 @@ use crate::types::strings::name::fold;
 use crate::types::time::Now;
 use crate::types::token::{AddressHash, DeviceScope};
 use crate::types::translatable::Text;
-use crate::wire::session::{ErrorReason, Item, RawRequest, Request};
+use crate::wire::session::{ErrorReason, RawRequest, Request};
 
 /// The hash context for the pseudo-account under which attempts at a name without a password are
 /// counted.

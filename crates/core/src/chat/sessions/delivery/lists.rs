@@ -17,9 +17,7 @@ use crate::node::Node;
 use crate::store::RoomChecksum;
 use crate::types::id::{RequestId, RoomId, ServerName, SessionId};
 use crate::types::time::Now;
-use crate::wire::session::{
-    Item, LinkState, LinkStatus, Participant, RoomDigest, RoomInfo, Status,
-};
+use crate::wire::session::{Item, LinkState, LinkStatus, RoomDigest, RoomInfo, Status};
 
 /// The status entry that combines all direct messages and non-public rooms. No room can have this
 /// name.

@@ -5,13 +5,10 @@ use crate::chat::sessions::context::RequestContext;
 use crate::chat::state::Refusal;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
-use crate::types::annotation::AnnotationKind;
 use crate::types::content::Kind;
 use crate::types::extension::Extensions;
 use crate::types::id::AccountId;
-use crate::types::note::MessageNote;
 use crate::types::time::Now;
-use crate::wire::session::ErrorReason;
 
 /// Returns whether every server has format 7. The first time, it writes the marker that keeps older ones away.
 pub(crate) fn begin_format_7(chat: &mut Chat, node: &mut Node, now: Now) -> bool {

@@ -14,7 +14,7 @@ use crate::chat::sessions::{Sessions, restrictions};
 use crate::node::Node;
 use crate::types::id::{EventId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Key, Now};
-use crate::wire::session::{Item, Level, Request};
+use crate::wire::session::{Level, Request};
 
 /// The maximum number of changes that one session waits for. Further ones are reported as stored.
 const SESSION_WAITS_MAX: usize = 1024;

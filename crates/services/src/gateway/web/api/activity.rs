@@ -1,7 +1,7 @@
 //! Listing the account's Activity, and marking it as read.
 
 use chatty_core::chat::features::timeline::activity::{
-    ActivityFilter, ActivityKind, ActivityPage, ITEMS_MAX, ListActivity,
+    ActivityFilter, ActivityKind, ITEMS_MAX, ListActivity,
 };
 use chatty_core::chat::features::timeline::flags::{FlagChange, MarkAllRead, SetFlags};
 use schemars::JsonSchema;

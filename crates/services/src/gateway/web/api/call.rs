@@ -7,7 +7,7 @@ use chatty_core::chat::features::account::api_tokens::PREFIXES;
 use chatty_core::chat::features::durability::ChangeStatus;
 use chatty_core::chat::features::room::naming::FindRoom;
 use chatty_core::chat::features::timeline::read_messages::{ReadMessages, Selection};
-use chatty_core::chat::features::{Feature, FeatureUpdate, Query, Response, Who};
+use chatty_core::chat::features::{Feature, Query, Response, Who};
 use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid, RequestId, RoomId};
 use chatty_core::replica::Replica;

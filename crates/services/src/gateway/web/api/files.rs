@@ -4,7 +4,7 @@
 //! therefore spooled to disk first, so an interrupted one posts nothing.
 
 use chatty_core::chat::features::timeline::annotations::DeleteMessage;
-use chatty_core::chat::features::timeline::files::{CheckUpload, FileTickets, GetFileTickets};
+use chatty_core::chat::features::timeline::files::{CheckUpload, GetFileTickets};
 use chatty_core::event::Identity;
 use chatty_core::session::{ErrorReason, Level};
 use chatty_core::types::file::{FileState, PIECE_BYTES};

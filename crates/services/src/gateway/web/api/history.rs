@@ -1,9 +1,7 @@
 //! Reading and searching messages.
 
 use chatty_core::chat::features::timeline::read_messages::Selection;
-use chatty_core::chat::features::timeline::search::{
-    HITS_MAX, QUERY_BYTES_MAX, Search, SearchResults,
-};
+use chatty_core::chat::features::timeline::search::{HITS_MAX, QUERY_BYTES_MAX, Search};
 use chatty_core::chat::features::{History, Response};
 use chatty_core::session::{ErrorReason, Line, PAGE_LINES_MAX, ROOM_CHARS_MAX};
 use chatty_core::types::time::Key;

@@ -11,7 +11,7 @@ use chatty_core::id::Mid;
 use chatty_core::session::{ErrorReason, Item, Level, Request, Send, Sent, check_text};
 use chatty_core::types::annotation::check_reaction;
 use chatty_core::types::content::{Kind, forward_text};
-use chatty_core::types::message::{Extras, MessageRef, MessageUpdate, Reply};
+use chatty_core::types::message::{Extras, MessageRef, Reply};
 use chatty_core::types::message_link;
 use chatty_runtime::gateway::local::Rejection;
 use schemars::JsonSchema;

@@ -5,8 +5,8 @@ use std::time::Duration;
 use chatty_archive::Timestamp;
 use chatty_core::chat::features::AlsoAnsweredBy as _;
 use chatty_core::chat::features::timeline::plans::{
-    self, CONFIRMATION_PAUSES_MS, CancelScheduled, Cancellation, ListPlans, MessageScheduled,
-    NotSent, Plans, ScheduleMessage, SetReminder,
+    self, CONFIRMATION_PAUSES_MS, CancelScheduled, ListPlans, NotSent, Plans, ScheduleMessage,
+    SetReminder,
 };
 use chatty_core::event::TEXT_BYTES_MAX;
 use chatty_core::session::Level;

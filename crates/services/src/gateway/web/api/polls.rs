@@ -1,7 +1,7 @@
 //! Polls.
 
 use chatty_core::chat::features::timeline::polls::{
-    self, ClosePoll, ListVoters, OPTIONS_MAX, Vote, Voters,
+    self, ClosePoll, ListVoters, OPTIONS_MAX, Vote,
 };
 use chatty_core::event::Event;
 use chatty_core::session::{Level, check_text};

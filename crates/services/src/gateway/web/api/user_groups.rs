@@ -1,7 +1,7 @@
 //! User groups, for tools that keep a rota.
 
 use chatty_core::chat::features::members::user_groups::{
-    ListUserGroups, MEMBERS_MAX, SetUserGroup, UserGroups,
+    ListUserGroups, MEMBERS_MAX, SetUserGroup,
 };
 use chatty_core::chat::features::user_ref::UserRef;
 use chatty_core::session::Level;

@@ -2,8 +2,8 @@
 
 use chatty_core::chat::features::profiles::{
     GetImageTicket, GetProfiles, IMAGE_BYTES_MAX, ImageTicket, NAME_CHARS_MAX, PROFILES_MAX,
-    PeoplePage, ProfileList, STATUS_CHARS_MAX, SearchPeople, SetPhoto, TITLE_CHARS_MAX,
-    UpdateProfile, UserProfile, UserStatus,
+    STATUS_CHARS_MAX, SearchPeople, SetPhoto, TITLE_CHARS_MAX, UpdateProfile, UserProfile,
+    UserStatus,
 };
 use chatty_core::session::{ErrorReason, Level, Target};
 use schemars::JsonSchema;

@@ -5,9 +5,7 @@ pub use chatty_protocol::features::account::login::status::{GetLoginStatus, Logi
 
 use crate::chat::features::account::provider::{expiry, has_former_issuer};
 use crate::chat::features::account::second_factor;
-use crate::chat::features::{
-    CommitContext, FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost,
-};
+use crate::chat::features::{CommitContext, FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::state::ReplicatedState;
@@ -15,7 +13,6 @@ use crate::node::setting_table::{
     REQUIRE_SECOND_FACTOR, SSO_ADMIN_GROUP, SSO_DAYS, SSO_ISSUER, SSO_NAME,
 };
 use crate::types::id::AccountId;
-use crate::wire::session::Item;
 
 fn login_status(state: &ReplicatedState, account: AccountId) -> LoginStatus {
     let name = state.registered_name(account).map(str::to_owned);

@@ -14,7 +14,7 @@ use crate::chat::registers::{RESET_LINK, Trailing};
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::{ErrorReason, Item};
+use crate::wire::session::ErrorReason;
 
 /// The maximum number of links in a list. The newest are listed.
 const LISTED_MAX: usize = 1000;

@@ -8,13 +8,11 @@ use chatty_protocol::features::admin::audit::read::{AuditEntryFields, AuditPageF
 use crate::chat::access::Permission;
 use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
-use crate::chat::sessions::request::disk_reads::ReadPurpose;
 use crate::chat::sessions::request::refuse::refusal;
 use crate::chat::state::ReplicatedState;
 use crate::chat::state::ownership::owner;
 use crate::chat::{Chat, access};
 use crate::node::Node;
-use crate::store::Query;
 use crate::store::audit::{AuditQuery, FoundRecords};
 use crate::types::audit::AuditRecord;
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};

@@ -22,7 +22,6 @@ use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::time::{Hlc, Now};
 use crate::types::to_bytes;
 use crate::types::translatable::Text;
-use crate::wire::session::Request;
 
 const DAY_MS: u64 = 86_400_000;
 /// A longer detail is cut off.

@@ -9,9 +9,8 @@ use crate::chat::features::room::webhooks::StoredWebhook;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
 use crate::chat::gate::{Access, Audit, Needs, Scopes, Writable};
 use crate::chat::message_lookup::MessageLookup;
-use crate::chat::notifications::push::on_call::OnCallTeam;
+use crate::chat::registers;
 use crate::chat::sessions::messages::attention::Draft;
-use crate::chat::{Chat, registers};
 use crate::store::is_before_cutoff;
 use crate::types::alert::{AlertContent, Report};
 use crate::types::annotation::AnnotationKind;
@@ -19,9 +18,8 @@ use crate::types::event::{BODY_BYTES_MAX, Body, Identity, MENTIONS_MAX, Msg};
 use crate::types::id::{AccountId, Mid};
 use crate::types::message::{EditTrailer, Extras, PagedAlert};
 use crate::types::secret_link::SECRET_BYTES_MAX;
-use crate::types::time::Hlc;
 use crate::types::{first_sixteen, to_bytes};
-use crate::wire::session::{ErrorReason, Line, ServerState};
+use crate::wire::session::{ErrorReason, Line};
 
 const DAY_MS: u64 = 24 * 3_600_000;
 /// How far a sender's clock can be ahead without giving an alert a second message on its first day.

@@ -4,13 +4,12 @@ use super::{GetPaging, OnCall, PagingProblem, PagingStatus, PagingWebhookFields}
 use crate::chat::access::Permission;
 use crate::chat::features::account::ntfy;
 use crate::chat::features::room::webhooks::{StoredWebhook, pay_scan};
-use crate::chat::features::{FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::notifications::push::on_call::OnCallTeam;
 use crate::chat::state::ReplicatedState;
 use crate::chat::state::rules::is_archived;
 use crate::chat::{Chat, registers};
-use crate::wire::session::Item;
 
 /// An alert that is open for longer than this is a problem.
 const UNACKNOWLEDGED_MAX_MS: u64 = 30 * 60_000;

@@ -13,7 +13,6 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
 use crate::types::event::TEXT_BYTES_MAX;
 use crate::types::secret_link::SECRET_BYTES_MAX;
-use crate::wire::session::Item;
 
 fn post_message(
     request: &PostWebhook,

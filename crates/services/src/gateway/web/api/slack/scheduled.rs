@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use chatty_core::chat::features::timeline::plans::{
-    CONFIRMATION_PAUSES_MS, CancelScheduled, Cancellation, ListPlans, MessageScheduled, Plans,
-    ScheduleMessage, Scheduled,
+    CONFIRMATION_PAUSES_MS, CancelScheduled, ListPlans, MessageScheduled, ScheduleMessage,
+    Scheduled,
 };
 use chatty_core::id::Mid;
 use serde_json::json;
@@ -13,7 +13,7 @@ use super::super::call::{Call, response_to};
 use super::content::Content;
 use super::conversations::page;
 use super::ids::{self, encode, find_channel};
-use super::{ApiError, Arguments, Outcome, SlackError, chat, objects};
+use super::{Arguments, Outcome, SlackError, chat, objects};
 
 fn id_of(mid: Mid) -> String {
     encode('Q', mid.bits())

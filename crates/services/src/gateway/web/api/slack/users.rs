@@ -1,9 +1,7 @@
 //! The methods about the chat, its users and its user groups.
 
-use chatty_core::chat::features::members::user_groups::{ListUserGroups, UserGroup, UserGroups};
-use chatty_core::chat::features::profiles::{
-    GetProfiles, PROFILES_MAX, PeoplePage, ProfileList, SearchPeople, UserProfile,
-};
+use chatty_core::chat::features::members::user_groups::{ListUserGroups, UserGroup};
+use chatty_core::chat::features::profiles::{GetProfiles, PROFILES_MAX, SearchPeople, UserProfile};
 use chatty_core::id::AccountId;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
@@ -13,7 +11,7 @@ use serde_json::{Value, json};
 use super::super::call::{Call, inspect};
 use super::super::parameters::UserPosition;
 use super::ids::{self, encode, team_id, user_id};
-use super::{ApiError, Arguments, Client, Outcome, SlackError};
+use super::{Arguments, Client, Outcome, SlackError};
 
 pub(super) fn identity(client: &Client, call: &Call) -> Value {
     let app = call.account();
