@@ -1,7 +1,7 @@
-//! The chat layer, which interprets events as rooms, users and sessions. It knows nothing of
-//! replication: it has [`crate::node`] write events, and is told what has been persisted.
+//! The chat layer, which interprets events as rooms, users and sessions. It has [`crate::node`] write and replicate
+//! events, and is told what has been persisted. Where an answer depends on it, it asks the node which servers have an event.
 //!
-//! `registers`, `accounts` and `rooms` are the stored state, and import from nothing else here. `access` decides from
+//! `registers`, `accounts` and `state` are the stored state, and import from nothing else here. `access` decides from
 //! that state who may do what, and `gate` applies that to every session and request. The other folders build on both, and share `Chat`.
 
 pub(crate) mod author;
