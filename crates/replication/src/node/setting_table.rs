@@ -1,4 +1,6 @@
-//! The values of the cluster settings.
+//! The values of the cluster settings, and their conversion to and from [`Limits`] and [`Retention`].
+//!
+//! The settings themselves, with their keys and defaults, are declared in the protocol crate and re-exported here.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,6 +18,7 @@ const DAY_MS: u64 = 86_400_000;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct SettingValues(Arc<BTreeMap<&'static str, String>>);
 
+/// Generates the conversions in both directions from one list that pairs each setting with its field of [`Limits`].
 macro_rules! limits {
     ($($setting:ident => $field:ident,)*) => {
         impl SettingValues {
@@ -61,18 +64,21 @@ impl SettingValues {
         values
     }
 
-    /// Sets or removes a value.
+    /// Sets a setting's value. `None` removes it.
     pub fn set(&mut self, setting: Setting, value: Option<String>) {
         let values = Arc::make_mut(&mut self.0);
-        values.remove(setting.key);
-        values.extend(value.map(|value| (setting.key, value)));
+        match value {
+            Some(value) => values.insert(setting.key, value),
+            None => values.remove(setting.key),
+        };
     }
 
     fn set_number(&mut self, setting: Setting, number: u64) {
-        self.set(
-            setting,
-            Some(if let Size(_) = setting.kind { size_text(number) } else { number.to_string() }),
-        );
+        let text = match setting.kind {
+            Size(_) => size_text(number),
+            _ => number.to_string(),
+        };
+        self.set(setting, Some(text));
     }
 
     /// A setting's value.
@@ -85,7 +91,7 @@ impl SettingValues {
         self.get(setting).unwrap_or(setting.default)
     }
 
-    /// A setting's value for lists and logs.
+    /// A setting's value for lists and logs, with a placeholder instead of a secret or of certificates.
     pub fn shown(&self, setting: Setting) -> Option<&str> {
         self.get(setting).map(|value| match setting.kind {
             Kind::Secret => "(hidden)",
@@ -94,12 +100,12 @@ impl SettingValues {
         })
     }
 
-    /// The value of a number or a size.
+    /// The value of a number or a size. Returns `None` if it is missing or malformed, or doesn't fit into `T`.
     pub fn number<T: TryFrom<u64>>(&self, setting: Setting) -> Option<T> {
         parse_size(self.get(setting)?)?.try_into().ok()
     }
 
-    /// The value of a switch.
+    /// The value of a switch. Returns `None` if it is missing or malformed.
     pub fn switch(&self, setting: Setting) -> Option<bool> {
         parse_switch(self.get(setting)?)
     }
@@ -107,12 +113,13 @@ impl SettingValues {
     /// These values, and those of `base` for the other settings.
     #[must_use]
     pub fn over(&self, base: &Self) -> Self {
-        Self(Arc::new(
-            base.0.iter().chain(self.0.iter()).map(|(key, value)| (*key, value.clone())).collect(),
-        ))
+        // Of two entries with the same key, the map keeps the later one.
+        let entries = base.0.iter().chain(self.0.iter());
+        let merged = entries.map(|(key, value)| (*key, value.clone())).collect();
+        Self(Arc::new(merged))
     }
 
-    /// A retention, with the parts overridden that have a value here.
+    /// Returns `base`, with each of its limits replaced if that limit has a value here.
     pub fn retention(&self, base: Retention) -> Retention {
         Retention {
             age_ms: self

@@ -1,4 +1,7 @@
-//! The settings that apply to all servers. A stored value wins. Without one, each server's file applies.
+//! The settings that apply to the whole cluster.
+//!
+//! A setting has two sources. A *stored* value is replicated to all servers, and takes precedence. Without one, each
+//! server uses the *configured* value from its own configuration file.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +19,7 @@ use crate::config::{Config, Limits};
 pub struct Settings {
     /// The retention of rooms that have no policy of their own.
     pub retention: Retention,
-    /// Whether it admits guests, if it said so.
+    /// Whether the server admits guests, or `None` if it hasn't announced that.
     pub admits_guests: Option<bool>,
 }
 
@@ -24,7 +27,7 @@ pub struct Settings {
 pub type PeerSettings = BTreeMap<ServerName, Settings>;
 
 impl Settings {
-    /// What applies on that server, given the stored values.
+    /// The settings that are in effect on the server that announced these, given the stored values.
     #[must_use]
     pub fn overridden_by(self, stored: &SettingValues) -> Self {
         Self {
@@ -43,6 +46,7 @@ pub struct ClusterSettings {
     pub configured: SettingValues,
     /// Names the listeners that refuse guests whatever is stored, if there are any.
     pub guests_note: Option<String>,
+    /// The limits before any stored value was applied, so that they return when a stored value is removed.
     configured_limits: Limits,
     #[doc(hidden)]
     pub peers: PeerSettings,
@@ -84,21 +88,28 @@ impl Node {
     /// The most lenient retention in any member's file. A member whose file is unknown keeps everything.
     #[doc(hidden)]
     pub fn configured_retention(&self) -> Retention {
-        let others = self.members().others().filter(|_| !bug!(OwnRetentionDecides));
-        others.fold(self.config.retention, |all, server| {
-            most_lenient(
-                all,
-                self.settings.peers.get(&server.name).copied().unwrap_or_default().retention,
-            )
-        })
+        if bug!(OwnRetentionDecides) {
+            return self.config.retention;
+        }
+
+        let mut retention = self.config.retention;
+        for server in self.members().others() {
+            let announced = self.settings.peers.get(&server.name).copied().unwrap_or_default();
+            retention = most_lenient(retention, announced.retention);
+        }
+        retention
     }
 }
 
-/// The retention that erases only what both would, by each of its limits.
+/// Combines two retentions by taking the more lenient age limit and the more lenient message limit.
 pub fn most_lenient(one: Retention, other: Retention) -> Retention {
-    let laxer = |a: u64, b: u64| if a == 0 || b == 0 { 0 } else { a.max(b) };
     Retention {
-        age_ms: laxer(one.age_ms, other.age_ms),
-        messages: laxer(one.messages, other.messages),
+        age_ms: laxer_limit(one.age_ms, other.age_ms),
+        messages: laxer_limit(one.messages, other.messages),
     }
+}
+
+/// The higher of two limits, where 0 means that there is no limit.
+fn laxer_limit(first: u64, second: u64) -> u64 {
+    if first == 0 || second == 0 { 0 } else { first.max(second) }
 }

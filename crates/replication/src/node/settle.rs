@@ -54,22 +54,23 @@ struct PendingSettle {
     /// The deadline for peers, or `None` once it has passed.
     until: Option<Time>,
     /// The peers that have not answered.
-    silent: BTreeSet<LinkId>,
-    /// The lengths of the peers' logs when they received the event.
+    unanswered: BTreeSet<LinkId>,
+    /// The lengths of the peers' logs when they received the event. This server needs that much of each log.
     need: Vector,
 }
 
 impl PendingSettle {
-    /// Stops waiting for peers and returns whether anything is missing. Events of theirs that have
-    /// arrived are on their way to disk.
+    /// Stops waiting for peers, and returns whether an answer or an event is still missing. The peers' events that have
+    /// already arrived remain needed, because they are on their way to the disk.
     fn give_up(&mut self, broadcast: &Broadcast) -> bool {
-        let received = |(log, upto): (Log, u64)| (log, upto.min(broadcast.held_of(log)));
-        let received: Vector = self.need.iter().map(received).collect();
-        let is_short = !self.silent.is_empty() || received != self.need;
+        let received: Vector =
+            self.need.iter().map(|(log, upto)| (log, upto.min(broadcast.held_of(log)))).collect();
+        let is_incomplete = !self.unanswered.is_empty() || received != self.need;
+
         self.until = None;
         self.need = received;
-        self.silent.clear();
-        is_short
+        self.unanswered.clear();
+        is_incomplete
     }
 }
 
@@ -88,17 +89,51 @@ impl Settling {
     /// Handles a peer's confirmation of an event. `log` is the log of the peer's run.
     pub(super) fn answered(&mut self, link: LinkId, log: Log, Settled { event, own }: Settled) {
         if let Some(pending) = self.pending.get_mut(&event)
-            && pending.silent.remove(&link)
+            && pending.unanswered.remove(&link)
         {
             pending.need.raise(log, own);
         }
     }
 
+    /// Forgets a peer's requests, and stops waiting for its answers.
     pub(super) fn link_down(&mut self, link: LinkId) {
-        self.waiters.retain(|(of, _), _| *of != link);
+        self.waiters.retain(|(waiting_link, _), _| *waiting_link != link);
         for pending in self.pending.values_mut() {
-            self.provisional += u64::from(pending.silent.remove(&link));
+            if pending.unanswered.remove(&link) {
+                self.provisional += 1;
+            }
         }
+    }
+
+    /// Forgets the confirmed events that are no longer on their way to the disk.
+    fn prune_confirmed(&mut self, broadcast: &Broadcast) {
+        if self.confirmed.is_empty() {
+            return;
+        }
+
+        let durable = broadcast.durable();
+        let being_written = self
+            .confirmed
+            .iter()
+            .filter(|&(log, seq)| durable.upto(log) < seq && seq <= broadcast.held_of(log));
+        self.confirmed = being_written.collect();
+    }
+
+    /// Gives up on peers that are overdue, and removes the events that are now settled. Returns whether there were any.
+    fn remove_settled(&mut self, now: Time, broadcast: &Broadcast) -> bool {
+        let durable = broadcast.durable();
+        let count_before = self.pending.len();
+        self.pending.retain(|event, pending| {
+            let is_overdue = pending.until.is_some_and(|until| until <= now);
+            if is_overdue && pending.give_up(broadcast) {
+                self.provisional += 1;
+            }
+
+            let is_on_disk = durable.covers(*event) && durable.covers_all(&pending.need);
+            let is_settled = pending.unanswered.is_empty() && is_on_disk;
+            !is_settled
+        });
+        self.pending.len() < count_before
     }
 
     pub(super) fn assert_invariants(&self) {
@@ -120,14 +155,20 @@ impl Node {
             return;
         }
 
-        let answers = self.local_links().filter(|(_, peer)| peer.minor >= SETTLES_FROM);
-        let silent: BTreeSet<LinkId> = answers.map(|(link, _)| *link).collect();
-        let slowest = silent.iter().map(|link| self.round_trip(*link)).max().unwrap_or_default();
-        for link in &silent {
+        // An older server would skip the request, and never answer.
+        let capable = self.local_links().filter(|(_, peer)| peer.minor >= SETTLES_FROM);
+        let unanswered: BTreeSet<LinkId> = capable.map(|(link, _)| *link).collect();
+        let slowest =
+            unanswered.iter().map(|link| self.round_trip(*link)).max().unwrap_or_default();
+        for link in &unanswered {
             self.send_control(*link, Frame::Settle(Settle { event }));
         }
-        let until = Some(now.time + slowest.saturating_mul(2).clamp(WAIT, WAIT_MAX));
-        self.settling.pending.insert(event, PendingSettle { until, silent, need: Vector::new() });
+
+        let wait = slowest.saturating_mul(2).clamp(WAIT, WAIT_MAX);
+        let until = Some(now.time + wait);
+        self.settling
+            .pending
+            .insert(event, PendingSettle { until, unanswered, need: Vector::new() });
     }
 
     /// Whether no peer is awaited for an event any more.
@@ -147,44 +188,29 @@ impl Node {
     /// settled since the last call.
     #[doc(hidden)]
     pub fn poll_settled(&mut self, now: Now) -> bool {
-        self.answer_others(now);
-        let broadcast = &self.broadcast;
-        let durable = self.broadcast.durable();
-        let Settling { pending, confirmed, provisional: for_now, .. } = &mut self.settling;
-        if !confirmed.is_empty() {
-            let is_being_written = |(log, seq): &(Log, u64)| {
-                durable.upto(*log) < *seq && *seq <= broadcast.held_of(*log)
-            };
-            *confirmed = confirmed.iter().filter(is_being_written).collect();
-        }
-
-        let before = pending.len();
-        pending.retain(|event, pending| {
-            if pending.until.is_some_and(|until| until <= now.time) {
-                *for_now += u64::from(pending.give_up(broadcast));
-            }
-            let is_here = durable.covers(*event) && durable.covers_all(&pending.need);
-            !(pending.silent.is_empty() && is_here)
-        });
-        pending.len() < before
+        self.answer_waiters(now);
+        self.settling.prune_confirmed(&self.broadcast);
+        self.settling.remove_settled(now.time, &self.broadcast)
     }
 
-    fn answer_others(&mut self, now: Now) {
+    /// Answers the peers' requests about events that have arrived, and drops the requests that have expired.
+    fn answer_waiters(&mut self, now: Now) {
         if self.settling.waiters.is_empty() {
             return;
         }
 
-        let own = self.broadcast.next_seq() - 1;
-        let mut owed = std::mem::take(&mut self.settling.waiters);
-        owed.retain(|(link, event), until| {
-            let is_here = self.broadcast.held_of(event.log) >= event.seq;
-            if is_here {
+        let own_log_length = self.broadcast.next_seq() - 1;
+        let mut waiters = std::mem::take(&mut self.settling.waiters);
+        waiters.retain(|(link, event), until| {
+            let has_arrived = self.broadcast.held_of(event.log) >= event.seq;
+            if has_arrived {
                 self.settling.confirmed.raise(event.log, event.seq);
-                self.send_control(*link, Frame::Settled(Settled { event: *event, own }));
+                let answer = Settled { event: *event, own: own_log_length };
+                self.send_control(*link, Frame::Settled(answer));
             }
-            !is_here && *until > now.time
+            !has_arrived && *until > now.time
         });
-        self.settling.waiters = owed;
+        self.settling.waiters = waiters;
     }
 
     /// How many events were settled without a response from every peer.

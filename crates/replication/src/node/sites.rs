@@ -1,4 +1,6 @@
 //! What a server knows about its links to other sites.
+//!
+//! The servers of a site without a vote may be *away*: their absence is normal, and other sites don't wait for them.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,6 +15,9 @@ use super::Node;
 use super::cluster_time::elapsed_ms;
 use crate::io::Peer;
 
+/// A write waits at least this many response times of the quickest voter to be replicated.
+const ACK_RESPONSE_TIMES: u32 = 3;
+
 /// The bytes of IP packets exchanged with a server in this run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Traffic {
@@ -22,12 +27,12 @@ pub struct Traffic {
     pub received_bytes: u64,
 }
 
-/// What outlasts a link.
+/// What this server remembers about its peers even after their links have closed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct LinkRecords {
     /// When each absent server of another site was last heard, in Unix milliseconds. The driver stores this.
     pub away_since_ms: BTreeMap<ServerName, u64>,
-    /// The driver measures this.
+    /// The traffic with each server. The driver measures this.
     pub traffic: BTreeMap<ServerName, Traffic>,
 }
 
@@ -44,15 +49,18 @@ impl Node {
         self.links.iter().filter(|(_, peer)| self.members().relies_on(&peer.slot))
     }
 
+    /// Records when a server of another site was last heard, as its link goes down.
     pub(super) fn record_absence(&mut self, now: Now, link: LinkId, name: &ServerName) {
-        if let Some(heard) = self.health.heard_at(link).filter(|_| self.members().is_remote(name)) {
-            self.link_records
-                .away_since_ms
-                .insert(name.clone(), now.wall_ms.saturating_sub(elapsed_ms(heard, now.time)));
+        if let Some(heard) = self.health.heard_at(link)
+            && self.members().is_remote(name)
+        {
+            let heard_ms = now.wall_ms.saturating_sub(elapsed_ms(heard, now.time));
+            self.link_records.away_since_ms.insert(name.clone(), heard_ms);
         }
     }
 
-    /// Since when a server of another site has not been linked, in Unix milliseconds.
+    /// Since when a server of another site has not been linked, in Unix milliseconds. Without a record, that is the start
+    /// of this run. Returns `None` if the server is linked, is at this site, or isn't meant to link with this one.
     #[doc(hidden)]
     pub fn away_since_ms(&self, name: &ServerName) -> Option<u64> {
         let members = self.members();
@@ -67,18 +75,20 @@ impl Node {
     pub fn site_clock_leads(&self) -> Vec<(ServerName, u64)> {
         let members = self.members();
         let now = self.last_tick();
-        let lead = |name: &ServerName| {
-            let clock_ms = self.health.clocks(now, |peer| peer == name).pop()?;
-            Some((name.clone(), clock_ms.saturating_sub(now.wall_ms)))
-        };
-        let names = members.others().map(|server| &server.name);
-        names
-            .filter(|name| members.is_remote(name) && members.may_be_away(name))
-            .filter_map(lead)
-            .collect()
+
+        let mut leads = Vec::new();
+        for name in members.others().map(|server| &server.name) {
+            if members.is_remote(name)
+                && members.may_be_away(name)
+                && let Some(clock_ms) = self.health.clocks(now, |peer| peer == name).pop()
+            {
+                leads.push((name.clone(), clock_ms.saturating_sub(now.wall_ms)));
+            }
+        }
+        leads
     }
 
-    /// When to acknowledge a write as merely stored.
+    /// The time at which to stop waiting for a write to be replicated, and to acknowledge it as merely stored.
     #[doc(hidden)]
     pub fn ack_deadline(&self, now: Time) -> Time {
         if !self.has_quorum() {
@@ -90,23 +100,28 @@ impl Node {
             .map(|(link, _)| self.health.response_time(*link))
             .min()
             .unwrap_or(Duration::ZERO);
-        now + self.config.timing.ack_timeout.max(quickest * 3)
+        now + self.config.timing.ack_timeout.max(quickest * ACK_RESPONSE_TIMES)
     }
 
-    /// Checks that all members know of sites. A newcomer that doesn't is refused later.
+    /// Checks that the versions of all members support sites. A joining server is skipped here, and refused later if it
+    /// is too old.
     #[doc(hidden)]
     pub fn check_sites_supported(&self) -> Result<(), String> {
-        let is_old = |name: &ServerName| self.broadcast.last_minor_version(name) < Some(SITES_FROM);
-        match self
-            .members()
-            .stages()
-            .find(|(server, stage)| *stage != Stage::Joining && is_old(&server.name))
-        {
-            Some((old, _)) if !self.members().has_sites() => Err(format!(
-                "sites need version 0.3.0 on all servers; upgrade and start {}",
-                old.name
-            )),
-            _ => Ok(()),
+        let members = self.members();
+        if members.has_sites() {
+            return Ok(());
         }
+
+        for (server, stage) in members.stages() {
+            // A server that was never seen has the version `None`, which counts as too old.
+            let is_too_old = self.broadcast.last_minor_version(&server.name) < Some(SITES_FROM);
+            if stage != Stage::Joining && is_too_old {
+                return Err(format!(
+                    "sites need version 0.3.0 on all servers; upgrade and start {}",
+                    server.name
+                ));
+            }
+        }
+        Ok(())
     }
 }

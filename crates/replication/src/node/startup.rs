@@ -1,8 +1,9 @@
 //! Startup: a new run accepts clients once it has what the peers at its site held when it started.
+//!
+//! The run first waits for its peers to announce which events they hold, and then until those are on its own disk.
 
 use std::time::Duration;
 
-use chatty_protocol::types::id::Log;
 use chatty_protocol::types::time::{Now, Time};
 use chatty_protocol::types::vector::Vector;
 
@@ -18,8 +19,8 @@ pub(super) const START_WAIT: Duration = Duration::from_millis(1000);
 pub(super) enum Startup {
     /// Waiting for the peers' announcements until this deadline.
     AwaitingPeers(Time),
-    /// Fetching these events. Those that no live peer claims any more are awaited only until the
-    /// deadline, since their server may have died.
+    /// Fetching these events. The deadline is set while no live peer claims to hold any of the missing ones. Their
+    /// server may have died, so they are awaited only until then.
     Fetching(Vector, Option<Time>),
     /// Startup is complete.
     Done,
@@ -45,29 +46,37 @@ impl Node {
         self.start != Startup::Done
     }
 
-    /// Advances startup.
+    /// Advances startup, and checks whether a damaged disk has caught up.
     pub(crate) fn check_start(&mut self, now: Now) {
         if let Startup::AwaitingPeers(until) = self.start
             && (self.broadcast.all_announced() || until <= now.time)
         {
-            self.start =
-                Startup::Fetching(self.broadcast.claimed_locally().without_imports(), None);
+            let target = self.broadcast.claimed_locally().without_imports();
+            self.start = Startup::Fetching(target, None);
         }
 
-        if let Startup::Fetching(target, lost) = &mut self.start {
-            let durable = self.broadcast.durable();
-            let broadcast = &self.broadcast;
-            let is_expected =
-                |(log, upto): (Log, u64)| durable.upto(log) < upto.min(broadcast.claims(log));
-            let all_here = durable.covers_all(target);
-            if !all_here && target.iter().any(is_expected) {
-                *lost = None;
-            } else if all_here || lost.is_some_and(|until| until <= now.time) {
-                self.start = Startup::Done;
-            } else {
-                lost.get_or_insert(now.time + START_WAIT);
-            }
-        }
+        self.check_fetched(now.time);
         self.broadcast.check_repaired();
+    }
+
+    /// Completes startup once the events being fetched are on the disk, or no peer has offered the missing ones in time.
+    fn check_fetched(&mut self, now: Time) {
+        let Startup::Fetching(target, give_up_at) = &mut self.start else { return };
+        let broadcast = &self.broadcast;
+        let durable = broadcast.durable();
+        if durable.covers_all(target) {
+            self.start = Startup::Done;
+            return;
+        }
+
+        let can_fetch_more =
+            target.iter().any(|(log, upto)| durable.upto(log) < upto.min(broadcast.claims(log)));
+        if can_fetch_more {
+            *give_up_at = None;
+        } else if give_up_at.is_some_and(|deadline| deadline <= now) {
+            self.start = Startup::Done;
+        } else {
+            give_up_at.get_or_insert(now + START_WAIT);
+        }
     }
 }

@@ -1,4 +1,11 @@
-//! Reads the peers' clocks with pings, corrects this server's, and fences it if that is not possible.
+//! Reads the peers' clocks with pings, and corrects this server's clock. If that is not possible, the server is
+//! *fenced*: it rejects writes.
+//!
+//! This module connects three parts of the node:
+//!
+//! - `drift.rs` adds an offset to the host's wall clock, so that it follows the voters.
+//! - `cluster_time.rs` replaces that clock while it is behind a time that is known to have passed.
+//! - `clock.rs` issues timestamps, and decides whether to fence.
 
 use chatty_protocol::types::id::LinkId;
 use chatty_protocol::types::roster::Stage;
@@ -14,14 +21,15 @@ use super::drift::{DEAD_BAND_MS, Readings};
 use crate::broadcast::Broadcast;
 use crate::io::Severity;
 
-/// Whether there are other servers, and all that were seen can correct their clocks.
+/// Whether servers may correct their clocks: either the cluster has sites, or other servers were seen and all of them
+/// have a version that can do so. A joining server with an older version doesn't count.
 pub(super) fn allows_drift(broadcast: &Broadcast) -> bool {
     let members = broadcast.members();
     let others = members.stages().filter(|(server, _)| server.name != members.me);
     let minors = others.filter_map(|(server, stage)| {
-        broadcast
-            .last_minor_version(&server.name)
-            .filter(|minor| stage != Stage::Joining || *minor >= SITES_FROM)
+        let minor = broadcast.last_minor_version(&server.name)?;
+        let is_old_newcomer = stage == Stage::Joining && minor < SITES_FROM;
+        if is_old_newcomer { None } else { Some(minor) }
     });
     members.has_sites() || minors.min().is_some_and(|minor| minor >= SITES_FROM)
 }
@@ -55,8 +63,9 @@ impl Node {
     /// Up to which time messages are older than `age_ms` by every clock that may have dated them.
     #[doc(hidden)]
     pub fn expired_upto_ms(&self, time: Time, now_ms: u64, age_ms: u64) -> u64 {
-        let site_ms = if self.members().has_sites() { HORIZON_MS.min(age_ms) } else { 0 };
-        let margin_ms = site_ms.saturating_add_signed(self.drift.offset_ms().max(0));
+        // The clock of a site may have drifted, and no message may expire early because of that.
+        let site_margin_ms = if self.members().has_sites() { HORIZON_MS.min(age_ms) } else { 0 };
+        let margin_ms = site_margin_ms.saturating_add_signed(self.drift.offset_ms().max(0));
         self.time.expired_upto_ms(time, now_ms, age_ms).saturating_sub(margin_ms)
     }
 
@@ -69,31 +78,45 @@ impl Node {
         self.send_control(link, Frame::Ping(Ping { sent_micros, clock_ms }));
     }
 
+    /// Answers a ping.
     pub(super) fn on_ping(&mut self, now: Now, link: LinkId, ping: Ping) {
         let pong = Ping { clock_ms: self.clock.reading_ms(now), ..ping };
         self.broadcast.on_ping(now.time, link);
-        let offset_ms = self.drift.offset_ms();
-        if self.clock.allows_drift()
-            && self.links.get(&link).is_some_and(|peer| peer.minor >= SITES_FROM)
-            && (offset_ms != 0 || pong.clock_ms.abs_diff(ping.clock_ms) > DEAD_BAND_MS)
-        {
-            let time = TimePong {
-                pong,
-                wall_ms: self.time.machine(now.time).wall_ms,
-                agreed_ms: self.time.reached_ms(now.time),
-            };
-            return self.send_control(link, Frame::OffsetPong(OffsetPong { time, offset_ms }));
-        }
-
-        let is_understood = self.links.get(&link).is_some_and(|peer| peer.minor >= TIME_PONGS_FROM);
-        let answer = self.time.answer(now.time, link, ping, pong).filter(|_| is_understood);
-        self.send_control(link, answer.map_or(Frame::Pong(pong), Frame::TimePong));
+        let frame = self.pong_frame(now.time, link, ping, pong);
+        self.send_control(link, frame);
     }
 
+    /// Wraps `pong` in a frame. The longer frames add more of this server's clocks, so they are only used if the peer
+    /// needs and understands them.
+    fn pong_frame(&self, now: Time, link: LinkId, ping: Ping, pong: Ping) -> Frame {
+        let peer_minor = self.links.get(&link).map(|peer| peer.minor);
+        let reads_offset_pongs = peer_minor.is_some_and(|minor| minor >= SITES_FROM);
+        let reads_time_pongs = peer_minor.is_some_and(|minor| minor >= TIME_PONGS_FROM);
+
+        let offset_ms = self.drift.offset_ms();
+        let clocks_differ = pong.clock_ms.abs_diff(ping.clock_ms) > DEAD_BAND_MS;
+        if self.clock.allows_drift() && reads_offset_pongs && (offset_ms != 0 || clocks_differ) {
+            let time = TimePong {
+                pong,
+                wall_ms: self.time.machine(now).wall_ms,
+                agreed_ms: self.time.reached_ms(now),
+            };
+            return Frame::OffsetPong(OffsetPong { time, offset_ms });
+        }
+
+        match self.time.answer(now, link, ping, pong) {
+            Some(answer) if reads_time_pongs => Frame::TimePong(answer),
+            _ => Frame::Pong(pong),
+        }
+    }
+
+    /// Records the clocks in an answer to a ping, and checks this server's clock against them. `offset_ms` is what the
+    /// peer adds to its host's wall clock.
     pub(super) fn on_pong(&mut self, now: Now, link: LinkId, answer: TimePong, offset_ms: i64) {
         let Some(name) = self.links.get(&link).map(|peer| &peer.slot) else { return };
         let is_voter = self.members().voters().any(|voter| voter == name);
-        if self.health.pong(now, link, answer.pong) && !self.members().may_be_away(name) {
+        let is_fresh = self.health.pong(now, link, answer.pong);
+        if is_fresh && !self.members().may_be_away(name) {
             self.time.report(now.time, link, is_voter, answer);
         }
 
@@ -128,32 +151,42 @@ impl Node {
         }
 
         if self.drift.needs_warning() {
-            let offset_ms = self.drift.offset_ms();
-            let seconds = offset_ms.unsigned_abs().saturating_add(500) / 1000;
-            let side = if offset_ms > 0 { "behind" } else { "ahead of" };
-            let message = format!(
-                "this server's clock is {seconds} s {side} the other servers' time, which it \
-                 follows instead"
-            );
-            self.log(Severity::Warn, message);
+            self.log_offset();
         }
     }
 
+    /// Warns that the host's clock needs a large correction.
+    fn log_offset(&mut self) {
+        let offset_ms = self.drift.offset_ms();
+        let seconds = offset_ms.unsigned_abs().saturating_add(500) / 1000;
+        let side = if offset_ms > 0 { "behind" } else { "ahead of" };
+        let message = format!(
+            "this server's clock is {seconds} s {side} the other servers' time, which it \
+             follows instead"
+        );
+        self.log(Severity::Warn, message);
+    }
+
+    /// Compares this server's clock with those of the linked voters, and fences or unfences the server accordingly.
     pub(super) fn judge_clock(&mut self, now: Now) {
         let members = &self.broadcast.members;
         let voters = members.voters().count();
-        if let Some(ms) = self.time.agree(now.time, voters)
+
+        // Timestamps increase within a log, so the clock can only be rewound before the first event of this run.
+        if let Some(agreed_ms) = self.time.agree(now.time, voters)
             && self.broadcast.next_seq() == 1
         {
-            self.clock.rewind(ms);
+            self.clock.rewind(agreed_ms);
         }
 
         let mut clocks = self
             .health
             .clocks(now, |server_name| members.voters().any(|voter| voter == server_name));
         if let Some(estimate) = self.time.estimate_ms(now.time) {
-            // Peers that report less are about to adopt it.
-            clocks.iter_mut().for_each(|ms| *ms = estimate.max(*ms));
+            // Peers that report an earlier time are about to adopt the estimate.
+            for clock_ms in &mut clocks {
+                *clock_ms = estimate.max(*clock_ms);
+            }
         }
 
         // Where most wall clocks agree, one that differs is fenced, even if its cluster time is right.
@@ -181,17 +214,23 @@ impl Node {
             Basis::Unconfirmed | Basis::WallClocks => self.time.machine(now.time),
             Basis::Estimate => self.time.now(now.time),
         };
-        let was_set = self.clock.check(own);
+        let was_stepped = self.clock.check(own);
         self.check_date(now.time);
         self.log_fence_change(before);
-        if was_set {
+
+        // A clock that has jumped must be compared with the others again before it issues a timestamp.
+        if was_stepped {
             self.judge_clock(now);
         }
     }
 
+    /// Logs when the wall clock falls behind the cluster time, and when it has caught up again.
     fn log_lead(&mut self, now: Now) {
         let seconds = self.time.lead_ms(now.time) / 1000;
-        match (std::mem::replace(&mut self.logged_behind, seconds > 0), seconds > 0) {
+        let is_behind = seconds > 0;
+        let was_behind = std::mem::replace(&mut self.logged_behind, is_behind);
+
+        match (was_behind, is_behind) {
             (false, true) => {
                 let message = format!(
                     "this server's clock is {seconds} s behind the cluster time, which it uses \

@@ -20,6 +20,7 @@ use crate::store::{FeatureVersions, LoadedState};
 /// What the servers of this cluster must be able to read.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct ClusterVersion {
+    /// For each feature, the first minor version that enforces its data.
     since: FeatureVersions,
     /// The highest minor version that this cluster's data needs, or 0 if features have changed
     /// nothing. It never decreases.
@@ -59,6 +60,7 @@ impl ClusterVersion {
     }
 }
 
+/// Whether a server with this minor version can apply data that needs the version `needed`.
 fn is_enough(minor: u16, needed: u16) -> bool {
     minor >= needed || bug!(ChangesUnguarded)
 }
@@ -69,8 +71,7 @@ pub(super) fn changes(frame: &Frame) -> impl Iterator<Item = &[u8]> {
         Frame::Events(Events { events, .. }) | Frame::Range(Range { events, .. }) => events,
         _ => &[],
     };
-    let changes = events.iter().filter(|event| event.kind == Change::KIND);
-    changes.map(|event| event.body.as_slice())
+    events.iter().filter(|event| event.kind == Change::KIND).map(|event| event.body.as_slice())
 }
 
 impl Node {
@@ -103,26 +104,28 @@ impl Node {
     /// Checks that every server has this minor version.
     #[doc(hidden)]
     pub fn require_version(&self, needed: u16) -> Result<(), Text> {
-        // Sites keep older servers out, and two of them may never have met.
-        if self.version.needed >= needed || self.members().has_sites() && needed <= SITES_FROM {
+        // A cluster with sites refuses servers that are older than that feature. Their versions can't be checked one by
+        // one, because two sites may never have met.
+        let is_implied_by_sites = self.members().has_sites() && needed <= SITES_FROM;
+        if self.version.needed >= needed || is_implied_by_sites {
             return Ok(());
         }
 
-        let others = self.members().others().map(|server| &server.name);
-        let in_the_way =
-            others.filter_map(|server_name| match self.broadcast.last_minor_version(server_name) {
-                Some(minor) if is_enough(minor, needed) => None,
-                Some(_) => Some(format!(
+        let mut obstacles: Vec<String> = Vec::new();
+        for server_name in self.members().others().map(|server| &server.name) {
+            match self.broadcast.last_minor_version(server_name) {
+                Some(minor) if is_enough(minor, needed) => {}
+                Some(_) => obstacles.push(format!(
                     "{server_name} runs an older version of chatty-server; upgrade it"
                 )),
-                None => Some(format!("{server_name} has not been seen yet; start it")),
-            });
+                None => obstacles.push(format!("{server_name} has not been seen yet; start it")),
+            }
+        }
 
-        let in_the_way: Vec<String> = in_the_way.collect();
-        if in_the_way.is_empty() {
+        if obstacles.is_empty() {
             Ok(())
         } else {
-            Err(text!("upgrade-needed", "{details}", details = in_the_way.join(". ")))
+            Err(text!("upgrade-needed", "{details}", details = obstacles.join(". ")))
         }
     }
 
@@ -147,19 +150,28 @@ impl Node {
     pub(super) fn use_change(&mut self, now: Now, body: &[u8]) {
         let feature = Change::feature_of(body);
         let since = self.version.since;
-        if since.enforced_since(feature).is_none() && !self.version.is_behind {
+        let is_unknown_feature = since.enforced_since(feature).is_none();
+        if is_unknown_feature && !self.version.is_behind {
             self.version.is_behind = true;
             self.out.extend(self.version.advice());
         }
 
-        if since.needed(feature) <= self.version.needed {
-            return;
+        let needed = since.needed(feature);
+        if needed > self.version.needed {
+            self.version.needed = needed;
+            self.close_outdated_links(now);
+        }
+    }
+
+    /// Closes the links to servers that are older than the cluster now needs.
+    fn close_outdated_links(&mut self, now: Now) {
+        let mut refused: Vec<(LinkId, String)> = Vec::new();
+        for (link, peer) in &self.links {
+            if let Err(reason) = self.version.admits(peer) {
+                refused.push((*link, reason));
+            }
         }
 
-        self.version.needed = since.needed(feature);
-        let refused =
-            |(link, peer): (&LinkId, &Peer)| Some((*link, self.version.admits(peer).err()?));
-        let refused: Vec<(LinkId, String)> = self.links.iter().filter_map(refused).collect();
         for (link, reason) in refused {
             self.log(Severity::Error, format!("closed a link: {reason}"));
             self.cut_off(now, link, reason);

@@ -24,7 +24,7 @@ pub enum Unwritable {
     Forked,
     /// The disk is full or fails.
     Disk(&'static str),
-    /// The disk is behind.
+    /// Too much is waiting to be written to the disk.
     Behind,
     /// This server is leaving the cluster.
     Leaving,
@@ -55,7 +55,7 @@ impl Node {
         Ok(())
     }
 
-    /// The message for clients if the disk prevents writes. The server's log has the details.
+    /// The message for clients if the disk prevents writes, or else `None`. The server's log has the details.
     #[doc(hidden)]
     pub fn refuses_writes(&self) -> Option<&'static str> {
         match (self.has_disk_space, self.disk_failing) {
@@ -69,16 +69,19 @@ impl Node {
     ///
     /// An estimated cluster time lags by the length of the outage, so an id that was made before the outage, or from a
     /// right clock, may be far ahead of it. It may then be up to [`OUTAGE_MAX_MS`] ahead, but not beyond
-    /// the end of the certificate.
+    /// the certificate's expiry.
     #[doc(hidden)]
     pub fn latest_id_ms(&self, now: Now) -> u64 {
-        let latest = self
-            .clock
-            .client_time_ms(now)
-            .saturating_add(self.config.timing.max_skew_ms + self.drift.client_lead_ms(now.time));
+        let tolerance_ms = self.config.timing.max_skew_ms + self.drift.client_lead_ms(now.time);
+        let latest_ms = self.clock.client_time_ms(now).saturating_add(tolerance_ms);
+
         let is_estimate = self.time.lead_ms(now.time) > 0;
-        let limit = |ends: u64| ends.clamp(latest, latest.saturating_add(OUTAGE_MAX_MS));
-        self.certificate_ends_ms.filter(|_| is_estimate).map_or(latest, limit)
+        match self.certificate_ends_ms {
+            Some(expires_ms) if is_estimate => {
+                expires_ms.clamp(latest_ms, latest_ms.saturating_add(OUTAGE_MAX_MS))
+            }
+            _ => latest_ms,
+        }
     }
 
     /// Appends an event with a timestamp later than what its writer has seen. It is pushed and
@@ -114,8 +117,10 @@ impl Node {
         self.append_with_time(now, now.wall_ms, seen, identity, EncodedBody(kind, bytes))
     }
 
-    /// Appends a copy of a write whose register was last written at `winner`, which is too far ahead for this clock to
-    /// follow. Timestamps increase within a log, so the copy goes to a log of its own, and the clock stays.
+    /// Appends a copy of a write, with a timestamp later than `winner`, which is when its register was last written.
+    ///
+    /// This is for a `winner` that is too far ahead for this server's clock to follow. Timestamps increase within a log,
+    /// so the copy goes to a log of its own, and the clock is not advanced.
     #[doc(hidden)]
     pub fn append_override(
         &mut self,
@@ -124,11 +129,14 @@ impl Node {
         identity: Identity,
         body: EncodedBody,
     ) {
-        let new = || (Log::of(Origin::at(now.wall_ms, self.rng.bits128())), Hlc::default());
-        let (log, last) = self.overrides.unwrap_or_else(new);
+        let (log, last) = match self.overrides {
+            Some(overrides) => overrides,
+            None => (self.new_log(now), Hlc::default()),
+        };
         let hlc = winner.max(last).next();
         let seq = self.broadcast.held_of(log) + 1;
         self.overrides = Some((log, hlc));
+
         let Identity { room, account: actor, mid } = identity;
         let EncodedBody(kind, body) = body;
         let event = Event { seq, hlc, wall_ms: now.wall_ms, room, actor, mid, kind, body };
@@ -136,12 +144,13 @@ impl Node {
     }
 
     /// Appends a copy of another server's event. It keeps its timestamp, so that it merges exactly like the original.
-    /// Timestamps increase within a log, so copies have a log of their own, and an older one starts another.
+    /// Timestamps increase within a log, so copies have a log of their own. A copy that is not newer than the last one
+    /// starts another log.
     #[doc(hidden)]
     pub fn append_copy(&mut self, now: Now, original: &Event) -> Key {
         let log = match self.copies {
             Some((log, last)) if last < original.hlc => log,
-            _ => Log::of(Origin::at(now.wall_ms, self.rng.bits128())),
+            _ => self.new_log(now),
         };
         self.copies = Some((log, original.hlc));
 
@@ -152,6 +161,11 @@ impl Node {
 
         let copy = Event { seq: self.broadcast.held_of(log) + 1, ..original.clone() };
         self.broadcast.append_to(log, copy).event.key(log.origin)
+    }
+
+    /// Makes up the ID of an additional log, for events that can't go into the log of this run.
+    fn new_log(&mut self, now: Now) -> Log {
+        Log::of(Origin::at(now.wall_ms, self.rng.bits128()))
     }
 
     /// Appends an event that was first created at `wall_ms`.
@@ -167,21 +181,27 @@ impl Node {
         body: EncodedBody,
     ) -> Result<Key, Text> {
         if self.broadcast.next_seq() == 1 {
-            let me = &self.config.me;
-            let boot = Body::Boot(Boot {
-                server: me.server,
-                slot: me.slot.clone(),
-                generation: me.generation,
-                prev: me.prev,
-                addr: me.addr.clone(),
-            });
-            let nobody =
-                Identity { room: RoomId::new(0), account: AccountId::new(0), mid: Mid::new(0) };
-            self.append_one(now, now.wall_ms, Hlc::default(), nobody, EncodedBody::from(&boot))?;
+            self.append_boot(now)?;
         }
         self.append_one(now, wall_ms, seen, identity, body)
     }
 
+    /// Appends the first event of this run's log, which says whose log it is.
+    fn append_boot(&mut self, now: Now) -> Result<Key, Text> {
+        let me = &self.config.me;
+        let boot = Body::Boot(Boot {
+            server: me.server,
+            slot: me.slot.clone(),
+            generation: me.generation,
+            prev: me.prev,
+            addr: me.addr.clone(),
+        });
+        let nobody =
+            Identity { room: RoomId::new(0), account: AccountId::new(0), mid: Mid::new(0) };
+        self.append_one(now, now.wall_ms, Hlc::default(), nobody, EncodedBody::from(&boot))
+    }
+
+    /// Gives an event its timestamp and sequence number, and appends it to this run's log.
     fn append_one(
         &mut self,
         now: Now,
@@ -193,11 +213,11 @@ impl Node {
         let Identity { room, account: actor, mid } = identity;
         let EncodedBody(kind, bytes) = body;
         if bytes.len() > BODY_BYTES_MAX {
-            let long = bytes.len();
+            let length = bytes.len();
             return Err(text!(
                 "event-too-long",
                 "it is {length} bytes long in total; the limit is {max}",
-                length = long,
+                length = length,
                 max = BODY_BYTES_MAX
             ));
         }
