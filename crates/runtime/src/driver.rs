@@ -16,14 +16,14 @@ use std::collections::BTreeMap;
 use std::pin::pin;
 use std::time::{Duration, Instant, SystemTime};
 
-use chatty_core::id::{Origin, ServerName, SessionId};
+use chatty_core::id::{LinkId, Origin, ServerName, SessionId};
 use chatty_core::io::{DiskHealth, Input, Output, Severity};
 use chatty_core::node::membership::MemberStatus;
 use chatty_core::replica::Replica;
 use chatty_core::store::Query;
 use chatty_core::store::scrub::ScrubPosition;
 use chatty_core::time::{Now, Time};
-use chatty_core::wire::frame::Frame as CoreFrame;
+use chatty_core::wire::frame::{Class, Frame as CoreFrame};
 
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -53,11 +53,12 @@ const TICK_BYTES: usize = 64 * 1024;
 const TICK_TIME: Duration = Duration::from_millis(5);
 /// The maximum time from a stop request until clients are redirected and everything is written.
 const STOP_LIMIT: Duration = Duration::from_millis(1000);
-/// The part of that time for writing and acknowledging earlier sends.
+/// The time for writing and acknowledging earlier sends, after a stop or a drain was requested. It is a part of
+/// [`STOP_LIMIT`].
 const ACK_LIMIT: Duration = Duration::from_millis(250);
 /// The same log message from the replica is logged at most once in this interval.
 const LOG_INTERVAL: Duration = Duration::from_secs(60);
-/// The maximum number of messages remembered for that.
+/// The maximum number of log messages that are remembered to suppress their repeats.
 const LOGGED_MAX: usize = 64;
 /// How often the links' traffic is counted.
 const TRAFFIC_INTERVAL: Duration = Duration::from_secs(1);
@@ -74,14 +75,11 @@ impl Clock {
 
     /// Returns the current time.
     pub fn now(self) -> Now {
-        Now {
-            time: Time::from_micros(
-                u64::try_from(self.0.elapsed().as_micros()).unwrap_or(u64::MAX),
-            ),
-            wall_ms: unix_ms(SystemTime::now()),
-        }
+        let micros = u64::try_from(self.0.elapsed().as_micros()).unwrap_or(u64::MAX);
+        Now { time: Time::from_micros(micros), wall_ms: unix_ms(SystemTime::now()) }
     }
 
+    /// Converts one of the replica's times to the timer's type.
     fn instant(self, time: Time) -> tokio::time::Instant {
         (self.0 + Duration::from_micros(time.as_micros())).into()
     }
@@ -117,7 +115,7 @@ pub struct Driver {
     /// What the other tasks know of the cluster, and what hellos announce.
     cluster: watch::Sender<ClusterState>,
     /// The version of the file ledger.
-    files: watch::Sender<u64>,
+    file_ledger: watch::Sender<u64>,
     duplicate_checks: DuplicateChecks,
     sessions: BTreeMap<SessionId, SessionQueue>,
     pacer: Pacer,
@@ -130,9 +128,11 @@ pub struct Driver {
     stage: Stage,
     /// When to close the sessions that have not left after a drain redirected them.
     hand_over_at: Option<Instant>,
+    /// When the links' traffic is counted next.
     traffic_due: Instant,
     heartbeat: Heartbeat,
     probe: Probe,
+    /// The replica's recent log messages, and when each was logged.
     recent_logs: BTreeMap<String, Instant>,
     /// Runs whose last link was short-lived.
     short_lived: BTreeMap<ServerName, Origin>,
@@ -167,15 +167,17 @@ enum Writing {
     No,
 }
 
+/// Whether the event loop goes on.
 enum Stage {
     Running,
     /// Stopping since this time. Sessions are notified and then closed.
     Stopping(Instant),
+    /// A fatal error ends the loop after this tick.
     Failed(String),
 }
 
 impl Driver {
-    /// Starts the password worker.
+    /// Creates the driver and starts its password worker. [`Self::spawn`] starts the loop.
     pub fn start(
         replica: Replica,
         clock: Clock,
@@ -207,7 +209,7 @@ impl Driver {
             links,
             media,
             cluster,
-            files: file_ledger,
+            file_ledger,
             duplicate_checks: DuplicateChecks::default(),
             sessions: BTreeMap::new(),
             pacer: Pacer::start(Instant::now()),
@@ -255,16 +257,16 @@ impl Driver {
             let began = Instant::now();
             next_tick = match self.tick(first) {
                 InboxDrained::All => began + self.pacer.gap(),
+                // More input may be waiting already, so there is no reason to wait for it.
                 InboxDrained::Some => began,
             };
 
-            match std::mem::replace(&mut self.stage, Stage::Running) {
+            match &self.stage {
                 Stage::Running => {}
-                Stage::Failed(reason) => return Err(DriverError::Failed(reason)),
+                Stage::Failed(reason) => return Err(DriverError::Failed(reason.clone())),
                 Stage::Stopping(since) => {
-                    self.stage = Stage::Stopping(since);
-                    let done = self.sessions.is_empty() && self.writing == Writing::No;
-                    if done || since.elapsed() >= STOP_LIMIT {
+                    let is_idle = self.sessions.is_empty() && self.writing == Writing::No;
+                    if is_idle || since.elapsed() >= STOP_LIMIT {
                         break;
                     }
                 }
@@ -285,7 +287,7 @@ impl Driver {
 
     /// Returns the next deadline. It is never far off, so that the watchdog sees the loop running.
     fn next_wakeup(&self) -> tokio::time::Instant {
-        let due = self.replica.next_deadline().map(|time| self.clock.instant(time));
+        let replica_timer = self.replica.next_deadline().map(|time| self.clock.instant(time));
         let stop = match self.stage {
             Stage::Stopping(since) if since.elapsed() < ACK_LIMIT => {
                 Some((since + ACK_LIMIT).into())
@@ -296,32 +298,47 @@ impl Driver {
         let duplicate_check = self.duplicate_checks.next_deadline(&self.links).map(Into::into);
         let hand_over = self.hand_over_at.map(Into::into);
         let next_beat = tokio::time::Instant::now() + BEAT_INTERVAL;
-        [due, stop, duplicate_check, hand_over].into_iter().flatten().fold(next_beat, Ord::min)
+        [replica_timer, stop, duplicate_check, hand_over]
+            .into_iter()
+            .flatten()
+            .fold(next_beat, Ord::min)
     }
 
+    /// Runs one iteration of the loop. `first` is the event that woke it, with its size in bytes, or `None` for the timer.
     fn tick(&mut self, first: Option<(InboxEvent, usize)>) -> InboxDrained {
-        let began = Instant::now();
-        let mut left = TICK_BYTES;
-        while let Some(report) = self.inbox.next_report() {
-            self.handle(report);
-        }
-
-        let mut next = first;
-        let mut taken = InboxDrained::All;
-        while let Some((event, bytes)) = next.take() {
-            self.on_event(event);
-            left = left.saturating_sub(bytes);
-            if left > 0 && began.elapsed() < TICK_TIME {
-                next = self.inbox.next_ready();
-            } else {
-                taken = InboxDrained::Some;
-            }
-        }
-
+        let drained = self.handle_inbox(first);
         while let Some(ready) = self.duplicate_checks.take_accepted(&self.links) {
             self.link(ready);
         }
 
+        self.flush_replica();
+        self.execute_outputs();
+        self.end_tick();
+        drained
+    }
+
+    /// Handles `first` and the events after it, until the inbox is empty or the tick has used up its bytes or its time.
+    fn handle_inbox(&mut self, first: Option<(InboxEvent, usize)>) -> InboxDrained {
+        let began = Instant::now();
+        while let Some(report) = self.inbox.next_report() {
+            self.handle(report);
+        }
+
+        let mut bytes_left = TICK_BYTES;
+        let mut next = first;
+        while let Some((event, bytes)) = next {
+            self.on_event(event);
+            bytes_left = bytes_left.saturating_sub(bytes);
+            if bytes_left == 0 || began.elapsed() >= TICK_TIME {
+                return InboxDrained::Some;
+            }
+            next = self.inbox.next_ready();
+        }
+        InboxDrained::All
+    }
+
+    /// Runs the replica's timers that are due, and has it turn what has accumulated into outputs.
+    fn flush_replica(&mut self) {
         let now = self.clock.now();
         if self.replica.next_deadline().is_some_and(|due| due <= now.time) {
             self.heartbeat.set_activity(Activity::Timeout);
@@ -330,6 +347,10 @@ impl Driver {
 
         self.heartbeat.set_activity(Activity::Flush);
         self.replica.flush(now);
+    }
+
+    /// Executes everything that the replica has asked for.
+    fn execute_outputs(&mut self) {
         while let Some(output) = self.replica.poll_output() {
             self.heartbeat.set_activity(output_activity(&output));
             self.on_output(output);
@@ -340,45 +361,59 @@ impl Driver {
         if let Some((plan, offers)) = self.replica.poll_media() {
             self.media.set_plan(plan, offers);
         }
+    }
 
+    /// Updates the measurements and what other tasks know, and closes the sessions of a server that drains or stops.
+    fn end_tick(&mut self) {
         let now = Instant::now();
         self.pacer.end_tick(now);
         if now >= self.traffic_due {
             self.traffic_due = now + TRAFFIC_INTERVAL;
             self.links.count_traffic(&mut self.replica.link_records().traffic);
         }
-
         self.probe.tick_ended(&self.replica, now);
-        if self.hand_over_at.take_if(|at| *at <= now).is_some() {
-            self.sessions.values().for_each(SessionQueue::finish);
+
+        if self.hand_over_at.is_some_and(|deadline| deadline <= now) {
+            self.hand_over_at = None;
+            self.finish_sessions();
         }
 
         self.publish_state();
-        let files = self.replica.files().version();
-        self.files.send_if_modified(|known| std::mem::replace(known, files) != files);
+        let version = self.replica.files().version();
+        self.file_ledger.send_if_modified(|known| std::mem::replace(known, version) != version);
+
         if let Stage::Stopping(since) = self.stage
             && (self.writing == Writing::No || since.elapsed() >= ACK_LIMIT)
         {
             // The remaining sessions have been redirected and know the outcome of their sends.
-            self.sessions.values().for_each(SessionQueue::finish);
+            self.finish_sessions();
         }
-        taken
+    }
+
+    /// Closes every session once its queued output has been sent.
+    fn finish_sessions(&self) {
+        for queue in self.sessions.values() {
+            queue.finish();
+        }
     }
 
     /// Passes the bundle to its sessions' queues, either for immediate sending or to be batched
     /// with what follows.
     fn deliver(&mut self) {
         let bundle = std::mem::take(&mut self.bundle);
-        let items = u32::try_from(bundle.items.len()).unwrap_or(u32::MAX);
-        let mut encoded = None;
-        let mut deliveries = None;
+        let item_count = u32::try_from(bundle.items.len()).unwrap_or(u32::MAX);
+
+        // Output for many sessions is held even at low load, so that the releaser wakes their writers a few at a time.
         let hold = self.pacer.hold();
         let is_held = !hold.is_zero() || bundle.sessions.len() > SLICE;
 
+        // Each form of the bundle is made when the first session needs it, and is then shared.
+        let mut encoded = None;
+        let mut deliveries = None;
         let mut held = Vec::new();
         for &id in &bundle.sessions {
             let Some(queue) = self.sessions.get(&id) else { continue };
-            self.pacer.add(items);
+            self.pacer.add(item_count);
             let added = match queue {
                 SessionQueue::Encoded(queue) => {
                     let encoded = encoded.get_or_insert_with(|| bundle.encode());
@@ -435,33 +470,15 @@ impl Driver {
     fn on_event(&mut self, event: InboxEvent) {
         match event {
             InboxEvent::Input(input) => {
-                if matches!(input, Input::Request(..) | Input::Frame(..)) {
-                    self.pacer.add(1);
-                }
-
-                match &input {
-                    Input::Persisted(..) => {
-                        self.writing = Writing::No;
-                        self.probe.write_ended();
-                    }
-                    Input::SessionDown(id) => drop(self.sessions.remove(id)),
-                    Input::Frame(link, CoreFrame::Pong(pong)) => self.on_pong(*link, *pong),
-                    Input::Frame(link, CoreFrame::TimePong(timed)) => {
-                        self.on_pong(*link, timed.pong)
-                    }
-                    Input::Frame(link, CoreFrame::OffsetPong(timed)) => {
-                        self.on_pong(*link, timed.time.pong)
-                    }
-                    _ => {}
-                }
+                self.observe_input(&input);
                 self.handle(input);
             }
             InboxEvent::LinkReady(ready) => self.on_link_ready(*ready),
             InboxEvent::LinkLost(link, lost) => self.on_link_lost(link, &lost),
-            InboxEvent::SessionUp(id, queue, came) => {
+            InboxEvent::SessionUp(id, queue, source) => {
                 self.sessions.insert(id, queue);
                 self.handle(Input::SessionUp(id));
-                self.handle(Input::ClientSource(id, came));
+                self.handle(Input::ClientSource(id, source));
             }
             InboxEvent::Hint(address) => {
                 if let Some(link) = self.links.at(address) {
@@ -485,6 +502,30 @@ impl Driver {
         }
     }
 
+    /// Updates the driver's own state for an input that is about to reach the replica.
+    fn observe_input(&mut self, input: &Input) {
+        if matches!(input, Input::Request(..) | Input::Frame(..)) {
+            self.pacer.add(1);
+        }
+
+        match input {
+            Input::Persisted(..) => {
+                self.writing = Writing::No;
+                self.probe.write_ended();
+            }
+            Input::SessionDown(id) => {
+                self.sessions.remove(id);
+            }
+            Input::Frame(link, CoreFrame::Pong(pong)) => self.on_pong(*link, *pong),
+            Input::Frame(link, CoreFrame::TimePong(answer)) => self.on_pong(*link, answer.pong),
+            Input::Frame(link, CoreFrame::OffsetPong(answer)) => {
+                self.on_pong(*link, answer.time.pong)
+            }
+            _ => {}
+        }
+    }
+
+    /// Begins to stop. The loop goes on until the sessions have closed and the last write is done.
     fn stop(&mut self) {
         self.stage = Stage::Stopping(Instant::now());
         self.handle(Input::Stop);
@@ -516,6 +557,7 @@ impl Driver {
         }
     }
 
+    /// Passes an input to the replica.
     fn handle(&mut self, input: Input) {
         self.heartbeat.set_activity(input_activity(&input));
         self.replica.handle(self.clock.now(), input);
@@ -523,28 +565,17 @@ impl Driver {
 
     fn on_output(&mut self, output: Output) {
         match output {
-            Output::Send { links, class, frame, cost } => match encode(&*frame) {
-                Ok(bytes) => {
-                    for link in links {
-                        self.links.send(link, class, EncodedFrame { bytes: bytes.clone(), cost });
-                    }
-                }
-                Err(TooLong(bytes)) => {
-                    tracing::error!(bytes, "a frame to other servers is too large to send");
-                    for link in links {
-                        self.sender.send(InboxEvent::Input(Input::Wrote(link, class, cost)));
-                    }
-                }
-            },
+            Output::Send { links, class, frame, cost } => {
+                self.send_frame(&links, class, &frame, cost)
+            }
             Output::DropQueue(link, class) => self.links.drop_queue(link, class),
             Output::Close(link, reason) => {
                 self.log_link_end(link, "closed", &reason);
                 self.links.close(link, REFUSED, &reason);
             }
+            // Once damage has been found, this run acknowledges no more writes.
+            Output::Persist(..) if self.damage.is_some() => {}
             Output::Persist(token, batch) => {
-                if self.damage.is_some() {
-                    return; // this run acknowledges no more writes
-                }
                 self.writing = Writing::Yes;
                 self.probe.write_began(&batch, self.replica.own_log());
                 if self.disk.write(token, batch).is_err() {
@@ -568,6 +599,7 @@ impl Driver {
                 self.bundle.add(item, cost);
             }
             Output::CloseSession(id) => {
+                // The bundle may contain the session's last items.
                 self.deliver();
                 if let Some(queue) = self.sessions.get(&id) {
                     queue.finish();
@@ -584,6 +616,25 @@ impl Driver {
         }
     }
 
+    /// Encodes a frame once, and queues it on each of these links.
+    fn send_frame(&mut self, links: &[LinkId], class: Class, frame: &CoreFrame, cost: usize) {
+        match encode(frame) {
+            Ok(bytes) => {
+                for &link in links {
+                    self.links.send(link, class, EncodedFrame { bytes: bytes.clone(), cost });
+                }
+            }
+            Err(TooLong(bytes)) => {
+                tracing::error!(bytes, "a frame to other servers is too large to send");
+                // The replica counts the frame's cost against each link until it is reported as written.
+                for &link in links {
+                    self.sender.send(InboxEvent::Input(Input::Wrote(link, class, cost)));
+                }
+            }
+        }
+    }
+
+    /// Ends the run with a fatal error, unless damage or another error is already ending it.
     fn fail(&mut self, reason: &str) {
         if self.damage.is_none() && !matches!(self.stage, Stage::Failed(_)) {
             self.stage = Stage::Failed(reason.into());

@@ -4,7 +4,7 @@
 //! rows are stored and makes them durable. There is one writer and any number of concurrent
 //! readers. A commit is one atomic journal record and one `fdatasync`.
 //!
-//! - `encoding`, `tables`, `view`, `writes`: reading and writing the keyspaces
+//! - `encoding`, `tables`, `snapshot_reader`, `writes`: reading and writing the keyspaces
 //! - `backpressure`: bounding the memtables while the database compacts
 //! - `decode_row`: decoding an arbitrary row
 //! - `recent_ids`: skipping lookups for new messages
@@ -79,16 +79,21 @@ const RESERVE_DIVISOR: u64 = 4;
 /// The first minor version whose programs record that a purge is needed.
 const PURGES_SINCE: u16 = 4;
 
+/// Once a compaction has failed, another failure with more free space than this is taken for damage.
+const COMPACTION_BYTES: u64 = 64 * 1024 * 1024;
+
 /// A store in a folder.
 pub struct FjallStore {
     folder: PathBuf,
     /// See [`Self::open_staggered`].
     stagger: usize,
     shared: Shared,
+    /// The *head* of each log: its length, and the chain and timestamp of its last event.
     heads: BTreeMap<Log, LoadedLog>,
     /// The length of each log, for followers.
     durable: watch::Sender<Vector>,
     write_state: WriteState,
+    /// The number of events, recorded outside the database so that a loss of events is noticed.
     high_water: HighWaterMark,
     recent_ids: RefCell<RecentIds>,
     /// The bytes to keep free on the volume.
@@ -115,23 +120,26 @@ struct PendingWrite {
     heads: BTreeMap<Log, LoadedLog>,
     /// What it writes.
     rows: Vec<Row>,
+    /// The results to report once it is stored.
     done: Committed,
 }
 
 impl PendingWrite {
-    /// Whether these are the batch's events.
+    /// Whether this write stores exactly the batch's events.
     fn is_of(&self, batch: &Batch) -> bool {
-        let is_here = |e: &Entry| {
-            self.heads
-                .get(&e.log)
-                .is_some_and(|head| e.event.seq < head.upto || e.chain == head.chain)
-        };
         !batch.entries.is_empty()
             && batch.entries.len() == self.done.outcomes.len()
-            && batch.entries.iter().all(is_here)
+            && batch.entries.iter().all(|entry| self.covers(entry))
+    }
+
+    /// Whether an event is before the new head of its log, or is that head.
+    fn covers(&self, entry: &Entry) -> bool {
+        let Some(head) = self.heads.get(&entry.log) else { return false };
+        entry.event.seq < head.upto || entry.chain == head.chain
     }
 }
 
+/// The error for every write once the store is in [`WriteState::Unconfirmed`].
 fn unconfirmed(reason: &str) -> StoreError {
     StoreError::Unusable(format!(
         "the disk did not confirm a write ({reason}); check the disk, then start the server again"
@@ -154,14 +162,16 @@ impl FjallStore {
     pub fn open_staggered(folder: &Path, stagger: usize) -> Result<Self, StoreError> {
         integrity::manifest::check(folder)?;
         integrity::journal::check(folder)?;
-        let (store, before) = Self::open_unchecked(folder, stagger)?;
+        let (store, events_before) = Self::open_unchecked(folder, stagger)?;
+
         let events = event_count(&store.heads);
-        match before.filter(|before| *before > events) {
-            Some(before) => {
-                Err(StoreError::Corrupt(format!("it has {events} events, but had {before} before")))
-            }
-            None => Ok(store),
+        if let Some(before) = events_before
+            && before > events
+        {
+            let reason = format!("it has {events} events, but had {before} before");
+            return Err(StoreError::Corrupt(reason));
         }
+        Ok(store)
     }
 
     /// Opens the database without checking for lost events. Also returns the previous event count,
@@ -171,16 +181,15 @@ impl FjallStore {
         let heads = read_heads(&tables)?;
         check_heads(&tables, &heads)?;
         let recent_ids = RecentIds::after(SnapshotReader::now(&tables).newest_mid_ms()?).into();
-        let (high_water, before) = HighWaterMark::open(folder)?;
+        let (high_water, events_before) = HighWaterMark::open(folder)?;
 
         // New entries in a folder are durable only once the folder is synced, and the database does
         // not do that for its keyspaces.
         let keyspaces = folder.join(integrity::manifest::KEYSPACES);
         let folders = [Some(keyspaces.as_path()), Some(folder), folder.parent()];
-        let mut folders = folders.into_iter().flatten();
-        folders
-            .try_for_each(files::sync_folder)
-            .map_err(|error| StoreError::Io(error.to_string()))?;
+        for path in folders.into_iter().flatten() {
+            files::sync_folder(path).map_err(|error| StoreError::Io(error.to_string()))?;
+        }
 
         let store = Self {
             folder: folder.to_owned(),
@@ -194,7 +203,7 @@ impl FjallStore {
             reserve: 0,
             reopened: false,
         };
-        Ok((store, before))
+        Ok((store, events_before))
     }
 
     /// Keeps this much of the volume free. Below it, client writes are refused, and below a
@@ -214,7 +223,7 @@ impl FjallStore {
         Purger { shared, folder, stagger: self.stagger, reserve: self.reserve }
     }
 
-    /// Whether at least this many bytes are free on the volume.
+    /// Checks that at least this many bytes are free on the volume. It passes if the free space can't be determined.
     fn check_free(&self, least: u64) -> Result<(), String> {
         const MIB: u64 = 1024 * 1024;
         match free_bytes(&self.folder).filter(|free| *free < least) {
@@ -241,24 +250,16 @@ impl FjallStore {
     pub fn begin_run(&mut self, run: Origin) -> Result<Option<(Origin, u64)>, StoreError> {
         let heads = &self.heads;
         with_tables(&self.shared, |tables| {
-            let held = tables.meta.get(tag::RUN).map_err(store_error)?;
-            let before = held.as_deref().map(read_run).transpose()?;
-            let version = held.as_deref().and_then(version_of_run);
-            if version.is_none() {
-                forget_versions(tables)?;
-            }
-            if held.is_some() && version < Some(PURGES_SINCE) {
-                assume_unpurged(tables)?;
-            }
-            if held.is_none() || held != tables.meta.get(tag::LISTED_BY).map_err(store_error)? {
-                activity_lists::rebuild(tables)?;
-            }
+            let last_row = tables.meta.get(tag::RUN).map_err(store_error)?;
+            let last_run = last_row.as_deref().map(read_run).transpose()?;
+            catch_up_after_run(tables, last_row.as_deref())?;
 
             // A run that wrote nothing is not a predecessor, because no other server knows of it.
-            let prev = before.and_then(|(run, prev)| match heads.get(&Log::of(run)) {
-                Some(held) => Some((run, held.upto)),
-                None => prev,
-            });
+            let prev =
+                last_run.and_then(|(origin, its_predecessor)| match heads.get(&Log::of(origin)) {
+                    Some(head) => Some((origin, head.upto)),
+                    None => its_predecessor,
+                });
             let row = chatty_core::types::to_bytes(&(run, prev, SERVER_MINOR));
             put_run(tables, &row)?;
             Ok(prev)
@@ -272,7 +273,10 @@ impl FjallStore {
 
     /// Reopens the database after a write ran out of space. Returns the write if it turns out to be
     /// stored.
-    fn reopen(&mut self, unsure: Option<PendingWrite>) -> Result<Option<PendingWrite>, StoreError> {
+    fn reopen(
+        &mut self,
+        pending: Option<PendingWrite>,
+    ) -> Result<Option<PendingWrite>, StoreError> {
         let mut shared = self.shared.write().unwrap_or_else(PoisonError::into_inner);
         *shared = None;
         integrity::journal::check(&self.folder)?;
@@ -280,39 +284,43 @@ impl FjallStore {
 
         // The data just read came from the page cache, so sync it.
         tables.db.persist(PersistMode::SyncAll).map_err(store_error)?;
-        let found = read_heads(&tables)?;
-        let mut with = self.heads.clone();
-        with.extend(unsure.iter().flat_map(|unsure| unsure.heads.clone()));
 
-        let arrived = if found == self.heads {
+        // A commit is atomic, so the database has either all of the pending write or none of it.
+        let stored_heads = read_heads(&tables)?;
+        let mut heads_if_stored = self.heads.clone();
+        if let Some(pending) = &pending {
+            heads_if_stored.extend(pending.heads.clone());
+        }
+        let arrived = if stored_heads == self.heads {
             None
-        } else if found == with {
-            unsure
+        } else if stored_heads == heads_if_stored {
+            pending
         } else {
-            let what = "the logs differ from what was written";
-            return Err(StoreError::Corrupt(what.into()));
+            let reason = "the logs differ from what was written";
+            return Err(StoreError::Corrupt(reason.into()));
         };
-        self.heads = found;
+
+        self.heads = stored_heads;
         *shared = Some(tables);
         self.write_state = WriteState::Healthy;
         Ok(arrived)
     }
 
-    fn has_space(&self) -> bool {
-        const TIDY_BYTES: u64 = 64 * 1024 * 1024;
-        free_bytes(&self.folder).is_some_and(|free| free > self.reserve.max(TIDY_BYTES))
+    /// Whether so much is free that a lack of space doesn't explain a failed compaction.
+    fn has_space_to_compact(&self) -> bool {
+        free_bytes(&self.folder).is_some_and(|free| free > self.reserve.max(COMPACTION_BYTES))
     }
 
-    /// What a failed commit means for the next one.
-    fn failed(&mut self, error: fjall::Error, unsure: PendingWrite) -> StoreError {
+    /// Records what a failed commit means for the next one, and returns the error to report.
+    fn failed(&mut self, error: fjall::Error, pending: PendingWrite) -> StoreError {
         use std::io::ErrorKind::{QuotaExceeded, StorageFull};
         self.write_state = match &error {
             fjall::Error::Io(error) if matches!(error.kind(), StorageFull | QuotaExceeded) => {
-                WriteState::Full(Some(unsure))
+                WriteState::Full(Some(pending))
             }
             // A thread in the background failed, perhaps long ago, and this write was not begun. If it fails again at
             // once although there is room, the reason was damage and not a lack of room.
-            fjall::Error::Poisoned if self.reopened && self.has_space() => {
+            fjall::Error::Poisoned if self.reopened && self.has_space_to_compact() => {
                 return StoreError::Corrupt("database compaction keeps failing".into());
             }
             fjall::Error::Poisoned => {
@@ -328,37 +336,44 @@ impl FjallStore {
         }
     }
 
-    fn write(&mut self, unsure: PendingWrite) -> Result<Committed, StoreError> {
+    /// Commits a write's rows and heads, and publishes the new lengths of the logs.
+    fn write(&mut self, pending: PendingWrite) -> Result<Committed, StoreError> {
         let written = with_tables(&self.shared, |tables| {
-            let mut writes = Writes::new(tables, unsure.rows.len() + unsure.heads.len());
-            for row in &unsure.rows {
+            let mut writes = Writes::new(tables, pending.rows.len() + pending.heads.len());
+            for row in &pending.rows {
                 writes.row(row)?;
             }
-            unsure.heads.values().for_each(|head| writes.head(head));
+            for head in pending.heads.values() {
+                writes.head(head);
+            }
             Ok(writes.commit())
         })?;
         if let Err(error) = written {
-            return Err(self.failed(error, unsure));
+            return Err(self.failed(error, pending));
         }
 
         self.durable.send_if_modified(|durable| {
-            unsure.heads.values().for_each(|head| _ = durable.raise(head.log, head.upto));
-            !unsure.heads.is_empty()
+            for head in pending.heads.values() {
+                durable.raise(head.log, head.upto);
+            }
+            !pending.heads.is_empty()
         });
-        self.heads.extend(unsure.heads);
+        self.heads.extend(pending.heads);
         self.reopened = false;
+
+        // The high-water mark is only a cross-check, so a failure to record it can be ignored.
         let _ = self.high_water.set(event_count(&self.heads));
-        Ok(unsure.done)
+        Ok(pending.done)
     }
 
-    /// The heads of the logs after a batch; an error if it does not continue what is held.
+    /// The new heads of the logs that a batch extends. Fails unless each event directly follows the last one of its log.
     fn heads_after(&self, batch: &Batch) -> Result<BTreeMap<Log, LoadedLog>, StoreError> {
         let mut heads = BTreeMap::new();
         for entry in &batch.entries {
             let log = entry.log;
             let event = &entry.event;
-            let held = heads.get(&log).or_else(|| self.heads.get(&log));
-            let next = held.map_or(1, |held: &LoadedLog| held.upto + 1);
+            let previous = heads.get(&log).or_else(|| self.heads.get(&log));
+            let next = previous.map_or(1, |head: &LoadedLog| head.upto + 1);
             if event.seq != next {
                 return Err(StoreError::Corrupt(format!(
                     "cannot write event {} of log {log}: expected event {next}",
@@ -380,6 +395,26 @@ type RunRow = (Origin, Option<(Origin, u64)>);
 /// The minor version of the latest run's program, if it recorded the versions of other servers.
 fn version_of_run(row: &[u8]) -> Option<u16> {
     postcard::from_bytes::<(RunRow, u16)>(row).ok().map(|(_, minor)| minor)
+}
+
+/// Makes up for what the program of the latest run didn't maintain, if it was an older release. `run_row` is that run's
+/// row, or `None` if there was no run.
+fn catch_up_after_run(tables: &Tables, run_row: Option<&[u8]>) -> Result<(), StoreError> {
+    let version = run_row.and_then(version_of_run);
+    if version.is_none() {
+        forget_versions(tables)?;
+    }
+    if run_row.is_some() && version < Some(PURGES_SINCE) {
+        assume_unpurged(tables)?;
+    }
+
+    // A program that maintains the lists of Activity leaves a copy of its run's row.
+    let are_lists_current = run_row.is_some()
+        && run_row == tables.meta.get(tag::LISTED_BY).map_err(store_error)?.as_deref();
+    if !are_lists_current {
+        activity_lists::rebuild(tables)?;
+    }
+    Ok(())
 }
 
 /// Schedules a purge after a run of a program that did not record whether it erased anything.
@@ -430,18 +465,18 @@ impl Store for FjallStore {
                 let key = read_register_key(&key)?;
                 loaded.registers.push((key, read_register(&key, &value)?));
             }
-
             loaded.registers.sort_by_key(|(key, _)| *key);
+
             loaded.sums = meta_rows(tables, tag::SUM, read_sum).collect::<Result<_, _>>()?;
             loaded.files =
                 meta_rows(tables, tag::FILE, encoding::read_file).collect::<Result<_, _>>()?;
             loaded.disks = meta_rows(tables, tag::DISK, read_disk).collect::<Result<_, _>>()?;
             loaded.slots =
                 meta_rows(tables, tag::NAME_HOLDER, read_name_holder).collect::<Result<_, _>>()?;
+
             if let Some(row) = tables.meta.get(tag::HEALTH).map_err(store_error)? {
                 loaded.disk_health = read_health(&row)?;
             }
-
             let time = tables.meta.get(tag::TIME).map_err(store_error)?;
             loaded.time = time.as_deref().map(read_time).transpose()?;
             Ok(loaded)
@@ -452,9 +487,9 @@ impl Store for FjallStore {
         match &self.write_state {
             WriteState::Healthy => {}
             WriteState::Unconfirmed(reason) => return Err(unconfirmed(reason)),
-            WriteState::Full(unsure) => {
+            WriteState::Full(pending) => {
                 self.check_minimum_space()?;
-                if let Some(arrived) = self.reopen(unsure.clone())?
+                if let Some(arrived) = self.reopen(pending.clone())?
                     && arrived.is_of(batch)
                 {
                     // It was read back, but perhaps from the page cache, so write it again.
@@ -521,7 +556,9 @@ impl FjallReader {
             let mut messages = Vec::new();
             for row in meta_rows(tables, tag::FILE, encoding::read_file) {
                 let (message, row) = row?;
-                messages.extend((row.event.seq <= events.upto(row.event.log)).then_some(message));
+                if row.event.seq <= events.upto(row.event.log) {
+                    messages.push(message);
+                }
             }
             Ok(messages)
         })
@@ -546,6 +583,7 @@ impl Reader for FjallReader {
 
         let mut rows = self.with_view(|snapshot| answer(snapshot, query))?;
         if let Rows::Scrubbed(step) = &mut rows {
+            // Once the rows have been scrubbed, the database's table files are next.
             step.next.get_or_insert(ScrubPosition::Table(0, 0));
         }
         Ok(rows)
@@ -564,6 +602,7 @@ pub fn guarded<T>(
     })
 }
 
+/// Runs an operation on the database, which stays open meanwhile. Fails if it is closed.
 fn with_tables<T>(
     shared: &Shared,
     run: impl FnOnce(&Tables) -> Result<T, StoreError>,
@@ -574,6 +613,7 @@ fn with_tables<T>(
     }
 }
 
+/// Durably stores the row of the latest run, and raises the recorded data format to that of this program.
 fn put_run(tables: &Tables, row: &[u8]) -> Result<(), StoreError> {
     let format = tables.meta.get(tag::FORMAT).map_err(store_error)?;
     let mut batch = tables.db.batch().durability(Some(PersistMode::SyncData));
@@ -586,7 +626,7 @@ fn put_run(tables: &Tables, row: &[u8]) -> Result<(), StoreError> {
     batch.commit().map_err(store_error)
 }
 
-/// Events of all logs.
+/// The total number of events in all logs.
 fn event_count(heads: &BTreeMap<Log, LoadedLog>) -> u64 {
     heads.values().fold(0, |sum, head| sum.saturating_add(head.upto))
 }
@@ -617,11 +657,11 @@ fn meta_rows<T>(
     tag: u8,
     read: impl Fn(&[u8], &[u8]) -> Option<T>,
 ) -> impl Iterator<Item = Result<T, StoreError>> {
-    let bad =
+    let malformed =
         move || StoreError::Corrupt(format!("a row '{}' of meta does not parse", tag as char));
     tables.db.snapshot().prefix(&tables.meta, [tag]).map(move |row| {
         let (key, value) = row.into_inner().map_err(store_error)?;
-        read(&key, &value).ok_or_else(bad)
+        read(&key, &value).ok_or_else(malformed)
     })
 }
 

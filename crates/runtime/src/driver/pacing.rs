@@ -20,7 +20,7 @@ const BUSY: f64 = 20_000.0;
 /// The maximum time between the starts of two ticks. A message passes through about five ticks
 /// until it is `replicated`.
 const GAP_MAX: Duration = Duration::from_millis(3);
-/// The longest time that an item waits for others to the same client, before it waits for its turn.
+/// The longest time that an item waits for others to the same client, before the releaser takes it up.
 const HOLD_MAX: Duration = Duration::from_millis(15);
 /// The window over which the rate is measured.
 const WINDOW: Duration = Duration::from_millis(50);
@@ -30,6 +30,7 @@ const WINDOW: Duration = Duration::from_millis(50);
 pub(super) struct Pacer {
     /// The start of the current window.
     since: Instant,
+    /// The frames counted in the current window.
     frames: u32,
     /// Between calm (0) and busy (1).
     load: f64,

@@ -22,17 +22,22 @@ pub(super) const SLICE: usize = 32;
 const REST_MIN: Duration = Duration::from_millis(2);
 /// A slice that was interrupted by other work does not cause a longer rest than this.
 const REST_MAX: Duration = Duration::from_millis(4);
-/// There is no rest while output is this overdue. That also bounds the waiting list, which has at
+/// There is no rest while output is this overdue. That also bounds the task's channel, which has at
 /// most one entry for each write.
 const OVERDUE: Duration = Duration::from_millis(500);
 
-/// Queues, and the earliest time at which they are released.
-type Held = (Instant, Vec<SessionQueue>);
+/// Queues whose output is waiting to be released.
+struct Held {
+    /// The earliest time at which they are released.
+    due: Instant,
+    queues: Vec<SessionQueue>,
+}
 
 /// A handle to the task, which ends when this is dropped.
 pub struct Releaser(mpsc::UnboundedSender<Held>);
 
 impl Releaser {
+    /// Starts the task. Its rests are multiplied by the number of servers that compete for this machine's cores.
     pub fn spawn(competing_servers: u32) -> Self {
         let (sender, held) = mpsc::unbounded_channel();
         tokio::spawn(run(held, competing_servers));
@@ -43,7 +48,7 @@ impl Releaser {
     pub(super) fn release_after(&self, delay: Duration, queues: Vec<SessionQueue>) {
         if !queues.is_empty() {
             // The task only ends early if the runtime is shutting down.
-            let _ = self.0.send((Instant::now() + delay, queues));
+            let _ = self.0.send(Held { due: Instant::now() + delay, queues });
         }
     }
 }
@@ -51,24 +56,30 @@ impl Releaser {
 async fn run(mut held: mpsc::UnboundedReceiver<Held>, competing_servers: u32) {
     let mut woken = 0;
     let mut rest = Duration::ZERO;
-    while let Some((due, queues)) = held.recv().await {
+    while let Some(Held { due, queues }) = held.recv().await {
         if due > Instant::now() {
             sleep_until(due).await;
         }
+
         for queue in queues {
-            woken += usize::from(queue.release());
+            if queue.release() {
+                woken += 1;
+            }
             if woken < SLICE {
                 continue;
             }
 
+            // A slice is full. Let its writers run, and measure how long they take.
             woken = 0;
             let began = Instant::now();
             tokio::task::yield_now().await;
             rest += began.elapsed() * competing_servers;
+
             if due.elapsed() >= OVERDUE {
                 rest = Duration::ZERO;
             } else if rest >= REST_MIN {
-                sleep(std::mem::take(&mut rest).min(REST_MAX)).await;
+                sleep(rest.min(REST_MAX)).await;
+                rest = Duration::ZERO;
             }
         }
     }

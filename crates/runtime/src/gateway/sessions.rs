@@ -1,4 +1,8 @@
 //! The transport-independent part of a client session: admission, request decoding and closing.
+//!
+//! A transport reserves capacity with [`Sessions::acquire`], and registers the client with [`Sessions::open`]. It then
+//! passes the client's requests to the replica, and writes the session's queue to the client. The request that starts a
+//! session is the *attach*, and only that one may be larger than [`REQUEST_BYTES_MAX`].
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -11,8 +15,8 @@ use chatty_core::id::{RequestId, ServerName, SessionId};
 use chatty_core::io::{ClientSource, GuestPolicy, Input};
 use chatty_core::session::{Code, Item, REQUEST_BYTES_MAX, Refused, Request};
 use chatty_core::wire::{DecodeError, Wire};
-use chatty_net::FrameReader;
 use chatty_net::frame::FrameError;
+use chatty_net::{FrameReader, RawFrame};
 use tokio::io::AsyncRead;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::time::Instant;
@@ -42,10 +46,10 @@ const SPARE: usize = 64;
 #[derive(Clone)]
 pub struct Sessions {
     pub inbox: InboxSender,
-    next: Arc<AtomicU64>,
+    next_id: Arc<AtomicU64>,
     capacity: Arc<Semaphore>,
     /// Permits for sending a large attach.
-    long: Arc<Semaphore>,
+    long_attaches: Arc<Semaphore>,
     addresses: AddressLimiter,
     guests: GuestRules,
     cluster: ClusterWatch,
@@ -99,7 +103,7 @@ pub struct SessionOptions {
 }
 
 impl Sessions {
-    /// For this many sessions in all, and this many from one address.
+    /// Admits up to `sessions` clients in total, and up to `address_sessions` from one address.
     pub fn new(
         inbox: InboxSender,
         sessions: usize,
@@ -107,12 +111,12 @@ impl Sessions {
         guests: GuestRules,
         cluster: ClusterWatch,
     ) -> Self {
-        let room = sessions.saturating_add(SPARE).min(Semaphore::MAX_PERMITS);
+        let capacity = sessions.saturating_add(SPARE).min(Semaphore::MAX_PERMITS);
         Self {
             inbox,
-            next: Arc::new(AtomicU64::new(1)),
-            capacity: Arc::new(Semaphore::new(room)),
-            long: Arc::new(Semaphore::new(LONG_ATTACHES_MAX)),
+            next_id: Arc::new(AtomicU64::new(1)),
+            capacity: Arc::new(Semaphore::new(capacity)),
+            long_attaches: Arc::new(Semaphore::new(LONG_ATTACHES_MAX)),
             addresses: AddressLimiter::new(address_sessions),
             guests,
             cluster,
@@ -127,9 +131,10 @@ impl Sessions {
         let full = |whose: &str| {
             SessionEnd::new(FULL, format!("too many clients{whose}; try another server"))
         };
-        let room = self.capacity.clone().try_acquire_owned().map_err(|_| full(""))?;
-        let here = self.addresses.acquire(address).ok_or_else(|| full(" at your address"))?;
-        Ok(SessionPermit { address: here, _permit: room })
+        let permit = self.capacity.clone().try_acquire_owned().map_err(|_| full(""))?;
+        let address_permit =
+            self.addresses.acquire(address).ok_or_else(|| full(" at your address"))?;
+        Ok(SessionPermit { address: address_permit, _permit: permit })
     }
 
     /// Whether there is capacity for another client.
@@ -158,13 +163,16 @@ impl Sessions {
     where
         Arc<SendQueue<F>>: Into<SessionQueue>,
     {
-        let id = SessionId(self.next.fetch_add(1, Ordering::Relaxed));
+        let id = SessionId(self.next_id.fetch_add(1, Ordering::Relaxed));
         let queue = Arc::new(SendQueue::<F>::default());
-        self.inbox
-            .send_bounded(InboxEvent::SessionUp(id, queue.clone().into(), options.source), 0)
-            .await
-            .ok()?;
-        Some(Session { id, queue, inbox: self.inbox.clone(), long: self.long.clone() })
+        let event = InboxEvent::SessionUp(id, queue.clone().into(), options.source);
+        self.inbox.send_bounded(event, 0).await.ok()?;
+        Some(Session {
+            id,
+            queue,
+            inbox: self.inbox.clone(),
+            long_attaches: self.long_attaches.clone(),
+        })
     }
 }
 
@@ -175,7 +183,8 @@ pub struct Session<F = EncodedFrame> {
     /// Its output queue.
     pub queue: Arc<SendQueue<F>>,
     inbox: InboxSender,
-    long: Arc<Semaphore>,
+    /// Permits for sending a large attach, shared by all sessions.
+    long_attaches: Arc<Semaphore>,
 }
 
 impl Session {
@@ -187,40 +196,33 @@ impl Session {
 
     /// Reads requests until the stream ends, and returns how to close the connection.
     pub async fn read<R: AsyncRead + Unpin>(&self, from: R, options: SessionOptions) -> SessionEnd {
-        let mut from = FrameReader::new(from);
-        from.set_max_length(REQUEST_BYTES_MAX);
-        let mut first = AttachState::Awaited;
-        let mut by = options.deadline;
+        let mut reader = FrameReader::new(from);
+        reader.set_max_length(REQUEST_BYTES_MAX);
+        let mut attach = AttachState::Awaited;
+        let mut deadline = options.deadline;
+
         loop {
-            let next = match by.take() {
-                None => from.next().await,
-                Some(by) => match tokio::time::timeout_at(by, from.next()).await {
-                    Ok(next) => next,
-                    Err(_) => {
-                        return SessionEnd::new(
-                            PROTOCOL,
-                            "timed out waiting for the first request",
-                        );
-                    }
-                },
+            // The deadline only applies to the first read.
+            let Some(next) = next_frame_before(&mut reader, deadline.take()).await else {
+                return SessionEnd::new(PROTOCOL, "timed out waiting for the first request");
             };
 
             let raw = match next {
                 Ok(Some(raw)) => raw,
                 Ok(None) => return SessionEnd::new(DONE, "goodbye"),
                 Err(FrameError::TooLong { length, .. })
-                    if matches!(first, AttachState::Awaited)
+                    if matches!(attach, AttachState::Awaited)
                         && usize::try_from(length).is_ok_and(|bytes| bytes <= ATTACH_BYTES_MAX) =>
                 {
-                    let Ok(permit) = self.long.clone().try_acquire_owned() else {
+                    // This may be a large attach, so read the same frame again with a higher limit.
+                    let Ok(permit) = self.long_attaches.clone().try_acquire_owned() else {
                         return SessionEnd::new(
                             FULL,
                             "too many large attach requests at once; try again",
                         );
                     };
-
-                    first = AttachState::Long(permit);
-                    from.set_max_length(ATTACH_BYTES_MAX);
+                    attach = AttachState::Long(permit);
+                    reader.set_max_length(ATTACH_BYTES_MAX);
                     continue;
                 }
                 // Pass on the transport's own message.
@@ -228,7 +230,6 @@ impl Session {
                 Err(error) => return SessionEnd::new(PROTOCOL, error.to_string()),
             };
 
-            let bytes = raw.body.len();
             let request =
                 match Request::decode(raw.kind, &raw.body).and_then(features::validate_body) {
                     Ok(request) => request,
@@ -236,11 +237,12 @@ impl Session {
                     Err(error) => return SessionEnd::new(PROTOCOL, error.to_string()),
                 };
             if matches!(request, Request::Attach(_)) {
-                // Its buffer is freed, so release the permit.
-                first = AttachState::Received;
-                from.set_max_length(REQUEST_BYTES_MAX);
+                // This releases the permit of a large attach, which has now been read.
+                attach = AttachState::Received;
+                reader.set_max_length(REQUEST_BYTES_MAX);
             }
 
+            let bytes = raw.body.len();
             if self.submit(request, bytes).await.is_err() {
                 return SessionEnd::new(DONE, "the server is stopping");
             }
@@ -278,20 +280,31 @@ impl<F: Queued> Session<F> {
     /// Waits until the session must close, whether or not all output was sent. Only one task may
     /// wait.
     pub async fn wait_closed(&self) {
-        let late = async {
+        let timed_out = async {
             self.queue.finished().await;
             tokio::time::sleep(CLOSE_LIMIT).await;
         };
         tokio::select! {
-            () = late => {}
+            () = timed_out => {}
             () = self.queue.aborted() => {}
         }
     }
 
     /// Notifies the replica that the client has disconnected.
     pub async fn end(self) {
-        // If the task is gone, nobody needs to know.
+        // If the event loop is gone, nobody needs to know.
         let _ = self.inbox.send_bounded(InboxEvent::Input(Input::SessionDown(self.id)), 0).await;
+    }
+}
+
+/// Reads the next frame. Returns `None` if there is a deadline and it passes first.
+async fn next_frame_before<R: AsyncRead + Unpin>(
+    reader: &mut FrameReader<R>,
+    deadline: Option<Instant>,
+) -> Option<Result<Option<RawFrame>, FrameError>> {
+    match deadline {
+        Some(deadline) => tokio::time::timeout_at(deadline, reader.next()).await.ok(),
+        None => Some(reader.next().await),
     }
 }
 

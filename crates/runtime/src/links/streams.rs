@@ -32,9 +32,9 @@ pub(super) fn start(
         let inbox = inbox.clone();
         let connection = connection.clone();
         tokio::spawn(async move {
-            let left = |cost| inbox.report_written(Input::Wrote(id, class, cost), cost);
+            let on_written = |cost| inbox.report_written(Input::Wrote(id, class, cost), cost);
             tokio::select! {
-                () = queue.write(&mut writer, left) => {}
+                () = queue.write(&mut writer, on_written) => {}
                 _ = connection.closed() => {}
             }
         });
@@ -49,13 +49,14 @@ pub(super) fn start(
     let inbox = inbox.clone();
     tokio::spawn(async move {
         let error = connection.closed().await;
+        // Let the readers pass on their last frames, so that the loss is reported after them.
         while readers.join_next().await.is_some() {}
-        // If the task is gone, nobody needs to know.
+        // If the event loop is gone, nobody needs to know.
         let _ = inbox.send_bounded(InboxEvent::LinkLost(id, CloseReason::of(&error)), 0).await;
     });
 }
 
-/// Reads one stream to its end.
+/// Passes the frames of one stream to the replica. The end of the stream or a malformed frame closes the whole link.
 async fn read(
     id: LinkId,
     mut from: FrameReader<RecvStream>,
@@ -63,27 +64,26 @@ async fn read(
     inbox: InboxSender,
     announcements: Announcements,
 ) {
-    loop {
+    let reason = loop {
         let raw = match from.next().await {
             Ok(Some(raw)) => raw,
-            Ok(None) => return close::close(&connection, PROTOCOL, "a stream of the link ended"),
-            Err(error) => return close::close(&connection, PROTOCOL, &error.to_string()),
+            Ok(None) => break "a stream of the link ended".to_owned(),
+            Err(error) => break error.to_string(),
         };
 
         let bytes = raw.body.len();
         match Frame::decode(raw.kind, &raw.body) {
             Ok(frame) => {
-                if inbox
-                    .send_bounded(InboxEvent::Input(Input::Frame(id, frame)), bytes)
-                    .await
-                    .is_err()
-                {
+                let event = InboxEvent::Input(Input::Frame(id, frame));
+                if inbox.send_bounded(event, bytes).await.is_err() {
                     return;
                 }
             }
+            // The core doesn't know the frames of announcements, so they arrive here as unknown ones.
             Err(DecodeError::Unknown(_)) if announcements.receive(id, &raw) => {}
             Err(DecodeError::Unknown(kind)) => tracing::debug!(kind, "skipped an unknown frame"),
-            Err(error) => return close::close(&connection, PROTOCOL, &error.to_string()),
+            Err(error) => break error.to_string(),
         }
-    }
+    };
+    close::close(&connection, PROTOCOL, &reason);
 }
