@@ -69,15 +69,15 @@ pub fn up(
         cluster = cluster.with_only(|server| cluster.layout.server(&server.name).dir.exists());
     }
 
-    if let Some(other) = cluster.servers.iter().find(|server| !location::is_local(&server.addr)) {
-        return Err(UpError::NotLocal { name: other.name.clone(), addr: other.addr.clone() });
+    if let Some(remote) = cluster.servers.iter().find(|server| !location::is_local(&server.addr)) {
+        return Err(UpError::NotLocal { name: remote.name.clone(), addr: remote.addr.clone() });
     }
 
     join_empty_servers(&cluster)?;
-    let seen =
+    let statuses =
         start(&cluster, "all servers are ready and linked to each other", status::all_ready)?;
-    let table = output::table(&cluster, &seen);
-    if !status::all_ready(&seen) {
+    let table = output::table(&cluster, &statuses);
+    if !status::all_ready(&statuses) {
         print_out(table.trim_end())?;
         return Err(UpError::NotReady { servers: cluster.layout.servers() });
     }
@@ -99,15 +99,19 @@ pub fn up_only(names: &[String], dir: Option<&Path>) -> Result<(), UpError> {
     let mut cluster = members::open(dir)?;
     let named = names.iter().map(|name| cluster.server(name).cloned());
     cluster.servers = named.collect::<Result<Vec<_>, _>>()?;
+
     join_empty_servers(&cluster)?;
-    let seen = start(&cluster, "they respond", status::all_respond)?;
-    let silent = cluster.servers.iter().zip(seen).find(|(_, seen)| seen.is_none());
-    let Some((ServerAddr { name, .. }, _)) = silent else { return Ok(()) };
-    let log = cluster.layout.server(name).dir.join(server::LOG);
-    Err(UpError::NoResponse { name: name.clone(), log })
+    let statuses = start(&cluster, "they respond", status::all_respond)?;
+    for (ServerAddr { name, .. }, status) in cluster.servers.iter().zip(statuses) {
+        if status.is_none() {
+            let log = cluster.layout.server(name).dir.join(server::LOG);
+            return Err(UpError::NoResponse { name: name.clone(), log });
+        }
+    }
+    Ok(())
 }
 
-/// Makes those of these servers join that have no data, after starting the others.
+/// Makes the servers that have no data join the cluster. The others are started first, so that there is one to join.
 fn join_empty_servers(wanted: &Cluster) -> Result<(), UpError> {
     let is_empty = |server: &ServerAddr| members::is_empty(&wanted.layout, &server.name);
     let empty = wanted.with_only(is_empty).servers;
@@ -147,21 +151,21 @@ fn create_or_open(
     guests: Option<GuestPolicy>,
     serves_irc: bool,
 ) -> Result<Cluster, UpError> {
-    let is_new = is_new(dir)?;
-    let mut count = count;
-    let mut base_port = port;
+    let was_new = is_new(dir)?;
+    let mut spec = ClusterSpec { count, base_port: port, named: Vec::new() };
     let mut irc_offset = None;
-    if is_new {
+    if was_new {
         let servers = count.unwrap_or(SERVERS);
-        let first = port.unwrap_or(PORT);
-        irc_offset =
-            serves_irc.then(|| servers.div_ceil(IRC_PORT_STEP).saturating_mul(IRC_PORT_STEP));
-        location::check_ports(first, servers.saturating_add(irc_offset.unwrap_or(0)))?;
-        count = Some(servers);
-        base_port = Some(first);
+        let first_port = port.unwrap_or(PORT);
+        if serves_irc {
+            irc_offset = Some(servers.div_ceil(IRC_PORT_STEP).saturating_mul(IRC_PORT_STEP));
+        }
+        let port_count = servers.saturating_add(irc_offset.unwrap_or(0));
+        location::check_ports(first_port, port_count)?;
+        spec.count = Some(servers);
+        spec.base_port = Some(first_port);
     }
 
-    let spec = ClusterSpec { count, base_port, named: Vec::new() };
     let cluster = as_owner_of(dir, || -> Result<Cluster, UpError> {
         // Secrets are protected by their own folders; clients need to read the rest.
         files::create_folder(dir, Readable::ByAll).map_err(UpError::Folder)?;
@@ -169,7 +173,9 @@ fn create_or_open(
         // Canonicalize, since processes are found by this path.
         let dir = dir.canonicalize().map_err(FileError::new(dir, "resolving"))?;
         let _guard = server::lock_file(&dir, File::open(&dir))?;
-        let is_first = self::is_new(&dir)?;
+
+        // Check again under the lock, because a concurrent `up` may have created the cluster meanwhile.
+        let is_first = is_new(&dir)?;
         let cluster =
             init::init_with(&dir, &spec, Setup { guests, starts_here: true, irc_offset })?;
         if is_first {
@@ -178,14 +184,16 @@ fn create_or_open(
         Ok(cluster)
     })?;
 
-    if is_new {
+    if was_new {
         print_err(format!("created a cluster in {}", cluster.layout.dir().display()));
     }
     Ok(cluster)
 }
 
 /// Starts the servers that are not running. Waits until their status satisfies `is_enough`, one
-/// fails to start, or the timeout passes. Returns the last status.
+/// fails to start, or the timeout passes. `until` describes the goal in the progress message.
+///
+/// Returns the last status of each server, or `None` for one that didn't respond.
 fn start(
     cluster: &Cluster,
     until: &str,
@@ -202,9 +210,9 @@ fn start(
 
         let is_late = began.elapsed() >= LINK_LIMIT;
         if is_late || !servers.iter().any(Server::is_starting) {
-            let seen = status::query_all(cluster)?;
-            if is_late || servers.iter().any(Server::has_failed) || is_enough(&seen) {
-                return Ok(seen);
+            let statuses = status::query_all(cluster)?;
+            if is_late || servers.iter().any(Server::has_failed) || is_enough(&statuses) {
+                return Ok(statuses);
             }
             if !is_reported && began.elapsed() >= PROGRESS_AFTER {
                 print_err(format!("waiting until {until}"));
@@ -221,23 +229,14 @@ fn start(
 /// # Errors
 /// See [`UpError`].
 pub fn down(dir: Option<&Path>) -> Result<(), UpError> {
-    let folders = dir.map_or_else(crate::cluster::home::usual_folders, |dir| vec![dir.to_owned()]);
+    let homes = dir.map_or_else(crate::cluster::home::usual_folders, |dir| vec![dir.to_owned()]);
     let dir = location::folder(dir)?;
-    let file = Layout::of(&dir).client();
-    match fs::metadata(&file) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            if let Some(home) = folders.iter().find(|folder| folder.join("server.toml").exists()) {
-                return Ok(print_out(format!(
-                    "`down` only stops what `up` started; to stop this server, run `chatty-server stop --dir {}`",
-                    home.display()
-                ))?);
-            }
-            return Ok(print_out(format!("no cluster in {}: nothing to stop", dir.display()))?);
-        }
-        found => {
-            found.map_err(FileError::new(&file, "accessing"))?;
-        }
+    let client_file = Layout::of(&dir).client();
+    let metadata = fs::metadata(&client_file);
+    if metadata.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::NotFound) {
+        return Ok(print_out(no_cluster_message(&dir, &homes))?);
     }
+    metadata.map_err(FileError::new(&client_file, "accessing"))?;
 
     let dir = dir.canonicalize().map_err(FileError::new(&dir, "resolving"))?;
     let cluster = init::open(&dir)?;
@@ -247,14 +246,37 @@ pub fn down(dir: Option<&Path>) -> Result<(), UpError> {
             running.push((server.name.to_string(), process));
         }
     }
+    stop_processes(&running)?;
 
-    for (name, process) in &running {
+    let names: Vec<&str> = running.iter().map(|(name, _)| name.as_str()).collect();
+    let message = if names.is_empty() {
+        format!("no server of {} is running", dir.display())
+    } else {
+        format!("stopped {}; the data is kept in {}", names.join(", "), dir.display())
+    };
+    Ok(print_out(message)?)
+}
+
+/// What `down` prints if `dir` has no cluster. If one of `homes` has a single server, the user probably meant that one.
+fn no_cluster_message(dir: &Path, homes: &[PathBuf]) -> String {
+    match homes.iter().find(|home| home.join("server.toml").exists()) {
+        Some(home) => format!(
+            "`down` only stops what `up` started; to stop this server, run `chatty-server stop --dir {}`",
+            home.display()
+        ),
+        None => format!("no cluster in {}: nothing to stop", dir.display()),
+    }
+}
+
+/// Asks the processes of these named servers to stop all at once, and kills those that take too long.
+fn stop_processes(running: &[(String, Process)]) -> Result<(), UpError> {
+    for (name, process) in running {
         process.signal(name, Signal::TERM)?;
         // A paused process only handles the signal once it continues.
         process.signal(name, Signal::CONT)?;
     }
 
-    for (name, process) in &running {
+    for (name, process) in running {
         if !process.ends_within(STOP_LIMIT) {
             print_err(format!("{name} did not stop in {} s: killing it", STOP_LIMIT.as_secs()));
             process.signal(name, Signal::KILL)?;
@@ -263,11 +285,5 @@ pub fn down(dir: Option<&Path>) -> Result<(), UpError> {
             }
         }
     }
-
-    let names: Vec<&str> = running.iter().map(|(name, _)| name.as_str()).collect();
-    Ok(print_out(if names.is_empty() {
-        format!("no server of {} is running", dir.display())
-    } else {
-        format!("stopped {}; the data is kept in {}", names.join(", "), dir.display())
-    })?)
+    Ok(())
 }

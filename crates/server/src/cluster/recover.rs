@@ -1,10 +1,15 @@
 //! `chatty-server recover`: goes on after the loss of a majority, or under new keys.
+//!
+//! With `--lost`, the running server changes the roster itself. With `--new-keys` or `--from`, the server is stopped and
+//! *refounded*: it gets a new disk ID, certificate and roster, and keeps its data. `restore.rs` reads the backup for
+//! `--from`, and then calls [`replace_keys`].
 
 use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use chatty_core::id::{ClusterId, ServerId, ServerName};
+use chatty_core::session::ServerAddr;
 use chatty_core::types::roster::ClusterView;
 use chatty_core::types::secret::Secret;
 use chatty_net::Authority;
@@ -13,7 +18,7 @@ use chatty_runtime::system::files::{self, Readable};
 use chatty_runtime::system::random;
 use chatty_runtime::system::wall_clock::unix_ms;
 use chatty_services::backup::Summary;
-use chatty_services::backup::setup::WEB_KEY_FILES;
+use chatty_services::backup::setup::{Keys, WEB_KEY_FILES};
 use chatty_services::config::{self, Config};
 use chatty_services::control::{self, ControlError, OnTimeout, RosterCommand};
 use chatty_services::data_dir;
@@ -78,27 +83,29 @@ pub(crate) struct Recover {
     pub(super) options: Vec<String>,
 }
 
-/// Starts a new era with the servers that are linked to this running one.
+/// Has this running server go on with the servers that it is linked to, in a new era of the roster without the lost ones.
 pub(crate) fn without_lost(config: &Config, recover: &Recover) -> Outcome {
     let names = match &recover.lost {
         Some(names) => names.clone(),
-        None if io::stdin().is_terminal() => {
-            let all: Vec<&str> = config.servers.iter().map(|server| server.name.as_str()).collect();
-            prompt(&format!(
-                "The cluster's servers are {}, and this is {}.\nMessages that only the lost ones \
-                 have will be missing. Run this command on one surviving server only.\nType the \
-                 names of the servers that are permanently lost:",
-                all.join(", "),
-                config.name
-            ))?
-        }
+        None if io::stdin().is_terminal() => prompt(&lost_servers_question(config))?,
         None => return Err("name the servers that are permanently lost, as in --lost s2,s3".into()),
     };
 
     let names = names.split([',', ' ']).filter(|name| !name.is_empty());
     let lost = names.map(server_name).collect::<Result<Vec<ServerName>, _>>()?;
-    let done = control::roster(config, RosterCommand::Recover { lost }, |line| print_err(line))?;
-    Ok(print_out(done)?)
+    let summary = control::roster(config, RosterCommand::Recover { lost }, |line| print_err(line))?;
+    Ok(print_out(summary)?)
+}
+
+fn lost_servers_question(config: &Config) -> String {
+    let names: Vec<&str> = config.servers.iter().map(|server| server.name.as_str()).collect();
+    format!(
+        "The cluster's servers are {}, and this is {}.\nMessages that only the lost ones \
+         have will be missing. Run this command on one surviving server only.\nType the \
+         names of the servers that are permanently lost:",
+        names.join(", "),
+        config.name
+    )
 }
 
 /// Gives the only server among `configs` new keys.
@@ -115,13 +122,21 @@ pub(crate) fn from_folder(configs: &[PathBuf], recover: &Recover) -> Outcome {
     };
 
     confirm(NEW_KEYS_EFFECT)?;
+
+    // The server is kept stopped for as long as `pause` lives.
     let pause = Home::of(&config.file)?.as_ref().map(service::halt).transpose()?;
     replace_keys(&config, cluster, recover, None, || Ok(()))?;
     drop(pause);
 
-    // As in DIR/servers/s1/server.toml.
-    if let Some(dir) =
-        config.file.ancestors().nth(3).filter(|dir| Layout::of(dir).client().exists())
+    warn_of_outdated_folder(&config);
+    start(&config.file, recover)
+}
+
+/// Warns if the server is part of a cluster's folder, whose file for clients still has the old URL.
+fn warn_of_outdated_folder(config: &Config) {
+    // In such a folder, the configuration is at DIR/servers/s1/server.toml.
+    if let Some(dir) = config.file.ancestors().nth(3)
+        && Layout::of(dir).client().exists()
     {
         print_err(format!(
             "warning: {} still describes the old cluster. Give clients the new URL with --cluster, \
@@ -129,12 +144,11 @@ pub(crate) fn from_folder(configs: &[PathBuf], recover: &Recover) -> Outcome {
             dir.display()
         ));
     }
-    start(&config.file, recover)
 }
 
-/// Stops the server, lets `fill` add data, and gives it the keys of the backup, or new ones.
-/// The cluster keeps its ID, so that
-/// its other servers can join again with their messages.
+/// Stops the server, lets `fill` add data, and gives the server the keys of the backup, or new ones.
+///
+/// The cluster keeps its ID, so that its other servers can join again with their messages.
 pub(super) fn replace_keys(
     config: &Config,
     cluster: ClusterId,
@@ -142,30 +156,89 @@ pub(super) fn replace_keys(
     backup: Option<&Summary>,
     fill: impl FnOnce() -> Outcome,
 ) -> Outcome {
-    let address = recover.address.clone().or_else(|| config.address().parse().ok());
-    let address = address.ok_or("give this machine's address with --address")?;
-    if !recover.no_start {
-        address.resolve()?;
-    }
-
-    let setup = backup.and_then(|backup| Some((backup.setup.as_ref()?, backup.source.server)));
-    let restored = setup.filter(|_| !recover.new_keys);
+    let address = new_address(config, recover)?;
+    let setup = backup.and_then(|backup| backup.setup.as_ref());
     let mut lineage = match backup {
-        Some(_) => setup.map(|(setup, _)| setup.lineage.clone()).unwrap_or_default(),
+        Some(_) => setup.map(|setup| setup.lineage.clone()).unwrap_or_default(),
         None => Lineage::read(&config.data)?,
     };
     if recover.new_keys && !recover.keep_secret {
         theft::retire_secrets(&mut lineage)?;
     }
-
     let roster = roster_file::read(&config.data).ok().flatten();
     let public_name = recover.public.clone().or_else(|| roster?.view.roster.public_name.clone());
+
+    stop_server(config)?;
+    warn_of_other_port(config, &address);
+
+    // With new keys, neither the keys nor the roster of the backup are carried over.
+    let restored = if recover.new_keys { None } else { setup };
+    let keys = restored.and_then(|setup| setup.keys.as_ref());
+    let old_view = restored.and_then(|setup| setup.view.as_ref());
+    let old_view_and_disk = old_view.zip(backup.map(|backup| backup.source.server));
+
+    // Only a restored site needs the secret, from which its new disk ID is derived.
+    let secret = Secret::new(random::hex_key()?);
+    let proof = recover.site.then_some(secret);
+    let (authority, token_key) = authority_and_token_key(cluster, keys)?;
+    let refounding = Refounding {
+        name: config.name.clone(),
+        address: address.to_string(),
+        public_name,
+        authority,
+        token_key,
+        replaces: old_view.map(|view| view.roster.clone()),
+        resumes: old_view_and_disk.zip(proof.as_ref()).map(|((view, lost_disk), proof)| {
+            Resumption { view: view.clone(), lost_disk, new_disk: enrolment::disk_of(proof) }
+        }),
+    };
+
+    refounding.write(&config.file, &config.data, || {
+        fill()?;
+        if !recover.site {
+            lineage.add(this_recovery(recover, backup)?);
+        }
+        lineage.write(&config.data)?;
+
+        let mut former = match old_view_and_disk {
+            Some((view, disk)) => former_servers(view, disk, proof),
+            None => FormerServers::default(),
+        };
+        if recover.new_keys {
+            let servers = setup.map_or(&config.servers, |setup| &setup.servers);
+            note_servers_with_old_keys(&mut former, config, servers);
+        }
+        former.write(&config.data)?;
+
+        match keys {
+            Some(keys) => write_web_keys(&config.data, keys),
+            None => Ok(new_keys::note(&config.data)?),
+        }
+    })
+}
+
+/// The server's address after the recovery. It must resolve if the server is going to be started.
+fn new_address(config: &Config, recover: &Recover) -> Outcome<Address> {
+    let address = recover.address.clone().or_else(|| config.address().parse().ok());
+    let address = address.ok_or("give this machine's address with --address")?;
+    if !recover.no_start {
+        address.resolve()?;
+    }
+    Ok(address)
+}
+
+/// Drains and stops the server, if it is running.
+fn stop_server(config: &Config) -> Outcome {
     match control::drain(config, DRAIN_LIMIT, OnTimeout::Stop, |_| {}) {
         Ok(_) => print_err(format!("Stopped {}.", config.name)),
         Err(ControlError::NotRunning { .. }) => {}
         Err(error) => return Err(format!("stop {} first: {error}", config.name).into()),
     }
+    Ok(())
+}
 
+/// Warns if the server doesn't listen on the port of its new address.
+fn warn_of_other_port(config: &Config, address: &Address) {
     if address.port != config.listen.port() {
         print_err(format!(
             "warning: {} listens on {}. Unless a router forwards port {}, change `listen` in {}.",
@@ -175,72 +248,64 @@ pub(super) fn replace_keys(
             config.file.display()
         ));
     }
+}
 
-    let keys = restored.and_then(|(setup, _)| setup.keys.as_ref());
-    let old = restored.and_then(|(setup, disk)| Some((setup.view.as_ref()?, disk)));
-    let proof = Some(Secret::new(random::hex_key()?)).filter(|_| recover.site);
-    let (authority, token_key) = match keys {
-        Some(keys) => (
-            Authority::load(&keys.authority_certificate, keys.authority_key.reveal())?,
-            keys.token_key.reveal().to_owned(),
-        ),
-        None => (Authority::generate(cluster)?, token_key_text(cluster, &random::hex_key()?)),
-    };
-
-    let refounding = Refounding {
-        name: config.name.clone(),
-        address: address.to_string(),
-        public_name,
-        authority,
-        token_key,
-        replaces: old.map(|(view, _)| view.roster.clone()),
-        resumes: old.zip(proof.as_ref()).map(|((view, lost_disk), proof)| Resumption {
-            view: view.clone(),
-            lost_disk,
-            new_disk: enrolment::disk_of(proof),
-        }),
-    };
-
-    refounding.write(&config.file, &config.data, || {
-        fill()?;
-        if !recover.site {
-            let at_ms = unix_ms(SystemTime::now());
-            let from_ms = backup.map_or(at_ms, |backup| backup.taken_ms);
-            lineage.add(Recovery {
-                id: u32::from_be_bytes(random::bytes()?),
-                at_ms,
-                from_ms,
-                has_new_keys: recover.new_keys,
-            });
+/// The authority and the text of `token.key`: from the backup's keys if there are any, and otherwise new ones.
+fn authority_and_token_key(
+    cluster: ClusterId,
+    keys: Option<&Keys>,
+) -> Outcome<(Authority, String)> {
+    match keys {
+        Some(keys) => {
+            let authority =
+                Authority::load(&keys.authority_certificate, keys.authority_key.reveal())?;
+            Ok((authority, keys.token_key.reveal().to_owned()))
         }
-
-        lineage.write(&config.data)?;
-        let mut former =
-            old.map(|(view, disk)| former_servers(view, disk, proof)).unwrap_or_default();
-        if recover.new_keys {
-            // If this repeats an interrupted command, the roster no longer has them.
-            let earlier = FormerServers::read(&config.data);
-            former.with_old_keys = earlier.with_old_keys;
-            former
-                .with_old_keys
-                .extend(earlier.at_sites.into_iter().map(|(name, (_, address))| (name, address)));
-            let servers = setup.map_or(&config.servers, |(setup, _)| &setup.servers);
-            let others = servers.iter().filter(|server| server.name != config.name);
-            former
-                .with_old_keys
-                .extend(others.map(|server| (server.name.clone(), server.addr.clone())));
+        None => {
+            let authority = Authority::generate(cluster)?;
+            Ok((authority, token_key_text(cluster, &random::hex_key()?)))
         }
+    }
+}
 
-        former.write(&config.data)?;
-        let Some(keys) = keys else { return Ok(new_keys::note(&config.data)?) };
-        let mut web = keys.web.iter().filter(|(name, _)| WEB_KEY_FILES.contains(&name.as_str()));
-        Ok(web.try_for_each(|(name, key)| {
-            files::write(&config.data.join(name), key.reveal(), Readable::ByOwner)
-        })?)
+/// The record of this recovery, for the cluster's lineage.
+fn this_recovery(recover: &Recover, backup: Option<&Summary>) -> Outcome<Recovery> {
+    let at_ms = unix_ms(SystemTime::now());
+    Ok(Recovery {
+        id: u32::from_be_bytes(random::bytes()?),
+        at_ms,
+        from_ms: backup.map_or(at_ms, |backup| backup.taken_ms),
+        has_new_keys: recover.new_keys,
     })
 }
 
-/// What a server that is restored from this disk's backup has to watch. With a `proof`, it stays in the cluster.
+/// Records that the other `servers`, and those that an earlier recovery left behind, still have the old keys.
+fn note_servers_with_old_keys(former: &mut FormerServers, config: &Config, servers: &[ServerAddr]) {
+    // If this repeats an interrupted command, the roster no longer has the other servers.
+    let earlier = FormerServers::read(&config.data);
+    former.with_old_keys = earlier.with_old_keys;
+    for (name, (_site, address)) in earlier.at_sites {
+        former.with_old_keys.insert(name, address);
+    }
+
+    for server in servers.iter().filter(|server| server.name != config.name) {
+        former.with_old_keys.insert(server.name.clone(), server.addr.clone());
+    }
+}
+
+/// Writes the backup's web keys to the data folder. The file names come from the backup, so only known ones are used.
+fn write_web_keys(data: &Path, keys: &Keys) -> Outcome {
+    for (name, key) in &keys.web {
+        if WEB_KEY_FILES.contains(&name.as_str()) {
+            files::write(&data.join(name), key.reveal(), Readable::ByOwner)?;
+        }
+    }
+    Ok(())
+}
+
+/// The servers of the old cluster that a restored server has to watch for. The backup is of the disk `own`.
+///
+/// A `proof` is the secret behind the new disk ID of a restored site, which stays in the old cluster.
 pub(super) fn former_servers(
     view: &ClusterView,
     own: ServerId,
@@ -255,10 +320,14 @@ pub(super) fn former_servers(
 
     for member in &view.roster.members {
         let address = view.address(member).to_owned();
-        match view.site_name(member.disk).filter(|_| view.may_be_away(member.disk)) {
-            None => drop(former.addresses.insert(address)),
-            Some(_) if member.disk == own || former.proof.is_some() => {}
-            Some(site) => drop(former.at_sites.insert(member.name.clone(), (site, address))),
+        if let Some(site) = view.site_name(member.disk)
+            && view.may_be_away(member.disk)
+        {
+            if member.disk != own && former.proof.is_none() {
+                former.at_sites.insert(member.name.clone(), (site, address));
+            }
+        } else {
+            former.addresses.insert(address);
         }
     }
     former
@@ -275,11 +344,12 @@ pub(super) fn start(file: &Path, recover: &Recover) -> Outcome {
 
 fn start_server(file: &Path, recover: &Recover) -> Outcome {
     let Some(home) = Home::of(file)?.filter(|_| !recover.no_start) else {
-        return Ok(print_out(format!(
+        print_out(format!(
             "Recovered. Start the server as usual, then run `chatty-server url` and `invite` \
              with --config {}",
             file.display()
-        ))?);
+        ))?;
+        return Ok(());
     };
 
     let config = service::start(&home)?;

@@ -1,4 +1,7 @@
 //! The command line: arguments, output and exit codes.
+//!
+//! `Command` declares the subcommands, and its doc comments are their help texts. `execute` passes each one to its
+//! implementation. The short ones are at the end of this file.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -12,7 +15,7 @@ use chatty_services::check;
 use chatty_services::config;
 use chatty_services::control::{self, OnTimeout};
 use chatty_services::identity::certificate::NEVER_EXPIRES_DAYS;
-use chatty_services::init::{self, Cluster, ClusterSpec, InitError};
+use chatty_services::init::{self, ClusterSpec};
 use chatty_services::logging;
 use chatty_services::runtime::{restart, stored_settings};
 use chatty_services::system::console::{print_err, print_out};
@@ -30,6 +33,13 @@ use crate::up;
 
 /// The exit code of a server that a recovery has excluded. Restarting it is pointless.
 const EXCLUDED: u8 = 4;
+/// The exit code for a usage error, which clap uses too.
+const USAGE_ERROR: i32 = 2;
+/// The commands whose options can also be given as environment variables.
+const COMMANDS_WITH_VARIABLES: [&str; 3] = ["serve", "create", "scale-down"];
+const SECONDS_PER_DAY: u64 = 86_400;
+
+type CommandResult = Result<(), Box<dyn std::error::Error>>;
 
 /// Set up, run and manage chatty servers.
 ///
@@ -205,7 +215,7 @@ enum Command {
         port: Option<u16>,
         /// Whether people can join without an invitation, in native clients and the web app; applies on first use
         /// [default: yes].
-        #[arg(long, value_name = "yes|no", value_parser = guests)]
+        #[arg(long, value_name = "yes|no", value_parser = parse_guest_policy)]
         guests: Option<GuestPolicy>,
         /// Serve IRC on the TCP ports from BASE+10 on; applies on first use.
         #[arg(long, conflicts_with_all = ["add", "remove", "names"])]
@@ -407,7 +417,7 @@ struct Init {
     #[arg(long, value_name = "PORT", conflicts_with = "server")]
     base_port: Option<u16>,
     /// A server's name and the address at which clients and other servers reach it. Repeat for each server.
-    #[arg(long, value_name = "NAME=HOST:PORT", value_parser = named)]
+    #[arg(long, value_name = "NAME=HOST:PORT", value_parser = parse_named_address)]
     server: Vec<(String, String)>,
 }
 
@@ -432,34 +442,46 @@ impl Validity {
     }
 }
 
-fn guests(text: &str) -> Result<GuestPolicy, &'static str> {
+fn parse_guest_policy(text: &str) -> Result<GuestPolicy, &'static str> {
     Ok(if cluster::options::switch(text)? { GuestPolicy::Allowed } else { GuestPolicy::Refused })
 }
 
-fn named(text: &str) -> Result<(String, String), String> {
+/// Splits `NAME=HOST:PORT` into the name and the address.
+fn parse_named_address(text: &str) -> Result<(String, String), String> {
     let (name, addr) = text.split_once('=').ok_or("use NAME=HOST:PORT, as in s1=10.0.0.1:7400")?;
     Ok((name.to_owned(), addr.to_owned()))
 }
 
-/// Exits after a usage error.
+/// Parses the command line, and the environment variables of a command that has any. Exits after a usage error.
 fn parse() -> Cli {
     let wants_help = std::env::args_os().any(|argument| argument == "--help" || argument == "-h");
-    let name = std::env::args_os().nth(1);
-    let name =
-        name.filter(|name| ["serve", "create", "scale-down"].iter().any(|known| name == known));
-    let command = name.and_then(|name| Cli::command().find_subcommand(name).cloned());
-    let Some(command) = command.filter(|_| !wants_help) else { return Cli::parse() };
-    let parsed = arguments::from_environment(&command).and_then(|flags| {
+    match command_with_variables() {
+        Some(command) if !wants_help => parse_with_variables(&command),
+        _ => Cli::parse(),
+    }
+}
+
+/// The definition of the command that was given, if it is one of [`COMMANDS_WITH_VARIABLES`].
+fn command_with_variables() -> Option<clap::Command> {
+    let name = std::env::args_os().nth(1)?;
+    if !COMMANDS_WITH_VARIABLES.iter().any(|known| name == *known) {
+        return None;
+    }
+    Cli::command().find_subcommand(name).cloned()
+}
+
+/// Parses the command line as if the command's environment variables were further flags. Exits after a usage error.
+fn parse_with_variables(command: &clap::Command) -> Cli {
+    let parsed = arguments::from_environment(command).and_then(|flags| {
         Cli::try_parse_from(std::env::args_os().chain(flags))
             .map_err(|error| arguments::name_variables(error.into()))
     });
 
     parsed.unwrap_or_else(|error| {
-        print_err(format!(
-            "chatty-server: {}",
-            error.trim_start_matches("error: ").split("\n\n").next().unwrap_or_default()
-        ));
-        std::process::exit(2)
+        let message = error.trim_start_matches("error: ");
+        let first_paragraph = message.split("\n\n").next().unwrap_or_default();
+        print_err(format!("chatty-server: {first_paragraph}"));
+        std::process::exit(USAGE_ERROR)
     })
 }
 
@@ -471,6 +493,7 @@ pub fn main() -> ExitCode {
 
     match error.downcast_ref() {
         Some(RunError::Excluded) => ExitCode::from(EXCLUDED),
+        // This code keeps systemd from restarting a server whose configuration is wrong.
         Some(RunError::Check(check::CheckError::Config(_)))
             if systemd::notify_socket().is_some() =>
         {
@@ -498,9 +521,10 @@ fn execute(command: Command) -> CommandResult {
         Command::SetSite { name, site, voter, server } => {
             members::set_site(&server.first()?, name, site, voter)
         }
-        Command::SetAddress { name, address, clients: true, server } => Ok(print_out(
-            members::set_client_address(&server.first()?, name, address.to_string())?,
-        )?),
+        Command::SetAddress { name, address, clients: true, server } => {
+            let summary = members::set_client_address(&server.first()?, name, address.to_string())?;
+            Ok(print_out(summary)?)
+        }
         Command::SetAddress { name, address, server, .. } => {
             members::set_address(&server.running()?, &name, &address)
         }
@@ -523,8 +547,8 @@ fn execute(command: Command) -> CommandResult {
         Command::Renew { dir, validity, names } => renew(&dir, &names, validity.span()),
         Command::Reload { server } => reload(&server.config()?),
         Command::Drain { server, limit, force } => {
-            let otherwise = if force { OnTimeout::Stop } else { OnTimeout::Resume };
-            drain(&server.config()?, Duration::from_secs(limit.into()), otherwise)
+            let on_timeout = if force { OnTimeout::Stop } else { OnTimeout::Resume };
+            drain(&server.config()?, Duration::from_secs(limit.into()), on_timeout)
         }
         Command::Backup { server, out, with_keys } => {
             backups::backup(&server.config()?, &out, with_keys)
@@ -555,13 +579,10 @@ fn execute(command: Command) -> CommandResult {
     }
 }
 
-type CommandResult = Result<(), Box<dyn std::error::Error>>;
-
 fn init(args: Init) -> CommandResult {
     let Init { dir, servers, base_port, server } = args;
-    let cluster: Result<Cluster, InitError> =
-        init::init(&dir, &ClusterSpec { count: servers, base_port, named: server });
-    let cluster = cluster?;
+    let cluster = init::init(&dir, &ClusterSpec { count: servers, base_port, named: server })?;
+
     let mut summary = String::new();
     for server in &cluster.servers {
         let config = cluster.layout.server(&server.name).config();
@@ -583,7 +604,11 @@ fn init(args: Init) -> CommandResult {
 fn url(server: &AnyServer) -> CommandResult {
     let url = match server.cluster_folder() {
         Some(dir) => init::open(dir)?.url(),
-        None => members::url(&config::load(server.configs().first().ok_or(NO_SERVER)?)?)?,
+        None => {
+            let files = server.configs();
+            let config = config::load(files.first().ok_or(NO_SERVER)?)?;
+            members::url(&config)?
+        }
     };
     Ok(print_out(url)?)
 }
@@ -598,22 +623,18 @@ fn reissue(dir: &Path, name: &str) -> CommandResult {
 
 fn check(config: &Path) -> CommandResult {
     let (config, credentials) = check::check(config)?;
-    let validity =
-        match credentials.validity.remaining(std::time::SystemTime::now()).as_secs() / 86_400 {
-            NEVER_EXPIRES_DAYS.. => "does not expire".to_owned(),
-            days => format!("is valid for {days} more days"),
-        };
+    let remaining = credentials.validity.remaining(std::time::SystemTime::now());
+    let validity = match remaining.as_secs() / SECONDS_PER_DAY {
+        NEVER_EXPIRES_DAYS.. => "does not expire".to_owned(),
+        days => format!("is valid for {days} more days"),
+    };
     print_out(format!("{}: good; its certificate {validity}", config.name))?;
 
     let keys = config::FileKeys::read(&config);
-    for line in [
-        keys.overridden(&stored_settings::read(&config)),
-        keys.suspicious_sizes(),
-        check::warnings(&config),
-    ]
-    .concat()
-    {
-        print_out(format!("{}: {line}", config.name))?;
+    let overridden = keys.overridden(&stored_settings::read(&config));
+    let warnings = [overridden, keys.suspicious_sizes(), check::warnings(&config)].concat();
+    for warning in warnings {
+        print_out(format!("{}: {warning}", config.name))?;
     }
 
     for web_problem in check::web_problems(&config) {
@@ -628,22 +649,26 @@ fn check(config: &Path) -> CommandResult {
 fn reset_clock(config: &Path) -> CommandResult {
     let config = config::load(config)?;
     let saved_ms = reset_clock::reset(&config)?;
-    let was = match saved_ms.saturating_sub(unix_ms(std::time::SystemTime::now())) / 1000 {
+
+    let lead_ms = saved_ms.saturating_sub(unix_ms(std::time::SystemTime::now()));
+    let comparison = match lead_ms / 1000 {
         0 => "was not ahead of".to_owned(),
         seconds => format!("was {seconds} s ahead of"),
     };
     Ok(print_out(format!(
-        "{}: reset; its cluster time {was} this machine's clock. Reset all servers before you start any.",
+        "{}: reset; its cluster time {comparison} this machine's clock. Reset all servers before you start any.",
         config.name
     ))?)
 }
 
 fn confirm_date(server: &AnyServer) -> CommandResult {
-    Ok(print_out(control::confirm_date(&server.first()?)?)?)
+    let summary = control::confirm_date(&server.first()?)?;
+    Ok(print_out(summary)?)
 }
 
 fn live(config: &Path) -> CommandResult {
-    Ok(print_out(control::live_link(&config::load(config)?)?)?)
+    let link = control::live_link(&config::load(config)?)?;
+    Ok(print_out(link)?)
 }
 
 fn owner(server: &AnyServer) -> CommandResult {
@@ -682,11 +707,11 @@ fn reload(config: &Path) -> CommandResult {
 
 fn drain(config: &Path, limit: Duration, on_timeout: OnTimeout) -> CommandResult {
     let config = config::load(config)?;
-    let done = control::drain(&config, limit, on_timeout, |line| {
+    let summary = control::drain(&config, limit, on_timeout, |line| {
         // The drain continues if progress cannot be printed; the final line reports the outcome.
         let _ = print_out(format!("{}: {line}", config.name));
     })?;
-    Ok(print_out(format!("{}: stopped: {done}", config.name))?)
+    Ok(print_out(format!("{}: stopped: {summary}", config.name))?)
 }
 
 fn purge(server: &AnyServer) -> CommandResult {
@@ -695,8 +720,12 @@ fn purge(server: &AnyServer) -> CommandResult {
             "{error}\nOnly a running server can purge its files. Start it, then run this again."
         )
     })?;
-    // The purge continues if progress cannot be printed; the exit code reports the outcome.
-    Ok(print_out(control::purge(&config, |line| drop(print_out(line)))?)?)
+
+    let summary = control::purge(&config, |line| {
+        // The purge continues if progress cannot be printed; the exit code reports the outcome.
+        let _ = print_out(line);
+    })?;
+    Ok(print_out(summary)?)
 }
 
 #[cfg(test)]
