@@ -1,5 +1,8 @@
 //! The subset of Slack's Web API and Socket Mode that apps use. See `docs/integrate/apps.md`.
 //!
+//! A request either calls a method, such as `chat.postMessage`, or uses a *link*: a URL that contains the app's token in
+//! encrypted form. Each method call runs in a session of the app inside this server, as requests to the HTTP API do.
+//!
 //! - `arguments`, `error`, `ids`: how a call and its result are written
 //! - `chat`, `scheduled`, `streams`, `views`, `users`, `conversations`, `history`, `marks`, `uploads`: the methods
 //! - `content`, `objects`: messages from and for an app
@@ -54,9 +57,16 @@ use links::{Link, Purpose};
 
 /// Python's client doesn't retry, so a call waits this long for a rate limit or a server that is not ready.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// Errbot takes a token without this header for one of a classic app.
+/// The shortest pause before a refused request is repeated.
+const PAUSE_MIN_MS: u32 = 20;
+/// The longest such pause.
+const PAUSE_MAX_MS: u32 = 1000;
+/// How much of a method's name is recorded with a refusal. The caller chooses the name, so it can have any length.
+const NOTED_CHARS_MAX: usize = 64;
+/// The value of the header `x-oauth-scopes`. Without that header, Errbot takes a token for one of a classic app.
 const SCOPES: &str = "app_mentions:read,assistant:write,channels:history,channels:join,channels:manage,channels:read,chat:write,commands,files:read,files:write,im:history,pins:read,pins:write,reactions:read,reactions:write,usergroups:read,users:read";
 
+/// The JSON object that a method returns, still without its `ok`, or an error.
 type Outcome = Result<Value, SlackError>;
 
 /// Who is calling, and at which address.
@@ -70,29 +80,35 @@ struct Client {
     deadline: Deadline,
 }
 
-/// A method's name has a dot, and the routes of the HTTP API have a version.
+/// Whether a path belongs to this API. It shares its prefix with the HTTP API, but a method's name has a dot, whereas
+/// the routes of the HTTP API begin with a version.
 pub(super) fn has_route(path: &str) -> bool {
-    let first =
+    let first_segment =
         path.strip_prefix(PREFIX).and_then(|rest| rest.split('/').next()).unwrap_or_default();
-    first.contains('.') || first == links::FOLDER
+    first_segment.contains('.') || first_segment == links::FOLDER
 }
 
-/// How long to wait before a refused request is repeated, if that is worth it.
+/// How long to wait before a refused request is repeated. Returns `None` if the refusal is permanent, or the pause would
+/// last beyond `until`.
 fn pause_after(error: &ApiError, until: Instant) -> Option<Duration> {
-    let pause = Duration::from_millis(error.retry_ms.clamp(20, 1000).into());
-    (super::error::is_temporary(error.status) && Instant::now() + pause < until).then_some(pause)
+    let pause = Duration::from_millis(error.retry_ms.clamp(PAUSE_MIN_MS, PAUSE_MAX_MS).into());
+    let is_worth_retrying =
+        super::error::is_temporary(error.status) && Instant::now() + pause < until;
+    is_worth_retrying.then_some(pause)
 }
 
 impl Client {
+    /// The head of a request to the HTTP API that carries this client's token.
     fn head(&self) -> Result<Parts, SlackError> {
         let request =
             Request::builder().header(AUTHORIZATION, format!("Bearer {}", self.token)).body(());
-        Ok(request
-            .map_err(|_| SlackError::new("invalid_auth", "that is not a token"))?
-            .into_parts()
-            .0)
+        let request =
+            request.map_err(|_| SlackError::new("invalid_auth", "that is not a token"))?;
+        let (head, ()) = request.into_parts();
+        Ok(head)
     }
 
+    /// Opens a session with this client's token, which must be an app's. A temporary refusal is retried for a while.
     async fn open(&self) -> Result<Call, SlackError> {
         let until = Instant::now() + PATIENCE;
         loop {
@@ -112,6 +128,7 @@ impl Client {
     }
 }
 
+/// Answers a request whose path [`has_route`] has accepted.
 pub(super) async fn respond(
     gateway: &WebGateway,
     mut head: Parts,
@@ -119,15 +136,14 @@ pub(super) async fn respond(
     (from, exposure): (IpAddr, Exposure),
     deadline: Deadline,
 ) -> StreamedResponse {
-    let is_secure = exposure == Exposure::Encrypted || origin::is_forwarded(&head.headers);
-    let host = head.headers.get(HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
-    let origin = format!("{}://{host}", if is_secure { "https" } else { "http" });
+    // The token is filled in later, from the link or from the method's header or arguments.
+    let origin = request_origin(&head, exposure);
     let client = Client { gateway: gateway.clone(), token: String::new(), origin, from, deadline };
 
     let route = head.uri.path().strip_prefix(PREFIX).unwrap_or_default().to_owned();
     let outcome = match route.split_once('/') {
         Some((links::FOLDER, sealed)) => {
-            match Link::open(client, sealed.trim_end_matches('/')).await {
+            let outcome = match Link::open(client, sealed.trim_end_matches('/')).await {
                 Ok((client, Purpose::Socket)) => {
                     return socket::upgrade(client, &mut head)
                         .unwrap_or_else(SlackError::into_response);
@@ -139,38 +155,55 @@ pub(super) async fn respond(
                     responses::respond_at_url(&client, &head, body, place).await
                 }
                 Err(error) => Err(error),
-            }
-            .map_err(SlackError::with_status)
+            };
+            outcome.map_err(SlackError::with_status)
         }
         _ => call_method(client, &route, &head, body).await,
     };
 
-    let mut response = outcome.map_or_else(SlackError::into_response, |mut value| {
-        value["ok"] = true.into();
-        json_response(&value)
-    });
+    let mut response = match outcome {
+        Ok(mut value) => {
+            value["ok"] = true.into();
+            json_response(&value)
+        }
+        Err(error) => error.into_response(),
+    };
     set_header(&mut response, HeaderName::from_static("x-oauth-scopes"), SCOPES);
     response
 }
 
+/// The scheme and host at which the caller has reached this server.
+fn request_origin(head: &Parts, exposure: Exposure) -> String {
+    let is_secure = exposure == Exposure::Encrypted || origin::is_forwarded(&head.headers);
+    let scheme = if is_secure { "https" } else { "http" };
+    let host = head.headers.get(HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
+    format!("{scheme}://{host}")
+}
+
+/// The token in the `Authorization` header, whatever its scheme.
+fn header_token(head: &Parts) -> Option<String> {
+    let header = head.headers.get(AUTHORIZATION)?.to_str().ok()?;
+    let (_scheme, token) = header.split_once(' ')?;
+    Some(token.trim().to_owned())
+}
+
+/// Authenticates the caller and runs a method. A call that meets a rate limit is repeated for a while.
 async fn call_method(mut client: Client, method: &str, head: &Parts, body: RequestBody) -> Outcome {
     if method == "api.test" {
         return Ok(json!({}));
     }
 
     let arguments = Arguments::read(head, body).await;
-    let header =
-        head.headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()?.split_once(' '));
-    let token = header.map(|(_, token)| token.trim().to_owned());
-    client.token = match token.or_else(|| arguments.as_ref().ok()?.text("token")) {
-        Some(token) => token,
-        None => {
-            return Err(arguments
-                .err()
-                .unwrap_or_else(|| SlackError::new("not_authed", "send a token")));
-        }
+    let token = header_token(head).or_else(|| arguments.as_ref().ok()?.text("token"));
+    let Some(token) = token else {
+        // The token may be among arguments that could not be read, so their error comes first.
+        let error =
+            arguments.err().unwrap_or_else(|| SlackError::new("not_authed", "send a token"));
+        return Err(error);
     };
+    client.token = token;
 
+    // The session is opened even if the arguments are malformed, so that their error is recorded for the app.
     let mut call = client.open().await?;
     let until = Instant::now() + PATIENCE;
     let outcome = match arguments {
@@ -188,15 +221,17 @@ async fn call_method(mut client: Client, method: &str, head: &Parts, body: Reque
     note_refusal(&mut call, method, outcome).await
 }
 
+/// Records the error or warning of an outcome, if it has one, and returns the outcome. `what` names the call.
+///
 /// Programs such as Alertmanager hide errors, so administrators get to see the last one.
 async fn note_refusal(call: &mut Call, what: &str, outcome: Outcome) -> Outcome {
-    // The reason might name a private room.
+    // Only the code is recorded, because the reason might name a private room.
     let code = match &outcome {
         Err(SlackError(error)) => Some(error.code),
         Ok(response) => response["warning"].as_str(),
     };
     if let Some(code) = code {
-        let what: String = what.chars().take(64).collect();
+        let what: String = what.chars().take(NOTED_CHARS_MAX).collect();
         _ = call.feature(NoteAppRefusal::new(format!("{what}: {code}"))).await;
     }
     outcome

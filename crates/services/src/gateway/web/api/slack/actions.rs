@@ -1,4 +1,7 @@
-//! The values of controls as Slack's JSON. Each is built from the element as the app has sent it.
+//! Converts what a user has entered in a control, such as a button, menu or text field, to Slack's JSON.
+//!
+//! The *source* is the JSON that the app has sent, and a control's *element* is its part of that. Payloads copy from the
+//! element, so that the app gets its own options and labels back.
 
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::types::layout::{Control, ControlKind as Kind, Layout};
@@ -6,39 +9,53 @@ use serde_json::{Map, Value, json};
 
 use super::ids::{encode, user_id};
 
+/// The items of the array at `key`, or nothing if there is no such array.
 fn list<'a>(object: &'a Value, key: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
     object[key].as_array().into_iter().flatten()
 }
 
+/// A control's element, or `null` if the source doesn't have it.
 pub(super) fn element<'a>(source: &'a Value, control: &Control) -> &'a Value {
     source.pointer(&control.path).unwrap_or(&Value::Null)
 }
 
+/// The element's option with this value. If the element doesn't list it, the result has only the value.
 fn option(element: &Value, value: &str) -> Value {
     let grouped = list(element, "option_groups").flat_map(|group| list(group, "options"));
-    let mut all = list(element, "options").chain(grouped);
+    let mut options = list(element, "options").chain(grouped);
     let has_value = |option: &&Value| option["value"].as_str().unwrap_or_default() == value;
-    all.find(has_value).cloned().unwrap_or_else(|| json!({ "value": value }))
+    options.find(has_value).cloned().unwrap_or_else(|| json!({ "value": value }))
 }
 
+/// Slack's ID for a room, given chatty's ID as text.
 pub(super) fn room_id(value: &str) -> Option<String> {
     value.parse().ok().map(|room: RoomId| encode('C', room.bits()))
 }
 
-/// A control's type, and the key with its values.
+/// A text in the form of a `rich_text_input`'s value.
+fn rich_text(text: &str) -> Value {
+    let section =
+        json!({ "type": "rich_text_section", "elements": [{ "type": "text", "text": text }] });
+    json!({ "type": "rich_text", "elements": [section] })
+}
+
+/// Converts a control's values: to an array if it takes several, and otherwise to its one value or `null`.
+fn convert_values(control: &Control, values: &[String], convert: &dyn Fn(&str) -> Value) -> Value {
+    let mut converted = values.iter().map(|value| convert(value));
+    if control.kind.takes_several() {
+        converted.collect()
+    } else {
+        converted.next().unwrap_or_default()
+    }
+}
+
+/// An object with a control's `type`, and with its values under the key that Slack uses for that type.
 fn value_of(source: &Value, control: &Control, values: &[String]) -> Value {
     let element = element(source, control);
-    let kind = element["type"].as_str().unwrap_or_default();
-    let each = |convert: &dyn Fn(&str) -> Value| {
-        let mut converted = values.iter().map(|value| convert(value));
-        if control.kind.takes_several() {
-            converted.collect()
-        } else {
-            converted.next().unwrap_or_default()
-        }
-    };
+    let element_type = element["type"].as_str().unwrap_or_default();
+    let each = |convert: &dyn Fn(&str) -> Value| convert_values(control, values, convert);
+    let text = |value: &str| Value::from(value);
 
-    let text = |value: &str| value.into();
     let (key, value) = match control.kind {
         Kind::Select | Kind::MultiSelect | Kind::Overflow | Kind::Radio | Kind::Checkboxes => {
             ("selected_option", each(&|value| option(element, value)))
@@ -50,33 +67,31 @@ fn value_of(source: &Value, control: &Control, values: &[String]) -> Value {
             ("selected_user", each(&|value| json!(value.parse::<AccountId>().ok().map(user_id))))
         }
         Kind::Room | Kind::Rooms => {
-            let key = if kind.contains("channels") {
+            let key = if element_type.contains("channels") {
                 "selected_channel"
             } else {
                 "selected_conversation"
             };
             (key, each(&|value| json!(room_id(value))))
         }
-        Kind::Multiline if kind == "rich_text_input" => {
-            let section = |text: &str| json!({ "type": "rich_text_section", "elements": [{ "type": "text", "text": text }] });
-            (
-                "rich_text_value",
-                each(&|value| json!({ "type": "rich_text", "elements": [section(value)] })),
-            )
+        Kind::Multiline if element_type == "rich_text_input" => {
+            ("rich_text_value", each(&rich_text))
         }
         Kind::Text | Kind::Multiline | Kind::Integer | Kind::Decimal | Kind::Email | Kind::Url => {
             ("value", each(&text))
         }
-        Kind::Unsupported if kind == "file_input" => ("files", json!([])),
-        Kind::Unsupported if kind.starts_with("multi_") => ("selected_options", json!([])),
+        Kind::Unsupported if element_type == "file_input" => ("files", json!([])),
+        Kind::Unsupported if element_type.starts_with("multi_") => ("selected_options", json!([])),
         Kind::Unsupported => ("selected_option", Value::Null),
         Kind::Button => ("value", element["value"].clone()),
     };
+
+    // For several values, Slack uses the plural of the key, such as `selected_users`.
     let key = if control.kind.takes_several() { format!("{key}s") } else { key.to_owned() };
-    json!({ "type": kind, key: value })
+    json!({ "type": element_type, key: value })
 }
 
-/// The `state` of some blocks.
+/// The `state` of some blocks: their controls' values by block ID and action ID. `values` has one list for each control.
 pub(super) fn state(source: &Value, layout: &Layout, values: &[Vec<String>]) -> Value {
     let mut blocks = Map::new();
     for (control, values) in layout.controls().zip(values) {
@@ -106,13 +121,17 @@ pub(super) fn action(source: &Value, control: &Control, values: &[String]) -> Va
     }
 
     let mut action = value_of(source, control, values);
+
+    // The two controls of a `feedback_buttons` element are at its keys `positive_button` and `negative_button`.
     if control.path.ends_with("_button") {
         action["type"] = "feedback_buttons".into();
     }
-    for key in ["text", "style", "placeholder"].into_iter().filter(|key| !element[key].is_null()) {
-        action[key] = element[key].clone();
-    }
 
+    for key in ["text", "style", "placeholder"] {
+        if !element[key].is_null() {
+            action[key] = element[key].clone();
+        }
+    }
     action["block_id"] = control.block_id.as_str().into();
     action["action_id"] = control.action_id.as_str().into();
     action

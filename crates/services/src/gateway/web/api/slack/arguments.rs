@@ -8,7 +8,9 @@ use super::SlackError;
 
 /// The largest body. It fits 50 full blocks, encoded as a form.
 const BODY_BYTES_MAX: usize = 512 << 10;
-/// The arguments that a form has as JSON, each with the error for a malformed one.
+/// The size of a page if the call has no valid `limit`.
+const LIMIT_DEFAULT: u32 = 100;
+/// The arguments that are arrays, which a form has as JSON text. Each has the error code for a malformed value.
 const NESTED: [(&str, &str); 4] = [
     ("chunks", "invalid_chunks"),
     ("blocks", "invalid_blocks_format"),
@@ -16,48 +18,37 @@ const NESTED: [(&str, &str); 4] = [
     ("files", "invalid_arguments"),
 ];
 
-/// A JSON object.
+/// The arguments of a call, as a JSON object.
 pub(super) struct Arguments(pub(super) Value);
 
 impl Arguments {
     pub(super) async fn read(head: &Parts, body: RequestBody) -> Result<Self, SlackError> {
-        Self::parse(head.uri.query().unwrap_or_default(), &body.read_all(BODY_BYTES_MAX).await?)
+        let body = body.read_all(BODY_BYTES_MAX).await?;
+        Self::parse(head.uri.query().unwrap_or_default(), &body)
     }
 
-    /// Senders label bodies carelessly, so the first character decides.
+    /// Combines a query and a body, whose arguments take precedence.
     pub(super) fn parse(query: &str, body: &[u8]) -> Result<Self, SlackError> {
-        let form = |bytes| {
-            form_urlencoded::parse(bytes).map(|(name, value)| (name.into_owned(), value.into()))
-        };
-        let mut fields = Map::from_iter(form(query.as_bytes()));
+        let mut fields = Map::new();
+        add_form_fields(&mut fields, query.as_bytes());
+
+        // Senders set `Content-Type` carelessly, so the first character decides whether the body is JSON.
         if let Some(b'{' | b'[') = body.trim_ascii_start().first() {
-            let json = serde_json::from_slice::<Map<String, Value>>(body);
-            fields
-                .extend(json.map_err(|error| SlackError::new("invalid_json", error.to_string()))?);
+            let object = serde_json::from_slice::<Map<String, Value>>(body)
+                .map_err(|error| SlackError::new("invalid_json", error.to_string()))?;
+            fields.extend(object);
         } else {
-            fields.extend(form(body));
+            add_form_fields(&mut fields, body);
         }
 
-        for (name, code) in NESTED {
-            let Some(value) = fields.get_mut(name) else { continue };
-            if let Value::String(json) = value {
-                *value = if json.is_empty() {
-                    Value::Null
-                } else {
-                    serde_json::from_str(json).unwrap_or(Value::Bool(false))
-                };
-            }
-
-            if !value.is_array() && !value.is_null() {
-                return Err(SlackError::new(code, format!("`{name}` must be a JSON array")));
-            }
-        }
+        decode_nested(&mut fields)?;
         Ok(Self(fields.into()))
     }
 
+    /// A string, number or boolean as text. An empty string counts as missing.
     pub(super) fn text(&self, name: &str) -> Option<String> {
         match &self.0[name] {
-            Value::String(text) => Some(text.clone()).filter(|text| !text.is_empty()),
+            Value::String(text) if !text.is_empty() => Some(text.clone()),
             value @ (Value::Number(_) | Value::Bool(_)) => Some(value.to_string()),
             _ => None,
         }
@@ -69,13 +60,14 @@ impl Arguments {
             Value::String(json) => serde_json::from_str(json).unwrap_or_default(),
             value => value.clone(),
         };
-        let missing = || {
-            SlackError::invalid(format!("[ERROR] must provide an object [json-pointer:/{name}]"))
-        };
-        Some(value).filter(Value::is_object).ok_or_else(missing)
+        if !value.is_object() {
+            let reason = format!("[ERROR] must provide an object [json-pointer:/{name}]");
+            return Err(SlackError::invalid(reason));
+        }
+        Ok(value)
     }
 
-    /// The items of an array, or of a text with commas.
+    /// The strings of a list, which can be an array, an array as JSON text, or a text with commas.
     pub(super) fn items(&self, name: &str) -> Vec<String> {
         let text = self.text(name).unwrap_or_default();
         let json =
@@ -89,11 +81,13 @@ impl Arguments {
         })
     }
 
+    /// Like [`Self::text`], but a missing argument is an error.
     pub(super) fn required(&self, name: &str) -> Result<String, SlackError> {
         self.text(name)
             .ok_or_else(|| SlackError::invalid(format!("missing required field: {name}")))
     }
 
+    /// Whether an argument is `1` or `true`.
     pub(super) fn flag(&self, name: &str) -> bool {
         self.text(name).is_some_and(|text| text == "1" || text.eq_ignore_ascii_case("true"))
     }
@@ -103,7 +97,34 @@ impl Arguments {
         self.text("limit")
             .and_then(|text| text.parse().ok())
             .filter(|limit| *limit > 0)
-            .unwrap_or(100)
+            .unwrap_or(LIMIT_DEFAULT)
             .min(max)
     }
+}
+
+/// Adds the fields of a URL-encoded form, as strings.
+fn add_form_fields(fields: &mut Map<String, Value>, form: &[u8]) {
+    for (name, value) in form_urlencoded::parse(form) {
+        fields.insert(name.into_owned(), Value::String(value.into_owned()));
+    }
+}
+
+/// Decodes the [`NESTED`] arguments that were sent as text, and checks that each is an array or `null`.
+fn decode_nested(fields: &mut Map<String, Value>) -> Result<(), SlackError> {
+    for (name, code) in NESTED {
+        let Some(value) = fields.get_mut(name) else { continue };
+        let not_an_array = || SlackError::new(code, format!("`{name}` must be a JSON array"));
+        if let Value::String(json) = value {
+            *value = if json.is_empty() {
+                Value::Null
+            } else {
+                serde_json::from_str::<Value>(json).map_err(|_| not_an_array())?
+            };
+        }
+
+        if !value.is_array() && !value.is_null() {
+            return Err(not_an_array());
+        }
+    }
+    Ok(())
 }

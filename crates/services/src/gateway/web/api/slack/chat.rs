@@ -18,7 +18,12 @@ use super::content::Content;
 use super::ids::{self, channel_id, find_channel, find_message, ts};
 use super::{Arguments, Client, Outcome, SlackError, objects};
 
-/// Where a message goes, given its `thread_ts`.
+/// The least distance between the IDs of two edits. A `ts` leaves out an ID's last bits, and must differ too.
+const EDIT_ID_STEP: u128 = 1 << 40;
+/// The bits of that distance that are random.
+const EDIT_ID_RANDOM_BITS: u128 = 0xffff_ffff;
+
+/// Where a message goes, given its `thread_ts`. Also returns the extras that make it a reply, if it is one.
 pub(super) async fn destination(
     call: &mut Call,
     conversation: Conversation,
@@ -27,13 +32,16 @@ pub(super) async fn destination(
     let mut reply = None;
     if let Some(ts) = arguments.text("thread_ts") {
         let (parent, message) = ids::find_in_thread(call, &conversation, &ts).await?;
-        reply = Some(Reply::to(parent, message.and_then(|message| message.event.details().reply)));
+        let parents_reply = message.and_then(|message| message.event.details().reply);
+        reply = Some(Reply::to(parent, parents_reply));
     }
+
     let mut extras = Extras::new(reply, None);
     extras.is_thread_only = reply.is_some() && !arguments.flag("reply_broadcast");
     Ok((Destination { conversation, reply, key: None, id: None }, extras))
 }
 
+/// Posts content to a conversation, and returns the response of `chat.postMessage`.
 pub(super) async fn post(
     call: &mut Call,
     conversation: Conversation,
@@ -44,15 +52,15 @@ pub(super) async fn post(
     extras.buttons.clone_from(&content.buttons);
     extras.layout = content.layout.clone().map(Arc::new);
     let sent = to.post(call, &content.text, &extras).await?;
+
     let mut message = objects::written(call, sent.mid, content, arguments);
     if let Some(reply) = to.reply {
         message["thread_ts"] = ts(reply.root.mid).into();
         message["parent_user_id"] = ids::user_id(reply.root.author).into();
     }
 
-    Ok(content.warn(
-        json!({ "channel": channel_id(&to.conversation), "ts": ts(sent.mid), "message": message }),
-    ))
+    let channel = channel_id(&to.conversation);
+    Ok(content.warn(json!({ "channel": channel, "ts": ts(sent.mid), "message": message })))
 }
 
 pub(super) async fn post_message(call: &mut Call, arguments: &Arguments) -> Outcome {
@@ -61,18 +69,20 @@ pub(super) async fn post_message(call: &mut Call, arguments: &Arguments) -> Outc
     post(call, conversation, &content, arguments).await
 }
 
+/// Shows a message to only one user in a conversation.
 pub(super) async fn post_ephemeral(call: &mut Call, arguments: &Arguments) -> Outcome {
     let channel = arguments.required("channel")?;
     let user = ids::account(&arguments.required("user")?)?;
     let room = match find_channel(call, &channel).await {
         Ok(Conversation { id, .. }) => {
-            let is_in = move |replica: &Replica| replica.memberships(user).contains(&id);
-            if id != RoomId::direct(call.account(), user) && !inspect(&call.gateway, is_in).await? {
+            let is_direct = id == RoomId::direct(call.account(), user);
+            let is_member = move |replica: &Replica| replica.memberships(user).contains(&id);
+            if !is_direct && !inspect(&call.gateway, is_member).await? {
                 return Err(SlackError::new("user_not_in_channel", "that user would not see it"));
             }
             id
         }
-        // The core knows whether this answers a command in a room that the app can't see.
+        // This may answer a command in a room that the app can't see. Only the core knows that, so it decides.
         Err(error) => ids::decode('C', &channel).map(RoomId::new).ok_or(error)?,
     };
 
@@ -90,7 +100,7 @@ pub(super) struct Subject {
 }
 
 impl Subject {
-    /// The message whose timestamp is in this argument.
+    /// Finds the message whose timestamp is in the argument `name`, in the conversation of the argument `channel`.
     pub(super) async fn find(
         call: &mut Call,
         arguments: &Arguments,
@@ -102,35 +112,36 @@ impl Subject {
         Ok(Self { conversation, message, entry })
     }
 
-    /// The app's own message in the argument `ts`.
+    /// Finds the message in the argument `ts`. If it is not the app's own, this fails with the error `code`.
     pub(super) async fn own(
         call: &mut Call,
         arguments: &Arguments,
         code: &'static str,
     ) -> Result<Self, SlackError> {
         let subject = Self::find(call, arguments, "ts").await?;
-        let is_own = subject.message.account == call.account();
-        is_own
-            .then_some(subject)
-            .ok_or_else(|| SlackError::new(code, "an app can only change its own messages"))
+        if subject.message.account != call.account() {
+            return Err(SlackError::new(code, "an app can only change its own messages"));
+        }
+        Ok(subject)
     }
 
-    /// Edits it with an ID above that of its last edit, which may be of the same millisecond or of a faster clock.
+    /// Edits the message, and returns the ID of the edit.
     pub(super) async fn edit(&self, call: &mut Call, edit: EditAsApp) -> Result<Mid, SlackError> {
-        let last = self.entry.event.details().annotations.and_then(|state| state.edit);
-        let random = call.new_mid()?;
+        let last_edit = self.entry.event.details().annotations.and_then(|state| state.edit);
+        let mut mid = call.new_mid()?;
 
-        // A `ts` leaves out an ID's last bits, and must differ too.
-        let next = last.map_or(0, |edit| {
-            edit.mid.bits().saturating_add(1 << 40 | random.bits() & 0xffff_ffff)
-        });
-        let mid = random.max(Mid::new(next));
+        // The ID must be above that of the last edit, which may be from the same millisecond or from a faster clock.
+        if let Some(last_edit) = last_edit {
+            let distance = EDIT_ID_STEP | (mid.bits() & EDIT_ID_RANDOM_BITS);
+            mid = mid.max(Mid::new(last_edit.mid.bits().saturating_add(distance)));
+        }
+
         let items = call.feature_as(mid, edit).await?;
         call.level_after(items).await;
         Ok(mid)
     }
 
-    /// The keys of a response that name it.
+    /// A response with the fields that identify the message.
     pub(super) fn response(&self) -> Value {
         json!({ "channel": channel_id(&self.conversation), "ts": ts(self.message.mid) })
     }
@@ -139,9 +150,11 @@ impl Subject {
 pub(super) async fn update(call: &mut Call, arguments: &Arguments) -> Outcome {
     let subject = Subject::own(call, arguments, "cant_update_message").await?;
     let content = Content::of(call, &arguments.0).await?;
-    let edit = subject.edit(call, content.edit_of(subject.message)).await?;
+    let edit_id = subject.edit(call, content.edit_of(subject.message)).await?;
+
     let mut message = objects::written(call, subject.message.mid, &content, arguments);
-    message["edited"] = json!({ "user": ids::user_id(call.account()), "ts": ts(edit) });
+    message["edited"] = json!({ "user": ids::user_id(call.account()), "ts": ts(edit_id) });
+
     let mut response = subject.response();
     response["text"] = message["text"].clone();
     response["message"] = message;
@@ -157,7 +170,6 @@ pub(super) async fn delete(call: &mut Call, arguments: &Arguments) -> Outcome {
 pub(super) async fn permalink(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
     let Subject { conversation, message, .. } =
         Subject::find(call, arguments, "message_ts").await?;
-    Ok(
-        json!({ "channel": channel_id(&conversation), "permalink": message_link::url(&client.origin, message) }),
-    )
+    let url = message_link::url(&client.origin, message);
+    Ok(json!({ "channel": channel_id(&conversation), "permalink": url }))
 }
