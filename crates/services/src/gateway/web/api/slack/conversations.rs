@@ -1,10 +1,12 @@
-//! The methods about rooms and direct conversations.
+//! The `conversations.*` methods that list, describe and change rooms and direct conversations. Slack calls both
+//! channels. The methods that read their messages are in `history`.
 
 use std::collections::BTreeSet;
 
 use chatty_core::chat::features::apps::{AppRoomChange, ChangeAppRoom, CreateAppRoom};
 use chatty_core::chat::features::{Close, LegacyRequest as _, ListRooms, Open, Topic, Who};
 use chatty_core::id::AccountId;
+use chatty_core::replica::Replica;
 use chatty_core::session::{CloseMode, Item, Mode, RoomInfo, Target};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -14,6 +16,7 @@ use super::content::Content;
 use super::ids::{self, encode, find_channel, team_id, user_id};
 use super::{ApiError, Arguments, Outcome, SlackError, users};
 
+/// The most entries in one page of a list.
 const PAGE_MAX: u32 = 1000;
 /// The most users that one call adds to a room, as in Slack.
 const INVITED_MAX: usize = 100;
@@ -41,6 +44,7 @@ struct Channel {
     user: Option<String>,
 }
 
+/// The fields that a [`Channel`] has only if it is a room.
 #[derive(Default, Serialize)]
 struct Room {
     name: String,
@@ -57,6 +61,7 @@ struct Room {
     purpose: Description,
 }
 
+/// A room's topic or purpose.
 #[derive(Default, Serialize)]
 struct Description {
     value: String,
@@ -81,41 +86,47 @@ impl Channel {
         let team = team_id(call);
         inspect(&call.gateway, move |replica| {
             let joined: BTreeSet<_> = replica.memberships(app).into_iter().collect();
-            let object = |info: RoomInfo| {
-                let history = replica.room_milestones(info.id);
-                let room = Room {
-                    name_normalized: info.name.clone(),
-                    name: info.name,
-                    creator: history.founder.map(user_id).unwrap_or_default(),
-                    is_member: joined.contains(&info.id),
-                    num_members: info.participants,
-                    shared_team_ids: vec![team.clone()],
-                    topic: Description {
-                        value: info.topic,
-                        creator: String::new(),
-                        last_set: history.topic_ms / 1000,
-                    },
-                    ..Room::default()
-                };
-
-                Self {
-                    id: encode('C', info.id.bits()),
-                    created: history.created_ms / 1000,
-                    updated: history.created_ms.max(history.topic_ms),
-                    is_channel: true,
-                    is_mpim: info.id.is_conversation(),
-                    is_private: replica.is_private_room(info.id),
-                    is_archived: history.is_archived,
-                    context_team_id: team.clone(),
-                    room: Some(room),
-                    ..Self::default()
-                }
-            };
-            rooms.into_iter().map(object).collect()
+            let channels = rooms.into_iter().map(|info| {
+                let is_member = joined.contains(&info.id);
+                Self::of_room(replica, info, &team, is_member)
+            });
+            channels.collect()
         })
         .await
     }
 
+    fn of_room(replica: &Replica, info: RoomInfo, team: &str, is_member: bool) -> Self {
+        let milestones = replica.room_milestones(info.id);
+        let room = Room {
+            name_normalized: info.name.clone(),
+            name: info.name,
+            creator: milestones.founder.map(user_id).unwrap_or_default(),
+            is_member,
+            num_members: info.participants,
+            shared_team_ids: vec![team.to_owned()],
+            topic: Description {
+                value: info.topic,
+                creator: String::new(),
+                last_set: milestones.topic_ms / 1000,
+            },
+            ..Room::default()
+        };
+
+        Self {
+            id: encode('C', info.id.bits()),
+            created: milestones.created_ms / 1000,
+            updated: milestones.created_ms.max(milestones.topic_ms),
+            is_channel: true,
+            is_mpim: info.id.is_conversation(),
+            is_private: replica.is_private_room(info.id),
+            is_archived: milestones.is_archived,
+            context_team_id: team.to_owned(),
+            room: Some(room),
+            ..Self::default()
+        }
+    }
+
+    /// The channel's type, as the argument `types` names it.
     const fn kind(&self) -> &'static str {
         match self {
             Self { is_im: true, .. } => "im",
@@ -126,43 +137,60 @@ impl Channel {
     }
 }
 
-/// A page of a list. Its cursor is the ID of its last entry.
-pub(super) fn page(name: &str, mut all: Vec<Value>, arguments: &Arguments) -> Value {
-    let id = |entry: &Value| {
-        entry.as_str().or_else(|| entry["id"].as_str()).unwrap_or_default().to_owned()
-    };
+/// The response with one page of `entries`, sorted by ID, under the key `name`. The cursor for the next page is the ID
+/// of this page's last entry.
+pub(super) fn page(name: &str, mut entries: Vec<Value>, arguments: &Arguments) -> Value {
     let after = arguments.text("cursor").unwrap_or_default();
     let limit = arguments.limit(PAGE_MAX) as usize;
-    all.retain(|entry| id(entry) > after);
-    all.sort_by_cached_key(id);
-    let next = if all.len() > limit { id(&all[limit - 1]) } else { String::new() };
-    all.truncate(limit);
-    json!({ name: all, "response_metadata": { "next_cursor": next } })
+
+    entries.retain(|entry| entry_id(entry) > after);
+    entries.sort_by_cached_key(entry_id);
+    let next = if entries.len() > limit { entry_id(&entries[limit - 1]) } else { String::new() };
+    entries.truncate(limit);
+    json!({ name: entries, "response_metadata": { "next_cursor": next } })
 }
 
-pub(super) async fn list(call: &mut Call, arguments: &Arguments, is_own: bool) -> Outcome {
-    let app = call.account();
-    let types = Some(arguments.items("types")).filter(|types| !types.is_empty());
-    let types = types.unwrap_or_else(|| vec!["public_channel".into()]);
-    let items = call.request(|request| ListRooms { request }.into()).await?;
-    let rooms = items
-        .into_iter()
-        .flat_map(|item| if let Item::Rooms(list) = item { list.rooms } else { Vec::new() });
-    let mut all = Channel::rooms(call, rooms.collect()).await?;
-    let users = inspect(&call.gateway, move |replica| replica.correspondents(app)).await?;
-    all.extend(
-        users
-            .into_iter()
-            .filter(|(user, _)| *user != app)
-            .map(|(user, _)| Channel::direct(call, user)),
-    );
+/// The ID of a list's entry, which is either a bare ID or an object with an `id`.
+fn entry_id(entry: &Value) -> String {
+    entry.as_str().or_else(|| entry["id"].as_str()).unwrap_or_default().to_owned()
+}
 
-    all.retain(|channel| {
-        types.iter().any(|wanted| wanted == channel.kind())
-            && (!is_own || channel.room.as_ref().is_none_or(|room| room.is_member))
-            && !(channel.is_archived && arguments.flag("exclude_archived"))
+/// `conversations.list`, or with `is_own` `users.conversations`, which leaves out the rooms that the app is not in.
+pub(super) async fn list(call: &mut Call, arguments: &Arguments, is_own: bool) -> Outcome {
+    let mut types = arguments.items("types");
+    if types.is_empty() {
+        types.push("public_channel".into());
+    }
+
+    let mut channels = visible_channels(call).await?;
+    channels.retain(|channel| {
+        let has_wanted_type = types.iter().any(|wanted| wanted == channel.kind());
+        let is_member = channel.room.as_ref().is_none_or(|room| room.is_member);
+        let is_excluded = channel.is_archived && arguments.flag("exclude_archived");
+        has_wanted_type && (is_member || !is_own) && !is_excluded
     });
-    Ok(page("channels", all.iter().map(|channel| json!(channel)).collect(), arguments))
+    Ok(page("channels", channels.iter().map(|channel| json!(channel)).collect(), arguments))
+}
+
+/// The rooms that the app can see, and its direct conversations.
+async fn visible_channels(call: &mut Call) -> Result<Vec<Channel>, SlackError> {
+    let mut rooms = Vec::new();
+    for item in call.request(|request| ListRooms { request }.into()).await? {
+        if let Item::Rooms(list) = item {
+            rooms.extend(list.rooms);
+        }
+    }
+    let mut channels = Channel::rooms(call, rooms).await?;
+
+    let app = call.account();
+    let users = inspect(&call.gateway, move |replica| replica.correspondents(app)).await?;
+    for (user, _) in users {
+        // The app's conversation with itself is where its unfinished uploads wait.
+        if user != app {
+            channels.push(Channel::direct(call, user));
+        }
+    }
+    Ok(channels)
 }
 
 pub(super) async fn info(call: &mut Call, channel: &str) -> Outcome {
@@ -175,18 +203,22 @@ pub(super) async fn info(call: &mut Call, channel: &str) -> Outcome {
 }
 
 pub(super) async fn members(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let members = match find_channel(call, &arguments.required("channel")?).await?.target {
+    let conversation = find_channel(call, &arguments.required("channel")?).await?;
+    let members = match conversation.target {
         Target::Account(user) => vec![call.account(), user],
-        target => {
-            let room = target.room_name().unwrap_or_default().to_owned();
-            let items = call.request(|request| Who { request, room }.into()).await?;
-            let users = items.into_iter().flat_map(|item| {
-                if let Item::Participants(list) = item { list.people } else { Vec::new() }
-            });
-            users.filter(|user| user.member).map(|user| user.account).collect()
-        }
+        target => room_members(call, target.room_name().unwrap_or_default().to_owned()).await?,
     };
     Ok(page("members", members.into_iter().map(|user| user_id(user).into()).collect(), arguments))
+}
+
+async fn room_members(call: &mut Call, room: String) -> Result<Vec<AccountId>, SlackError> {
+    let mut members = Vec::new();
+    for item in call.request(|request| Who { request, room }.into()).await? {
+        if let Item::Participants(list) = item {
+            members.extend(list.people.iter().filter(|user| user.member).map(|user| user.account));
+        }
+    }
+    Ok(members)
 }
 
 pub(super) async fn open(call: &mut Call, arguments: &Arguments) -> Outcome {
@@ -200,8 +232,8 @@ pub(super) async fn open(call: &mut Call, arguments: &Arguments) -> Outcome {
     }
 }
 
-/// The room in the argument `channel`, as requests refer to it.
-async fn room(call: &mut Call, arguments: &Arguments) -> Result<String, SlackError> {
+/// The name by which requests refer to the room in the argument `channel`.
+async fn room_argument(call: &mut Call, arguments: &Arguments) -> Result<String, SlackError> {
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
     let room = conversation.target.room_name().map(str::to_owned);
     room.ok_or_else(|| {
@@ -210,7 +242,7 @@ async fn room(call: &mut Call, arguments: &Arguments) -> Result<String, SlackErr
 }
 
 pub(super) async fn join(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let room = room(call, arguments).await?;
+    let room = room_argument(call, arguments).await?;
     let mid = call.new_mid()?;
     let items = call
         .request(|request| Open { request, room, last: 0, mode: Mode::Join }.with_mid(request, mid))
@@ -220,7 +252,7 @@ pub(super) async fn join(call: &mut Call, arguments: &Arguments) -> Outcome {
 }
 
 pub(super) async fn leave(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let room = room(call, arguments).await?;
+    let room = room_argument(call, arguments).await?;
     let mid = call.new_mid()?;
     let items = call
         .request(|request| Close { request, room, mode: CloseMode::Leave }.with_mid(request, mid))
@@ -230,27 +262,27 @@ pub(super) async fn leave(call: &mut Call, arguments: &Arguments) -> Outcome {
 }
 
 pub(super) async fn set_topic(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let room = room(call, arguments).await?;
+    let room = room_argument(call, arguments).await?;
     let text = match arguments.text("topic") {
         Some(topic) => Content::of(call, &json!({ "text": topic })).await?.text,
         None => String::new(),
     };
+
     let mid = call.new_mid()?;
-    let set = call
+    let items = call
         .request(|request| Topic { request, room, text: Some(text) }.with_mid(request, mid))
-        .await;
-    call.level_after(
-        set.map_err(|error| SlackError::from(error).renamed("invalid_arguments", "too_long"))?,
-    )
-    .await;
+        .await
+        .map_err(|error| SlackError::from(error).renamed("invalid_arguments", "too_long"))?;
+    call.level_after(items).await;
     info(call, &arguments.required("channel")?).await
 }
 
 pub(super) async fn create(call: &mut Call, arguments: &Arguments) -> Outcome {
     let name = arguments.required("name")?;
-    let created = call.change(CreateAppRoom::new(name.clone(), arguments.flag("is_private"))).await;
-    created
+    call.change(CreateAppRoom::new(name.clone(), arguments.flag("is_private")))
+        .await
         .map_err(|error| SlackError::from(error).renamed("invalid_arguments", "invalid_name"))?;
+
     let room = call.find_room(&name).await?;
     Ok(json!({ "channel": Channel::rooms(call, vec![room]).await?.pop() }))
 }
@@ -258,29 +290,22 @@ pub(super) async fn create(call: &mut Call, arguments: &Arguments) -> Outcome {
 pub(super) async fn invite(call: &mut Call, arguments: &Arguments) -> Outcome {
     let channel = arguments.required("channel")?;
     let room = find_channel(call, &channel).await?.id;
-    let users = arguments
-        .items("users")
-        .iter()
-        .map(|user| ids::account(user))
-        .collect::<Result<Vec<_>, _>>()?;
-    if !(1..=INVITED_MAX).contains(&users.len()) {
-        let code = if users.is_empty() { "no_user" } else { "too_many_users" };
-        return Err(SlackError::new(code, format!("name 1 to {INVITED_MAX} users")));
-    }
+    let users = invited_users(arguments)?;
 
-    // As in Slack, nobody is added unless everyone can be. Those who are in the room already don't keep the others out.
+    // As in Slack, nobody is added unless everyone can be. Users who are already in the room don't keep the others out.
     let mut newcomers = Vec::new();
-    let mut already_in = None;
+    let mut already_in_error = None;
     for user in users {
         let check = ChangeAppRoom::new(room, AppRoomChange::CheckUser(user));
         match call.change(check).await.map_err(SlackError::from) {
             Ok(_) => newcomers.push(user),
-            Err(error) if error.0.code == "already_in_channel" => already_in = Some(error),
+            Err(error) if error.0.code == "already_in_channel" => already_in_error = Some(error),
             Err(error) => return Err(error),
         }
     }
-
-    if let Some(error) = already_in.filter(|_| newcomers.is_empty()) {
+    if newcomers.is_empty()
+        && let Some(error) = already_in_error
+    {
         return Err(error);
     }
 
@@ -288,4 +313,18 @@ pub(super) async fn invite(call: &mut Call, arguments: &Arguments) -> Outcome {
         call.change(ChangeAppRoom::new(room, AppRoomChange::Add(user))).await?;
     }
     info(call, &channel).await
+}
+
+/// The accounts in the argument `users`.
+fn invited_users(arguments: &Arguments) -> Result<Vec<AccountId>, SlackError> {
+    let mut users = Vec::new();
+    for id in arguments.items("users") {
+        users.push(ids::account(&id)?);
+    }
+
+    if !(1..=INVITED_MAX).contains(&users.len()) {
+        let code = if users.is_empty() { "no_user" } else { "too_many_users" };
+        return Err(SlackError::new(code, format!("name 1 to {INVITED_MAX} users")));
+    }
+    Ok(users)
 }

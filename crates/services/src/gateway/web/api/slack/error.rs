@@ -1,4 +1,5 @@
-//! Slack's errors. A permanent one has the status 200.
+//! Errors as Slack reports them: `"ok": false` and a code. A permanent error has the HTTP status 200. A temporary one
+//! keeps its status, and gets a `Retry-After` header.
 
 use chatty_core::session::ErrorReason;
 use chatty_runtime::gateway::local::Rejection;
@@ -10,7 +11,7 @@ use super::super::error::{ApiError, is_temporary};
 use super::super::output::json_response;
 use crate::gateway::web::files::StreamedResponse;
 
-/// It has Slack's code, and the status that is sent.
+/// An [`ApiError`] whose code is one of Slack's, and whose status is the one to send.
 #[derive(Debug)]
 pub(super) struct SlackError(pub(super) ApiError);
 
@@ -23,7 +24,7 @@ impl SlackError {
         Self::new("invalid_arguments", reason)
     }
 
-    /// Gives an error with one code another.
+    /// Changes the code to `to` if it is `from`. Slack's methods have different codes for the same problem.
     pub(super) fn renamed(mut self, from: &str, to: &'static str) -> Self {
         if self.0.code == from {
             self.0.code = to;
@@ -31,7 +32,7 @@ impl SlackError {
         self
     }
 
-    /// For the URLs whose callers only look at the status.
+    /// Gives a permanent error the status 400, for the URLs whose callers only look at the status.
     pub(super) fn with_status(mut self) -> Self {
         if self.0.status == StatusCode::OK {
             self.0.status = StatusCode::BAD_REQUEST;
@@ -46,7 +47,8 @@ impl SlackError {
         );
         *response.status_mut() = status;
         if is_temporary(status) {
-            response.headers_mut().insert(RETRY_AFTER, retry_ms.div_ceil(1000).max(1).into());
+            let retry_seconds = retry_ms.div_ceil(1000).max(1);
+            response.headers_mut().insert(RETRY_AFTER, retry_seconds.into());
         }
         response
     }
@@ -54,7 +56,7 @@ impl SlackError {
 
 impl From<ApiError> for SlackError {
     fn from(error: ApiError) -> Self {
-        let is = |reason: ErrorReason| error.code == reason.word();
+        let has_reason = |reason: ErrorReason| error.code == reason.word();
         let code = match error.status {
             StatusCode::TOO_MANY_REQUESTS => {
                 return Self(ApiError { code: "ratelimited", ..error });
@@ -67,11 +69,11 @@ impl From<ApiError> for SlackError {
             StatusCode::REQUEST_TIMEOUT => "request_timeout",
             StatusCode::PAYLOAD_TOO_LARGE => "msg_too_long",
             StatusCode::BAD_REQUEST | StatusCode::LENGTH_REQUIRED => "invalid_arguments",
-            _ if is(ErrorReason::NoSuchRoom) => "channel_not_found",
-            _ if is(ErrorReason::NoSuchPerson) => "user_not_found",
-            _ if is(ErrorReason::NameTaken) => "name_taken",
-            _ if is(ErrorReason::PersonIn) => "already_in_channel",
-            _ if is(ErrorReason::NotIn) => "not_in_channel",
+            _ if has_reason(ErrorReason::NoSuchRoom) => "channel_not_found",
+            _ if has_reason(ErrorReason::NoSuchPerson) => "user_not_found",
+            _ if has_reason(ErrorReason::NameTaken) => "name_taken",
+            _ if has_reason(ErrorReason::PersonIn) => "already_in_channel",
+            _ if has_reason(ErrorReason::NotIn) => "not_in_channel",
             StatusCode::NOT_FOUND => "message_not_found",
             _ => "restricted_action",
         };

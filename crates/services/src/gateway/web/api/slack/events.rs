@@ -1,4 +1,4 @@
-//! The entries of an app's conversations as Slack's events.
+//! Converts the timeline entries of an app's conversations into Slack's events.
 
 use chatty_archive::slack::reaction_name;
 use chatty_core::event::{Body, Event, Join, Kick, Leave, Topic};
@@ -11,16 +11,16 @@ use super::ids::{encode, ts, user_id};
 use super::objects::{self, Reader};
 use super::{Client, SlackError};
 
-/// When it happened, in Unix milliseconds, unless apps are not told of it.
+/// When an event happened, in Unix milliseconds, or `None` if apps don't receive such events.
 pub(super) fn time_ms(event: &Event) -> Option<u64> {
     if let Some(update) = event.update() {
         return Some(update.cause?.time_ms);
     }
-    let is_of_room = matches!(event.kind, Join::KIND | Leave::KIND | Kick::KIND | Topic::KIND);
-    (is_of_room || event.text().is_some()).then_some(event.wall_ms)
+    let is_room_change = matches!(event.kind, Join::KIND | Leave::KIND | Kick::KIND | Topic::KIND);
+    (is_room_change || event.text().is_some()).then_some(event.wall_ms)
 }
 
-/// What surrounds an event.
+/// Wraps an event in Slack's `event_callback` payload.
 pub(super) fn callback(app: AccountId, team: &str, id: &str, time_ms: u64, event: Value) -> Value {
     let authorization = json!({ "enterprise_id": null, "team_id": team, "user_id": user_id(app), "is_bot": true, "is_enterprise_install": false });
     let mut payload = json!({
@@ -31,6 +31,8 @@ pub(super) fn callback(app: AccountId, team: &str, id: &str, time_ms: u64, event
     payload
 }
 
+/// Slack's events for one of chatty's. A message that mentions the app outside a direct conversation yields two,
+/// `message` and `app_mention`. Anything else yields at most one.
 pub(super) async fn of(
     client: &Client,
     app: AccountId,
@@ -38,54 +40,70 @@ pub(super) async fn of(
     event: &Event,
 ) -> Result<Vec<Value>, SlackError> {
     let room = event.room;
-    let (user, name, is_private) = inspect(&client.gateway, move |replica| {
-        (
-            replica.correspondent(app, room),
-            replica.conversation_name(app, room),
-            replica.is_private_room(room),
-        )
-    })
-    .await?;
+    let ConversationInfo { correspondent, name, is_private } =
+        inspect(&client.gateway, move |replica| ConversationInfo {
+            correspondent: replica.correspondent(app, room),
+            name: replica.conversation_name(app, room),
+            is_private: replica.is_private_room(room),
+        })
+        .await?;
 
-    let (channel, kind) = match user {
-        // Its uploads wait there.
+    let (channel, channel_type) = match correspondent {
+        // The app's conversation with itself is where its unfinished uploads wait.
         Some(user) if user == app => return Ok(Vec::new()),
         Some(user) => (encode('D', user.bits()), "im"),
         None if room.is_conversation() => (encode('C', room.bits()), "mpim"),
         None => (encode('C', room.bits()), if is_private { "group" } else { "channel" }),
     };
 
-    let first = match event.update() {
-        Some(update) => change(update, &channel, team),
-        None if event.text().is_none() => of_room(event, team),
+    let converted = match event.update() {
+        Some(update) => message_change(update, &channel, team),
+        None if event.text().is_none() => room_change(event, team),
         None => {
             Reader { origin: client.origin.clone(), team: team.into(), room: name }.message(event)
         }
     };
-    let Some(mut first) = first else { return Ok(Vec::new()) };
-    let is_membership = first["type"].as_str().is_some_and(|name| name.starts_with("member_"));
+    let Some(mut slack_event) = converted else { return Ok(Vec::new()) };
 
-    first["channel"] = channel.into();
-    first["channel_type"] = match (is_membership, is_private) {
-        (false, _) => kind,
+    // Membership events have their own names for the types of channels.
+    let is_membership =
+        slack_event["type"].as_str().is_some_and(|kind| kind.starts_with("member_"));
+    let channel_type = match (is_membership, is_private) {
+        (false, _) => channel_type,
         (true, false) => "C",
         (true, true) => "G",
-    }
-    .into();
-    first["event_ts"] = first["ts"].clone();
+    };
+    slack_event["channel"] = channel.into();
+    slack_event["channel_type"] = channel_type.into();
+    slack_event["event_ts"] = slack_event["ts"].clone();
 
-    let is_mentioned = user.is_none()
-        && event.actor != app
-        && event.details().mentioned.iter().any(|(_, mentioned)| mentioned == app);
-    let mention = is_mentioned.then(|| first.clone()).map(|mut mention| {
+    if correspondent.is_none() && mentions_app(event, app) {
+        let mut mention = slack_event.clone();
         mention["type"] = "app_mention".into();
-        mention
-    });
-    Ok([first].into_iter().chain(mention).collect())
+        return Ok(vec![slack_event, mention]);
+    }
+    Ok(vec![slack_event])
 }
 
-/// Someone has joined or left, or has set the topic.
-fn of_room(event: &Event, team: &str) -> Option<Value> {
+/// What the replica knows about the conversation of an event.
+struct ConversationInfo {
+    /// The other user, if it is one of the app's direct conversations.
+    correspondent: Option<AccountId>,
+    name: String,
+    is_private: bool,
+}
+
+/// Whether an event is someone else's message that mentions the app.
+fn mentions_app(event: &Event, app: AccountId) -> bool {
+    if event.actor == app {
+        return false;
+    }
+    let details = event.details();
+    details.mentioned.iter().any(|(_, mentioned)| mentioned == app)
+}
+
+/// The event for a join, a leave, a kick or a new topic.
+fn room_change(event: &Event, team: &str) -> Option<Value> {
     let membership = |name, user| json!({ "type": name, "user": user_id(user), "team": team, "ts": ts(event.mid) });
     Some(match event.body()? {
         Body::Join(_) => membership("member_joined_channel", event.actor),
@@ -103,11 +121,12 @@ fn of_room(event: &Event, team: &str) -> Option<Value> {
     })
 }
 
-fn change(update: MessageUpdate, channel: &str, team: &str) -> Option<Value> {
+/// The event for a deletion, an edit or a reaction.
+fn message_change(update: MessageUpdate, channel: &str, team: &str) -> Option<Value> {
     let cause = update.cause?;
     let subject = update.message;
 
-    // What a message said before is no longer stored.
+    // A message's previous text is no longer stored.
     let mut previous = objects::by(subject.account, subject.mid, team);
     previous["text"] = "".into();
 

@@ -1,11 +1,14 @@
-//! Commands, clicks, shortcuts and submissions as Slack's payloads.
+//! Builds the payloads that tell an app about an interaction: a command, a click, a shortcut or a submitted form.
+//! `socket` or `request_url` then delivers them.
 
 use chatty_archive::slack::unpack;
 use chatty_core::chat::features::apps::{
     ControlInput, ControlOrigin, Gesture, Interaction, InteractionInput, ViewPlace,
 };
-use chatty_core::id::{Mid, RoomId};
+use chatty_core::id::{AccountId, Mid, RoomId};
+use chatty_core::replica::Replica;
 use chatty_core::types::button::Button;
+use chatty_core::types::layout::Control;
 use chatty_core::types::message::MessageRef;
 use serde_json::{Value, json};
 
@@ -17,19 +20,17 @@ use super::responses::Place;
 use super::tickets::{Target, Ticket};
 use super::{ApiError, Client, Link, Outcome, Purpose, SlackError, actions, events, views};
 
-/// The IDs of the modals that are open, from the bottom.
+/// The IDs of the modals that are open, from the bottom. Empty unless the interaction happened in a modal.
 pub(super) fn open_modals(interaction: &Interaction) -> Vec<Mid> {
-    match &interaction.input {
-        InteractionInput::Control(input) => match &input.origin {
-            ControlOrigin::View(ViewPlace::Modal(modal), _) => {
-                [&input.below[..], &[modal.id]].concat()
-            }
-            _ => Vec::new(),
-        },
-        _ => Vec::new(),
+    if let InteractionInput::Control(input) = &interaction.input
+        && let ControlOrigin::View(ViewPlace::Modal(modal), _) = &input.origin
+    {
+        return [&input.below[..], &[modal.id]].concat();
     }
+    Vec::new()
 }
 
+/// The ticket behind an interaction's `trigger_id`, with which the app can open a modal for the user.
 pub(super) fn trigger(call: &Call, interaction: &Interaction) -> Ticket {
     let target = Target::Trigger {
         id: interaction.id,
@@ -39,7 +40,7 @@ pub(super) fn trigger(call: &Call, interaction: &Interaction) -> Ticket {
     Ticket { user: interaction.user, room: interaction.room, target }
 }
 
-/// What an app is sent.
+/// The payload that an app receives for an interaction.
 pub(super) async fn payload(client: &Client, interaction: &Interaction) -> Outcome {
     let mut builder = Builder::new(client, interaction).await?;
     match &interaction.input {
@@ -57,12 +58,15 @@ pub(super) async fn payload(client: &Client, interaction: &Interaction) -> Outco
     }
 }
 
+/// The values that the different payloads share.
 struct Builder<'a> {
     client: &'a Client,
     call: Call,
     interaction: &'a Interaction,
     team: String,
+    /// The name of the user who acted.
     nick: String,
+    /// Slack's ID for the conversation in which they acted.
     channel: String,
     channel_name: String,
     /// The current time, as a `ts`.
@@ -75,17 +79,7 @@ impl<'a> Builder<'a> {
         let app = call.account();
         let Interaction { user, room, .. } = *interaction;
         let (nick, channel_name) = inspect(&call.gateway, move |replica| {
-            // The app learns nothing of a private room that it is not in.
-            let is_known =
-                !replica.is_private_room(room) || replica.memberships(app).contains(&room);
-            let is_direct =
-                room == RoomId::direct(app, user) || replica.correspondent(user, room).is_some();
-            let name = match (is_direct, is_known) {
-                (true, _) => "directmessage".into(),
-                (false, false) => "privategroup".into(),
-                (false, true) => replica.conversation_name(app, room),
-            };
-            (replica.user(user).nick, name)
+            (replica.user(user).nick, channel_name(replica, app, user, room))
         })
         .await?;
 
@@ -136,7 +130,7 @@ impl<'a> Builder<'a> {
         )
     }
 
-    /// The keys that every payload but those of commands and events has.
+    /// A payload of the type `kind`, with the keys that all have except those of commands and events.
     async fn interactive(&self, kind: &str) -> Outcome {
         Ok(json!({
             "type": kind, "token": "", "api_app_id": self.app_id(), "is_enterprise_install": false, "enterprise": null,
@@ -145,7 +139,8 @@ impl<'a> Builder<'a> {
         }))
     }
 
-    /// The same for something that was done with a message, or with the private reply that has this ID.
+    /// Like [`Self::interactive`], for something that was done with the message that has this ID. `message` is `None` if
+    /// that is a private reply, which only one user sees.
     async fn with_message(&mut self, kind: &str, id: Mid, message: Option<MessageRef>) -> Outcome {
         let mut payload = self.interactive(kind).await?;
         payload["response_url"] = self.response_url(Place::of(self.interaction)).await?.into();
@@ -160,14 +155,14 @@ impl<'a> Builder<'a> {
                 .find_message(&conversation, MessageId(id), Some(Account(message.author)))
                 .await?;
             let key = if kind == "interactive_message" { "original_message" } else { "message" };
-            payload[key] = json!(
-                Reader::new(self.client, &self.call, conversation.id).await?.message(&entry.event)
-            );
+            let reader = Reader::new(self.client, &self.call, conversation.id).await?;
+            payload[key] = json!(reader.message(&entry.event));
         }
         Ok(payload)
     }
 
-    /// `callback_id` is that of an attachment, if the action is one of its own.
+    /// The payload for an action in a message. An action of an attachment has the attachment's `callback_id`, and apps
+    /// expect the older `interactive_message` payload for it.
     async fn action(
         &mut self,
         id: Mid,
@@ -177,7 +172,10 @@ impl<'a> Builder<'a> {
     ) -> Outcome {
         let kind = if callback_id.is_some() { "interactive_message" } else { "block_actions" };
         let mut payload = self.with_message(kind, id, message).await?;
-        callback_id.into_iter().for_each(|id| payload["callback_id"] = id.into());
+        if let Some(callback_id) = callback_id {
+            payload["callback_id"] = callback_id.into();
+        }
+
         action["action_ts"] = self.now.as_str().into();
         payload["actions"] = json!([action]);
         Ok(payload)
@@ -192,6 +190,7 @@ impl<'a> Builder<'a> {
         self.action(id, message, Some(&button.block_id), action).await
     }
 
+    /// A shortcut from a message's menu, or a global one if there is no message.
     async fn shortcut(&mut self, callback_id: &str, message: Option<MessageRef>) -> Outcome {
         let mut payload = match message {
             Some(message) => {
@@ -203,6 +202,7 @@ impl<'a> Builder<'a> {
         Ok(payload)
     }
 
+    /// Input to the blocks of a message, a private reply or a view.
     async fn control(&mut self, input: &ControlInput) -> Outcome {
         let (id, message) = match input.origin {
             ControlOrigin::Message(message) => (message.mid, Some(message)),
@@ -210,21 +210,25 @@ impl<'a> Builder<'a> {
             ControlOrigin::View(_, version) => return self.in_view(input, version).await,
             _ => return Err(ApiError::unexpected().into()),
         };
+
         let source = unpack(&input.layout.source);
-        let (control, values) = used(input).ok_or_else(ApiError::unexpected)?;
+        let (control, values) = used_control(input).ok_or_else(ApiError::unexpected)?;
         let callback_id = actions::is_legacy(control).then_some(control.block_id.as_str());
-        let mut payload = self
-            .action(id, message, callback_id, actions::action(&source, control, values))
-            .await?;
+        let action = actions::action(&source, control, values);
+
+        let mut payload = self.action(id, message, callback_id, action).await?;
         payload["state"] = actions::state(&source, &input.layout, &input.values);
         Ok(payload)
     }
 
+    /// Input to a modal or an App Home.
     async fn in_view(&self, input: &ControlInput, version: u64) -> Outcome {
+        // No server stores a view. The user's tab holds its JSON, encrypted, and has sent it with the input.
         let sealed = input.layout.source.clone();
         let source =
             inspect(&self.call.gateway, move |replica| replica.open_app_view(&sealed)).await?;
         let source = unpack(&source.ok_or_else(ApiError::unexpected)?);
+
         let mut payload = match input.gesture {
             Gesture::Submit => self.submission(input, &source).await?,
             Gesture::Close | Gesture::CloseAll => {
@@ -235,18 +239,12 @@ impl<'a> Builder<'a> {
             _ => self.interactive("block_actions").await?,
         };
 
-        let action = used(input).map(|(control, values)| actions::action(&source, control, values));
+        let action =
+            used_control(input).map(|(control, values)| actions::action(&source, control, values));
         let state = actions::state(&source, &input.layout, &input.values);
         let ticket = trigger(&self.call, self.interaction);
-        let view = views::object(
-            &self.call,
-            &ticket,
-            source,
-            &open_modals(self.interaction),
-            version,
-            state,
-        )
-        .await?;
+        let stack = open_modals(self.interaction);
+        let view = views::object(&self.call, &ticket, source, &stack, version, state).await?;
 
         if let Some(mut action) = action {
             action["action_ts"] = self.now.as_str().into();
@@ -257,6 +255,7 @@ impl<'a> Builder<'a> {
         Ok(payload)
     }
 
+    /// A submitted form. It has a `response_url` for each room that was chosen in a control with `response_url_enabled`.
     async fn submission(&self, input: &ControlInput, source: &Value) -> Outcome {
         let mut urls = Vec::new();
         for (control, values) in input.layout.controls().zip(&input.values) {
@@ -277,8 +276,21 @@ impl<'a> Builder<'a> {
     }
 }
 
-/// The control that was used, and its values.
-fn used(input: &ControlInput) -> Option<(&chatty_core::types::layout::Control, &Vec<String>)> {
+/// The name under which an app sees the conversation in which a user has acted.
+fn channel_name(replica: &Replica, app: AccountId, user: AccountId, room: RoomId) -> String {
+    let is_direct =
+        room == RoomId::direct(app, user) || replica.correspondent(user, room).is_some();
+    if is_direct {
+        return "directmessage".into();
+    }
+
+    // The app learns nothing of a private room that it is not in.
+    let is_hidden = replica.is_private_room(room) && !replica.memberships(app).contains(&room);
+    if is_hidden { "privategroup".into() } else { replica.conversation_name(app, room) }
+}
+
+/// The control that was used, and its values. `None` if the user did something else, such as submit or close a form.
+fn used_control(input: &ControlInput) -> Option<(&Control, &Vec<String>)> {
     let Gesture::Control(index) = input.gesture else { return None };
     input.layout.controls().zip(&input.values).nth(index.into())
 }

@@ -13,17 +13,18 @@ use super::ids::{channel_id, find_channel};
 use super::objects::Reader;
 use super::{Arguments, Client, Outcome, SlackError};
 
+/// Adds or removes a reaction.
 pub(super) async fn react(call: &mut Call, arguments: &Arguments, add: bool) -> Outcome {
     let Subject { message, entry, .. } = Subject::find(call, arguments, "timestamp").await?;
     let emoji = reaction_named(arguments.required("name")?.trim_matches(':'));
+
     let reactions = entry.event.details().annotations.unwrap_or_default().reactions;
-    if reactions.iter().any(|reaction| reaction.emoji == emoji && reaction.includes(call.account()))
-        == add
-    {
-        return Err(SlackError::new(
-            if add { "already_reacted" } else { "no_reaction" },
-            "nothing has changed",
-        ));
+    let has_reacted = reactions
+        .iter()
+        .any(|reaction| reaction.emoji == emoji && reaction.includes(call.account()));
+    if has_reacted == add {
+        let code = if add { "already_reacted" } else { "no_reaction" };
+        return Err(SlackError::new(code, "nothing has changed"));
     }
 
     call.change(React::new(message, emoji, add)).await.map_err(|error| {
@@ -40,6 +41,7 @@ pub(super) async fn reactions(client: &Client, call: &mut Call, arguments: &Argu
     Ok(json!({ "type": "message", "channel": channel_id(&conversation), "message": message }))
 }
 
+/// A conversation's pinned messages. A direct conversation has none.
 async fn pinned(call: &mut Call, conversation: &Conversation) -> Result<Vec<Line>, SlackError> {
     if matches!(conversation.target, Target::Account(_)) {
         return Ok(Vec::new());
@@ -47,15 +49,14 @@ async fn pinned(call: &mut Call, conversation: &Conversation) -> Result<Vec<Line
     Ok(call.query(ListPins { room: conversation.id }).await?.lines)
 }
 
+/// Pins or unpins a message.
 pub(super) async fn pin(call: &mut Call, arguments: &Arguments, add: bool) -> Outcome {
     let Subject { conversation, message, .. } = Subject::find(call, arguments, "timestamp").await?;
-    if pinned(call, &conversation).await?.iter().any(|entry| entry.identity() == Some(message))
-        == add
-    {
-        return Err(SlackError::new(
-            if add { "already_pinned" } else { "no_pin" },
-            "nothing has changed",
-        ));
+    let pins = pinned(call, &conversation).await?;
+    let is_pinned = pins.iter().any(|entry| entry.identity() == Some(message));
+    if is_pinned == add {
+        let code = if add { "already_pinned" } else { "no_pin" };
+        return Err(SlackError::new(code, "nothing has changed"));
     }
 
     let change = if add { AppRoomChange::Pin } else { AppRoomChange::Unpin };
@@ -66,9 +67,12 @@ pub(super) async fn pin(call: &mut Call, arguments: &Arguments, add: bool) -> Ou
 pub(super) async fn pins(client: &Client, call: &mut Call, arguments: &Arguments) -> Outcome {
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
     let reader = Reader::new(client, call, conversation.id).await?;
-    let item = |entry: Line| {
+
+    let mut items = Vec::new();
+    for entry in pinned(call, &conversation).await? {
         let created = entry.event.wall_ms / 1000;
-        json!({ "type": "message", "channel": channel_id(&conversation), "created": created, "message": reader.message(&entry.event) })
-    };
-    Ok(json!({ "items": Vec::from_iter(pinned(call, &conversation).await?.into_iter().map(item)) }))
+        let message = reader.message(&entry.event);
+        items.push(json!({ "type": "message", "channel": channel_id(&conversation), "created": created, "message": message }));
+    }
+    Ok(json!({ "items": items }))
 }

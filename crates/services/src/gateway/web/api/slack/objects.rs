@@ -1,11 +1,13 @@
-//! Messages as Slack's JSON.
+//! Converts chatty's messages into Slack's message objects.
 
 use chatty_archive::slack::{reaction_name, to_mrkdwn, unpack};
 use chatty_core::event::Event;
 use chatty_core::id::{AccountId, Mid, RoomId};
 use chatty_core::types::button::Button;
+use chatty_core::types::file::Attachment;
 use chatty_core::types::layout::Layout;
 use chatty_core::types::mentioned::MentionedUsers;
+use chatty_core::types::message::Reaction;
 use serde_json::{Value, json};
 
 use super::super::call::{Call, inspect};
@@ -13,11 +15,12 @@ use super::content::Content;
 use super::ids::{self, ts, user_id};
 use super::{Arguments, Client, SlackError};
 
+/// Converts a text into Slack's markup, in which a mention is the user's ID.
 pub(super) fn mrkdwn(text: &str, mentioned: &MentionedUsers) -> String {
     to_mrkdwn(text, &|name| mentioned.account(name).map(user_id))
 }
 
-/// The keys that every message has, besides its text.
+/// Starts a message by this author, with the keys that every message has besides its text.
 pub(super) fn by(author: AccountId, mid: Mid, team: &str) -> Value {
     let mut message =
         json!({ "type": "message", "user": user_id(author), "ts": ts(mid), "team": team });
@@ -30,7 +33,8 @@ pub(super) fn by(author: AccountId, mid: Mid, team: &str) -> Value {
     message
 }
 
-/// Adds blocks and attachments as they were posted, and their text if they had one.
+/// Adds a message's blocks and attachments as they were posted. If a text was posted with them, it replaces the
+/// message's own.
 pub(super) fn add_layout(message: &mut Value, layout: Option<&Layout>) {
     let mut source = layout.map(|layout| unpack(&layout.source)).unwrap_or_default();
     for key in ["text", "blocks", "attachments"] {
@@ -40,7 +44,7 @@ pub(super) fn add_layout(message: &mut Value, layout: Option<&Layout>) {
     }
 }
 
-/// A message that the app has just written.
+/// The object for a message that the app has just written, made from the call and not read back from the store.
 pub(super) fn written(call: &Call, mid: Mid, content: &Content, arguments: &Arguments) -> Value {
     let mut message = by(call.account(), mid, &ids::team_id(call));
     message["text"] = arguments.text("text").unwrap_or_else(|| content.text.clone()).into();
@@ -48,12 +52,13 @@ pub(super) fn written(call: &Call, mid: Mid, content: &Content, arguments: &Argu
     message
 }
 
+/// A button as the action in the payload for a click.
 pub(super) fn button(button: &Button) -> Value {
     let text = json!({ "type": "plain_text", "text": button.label });
     json!({ "type": "button", "text": text, "block_id": button.block_id, "action_id": button.action_id, "value": button.value })
 }
 
-/// What an app's copies of one conversation's messages have in common.
+/// Converts the stored messages of one conversation for one app.
 pub(super) struct Reader {
     pub(super) origin: String,
     pub(super) team: String,
@@ -73,68 +78,80 @@ impl Reader {
         Ok(Self { origin: client.origin.clone(), team: ids::team_id(call), room })
     }
 
+    /// Converts a message. Returns `None` for any other event.
     pub(super) fn message(&self, event: &Event) -> Option<Value> {
-        message(event, self)
-    }
-}
+        let mut message = by(event.actor, event.mid, &self.team);
+        let details = event.details();
+        let text = mrkdwn(details.caption(event.text()?), &details.mentioned);
+        if !details.buttons.is_empty() {
+            message["blocks"] = blocks_with_buttons(&text, &details.buttons);
+        }
+        message["text"] = text.into();
 
-fn message(event: &Event, Reader { origin, team, room }: &Reader) -> Option<Value> {
-    let mut message = by(event.actor, event.mid, team);
-    let details = event.details();
-    let text = mrkdwn(details.caption(event.text()?), &details.mentioned);
-    if !details.buttons.is_empty() {
-        let section = json!({ "type": "section", "text": { "type": "mrkdwn", "text": text } });
-        let actions = details.buttons.chunk_by(|a, b| a.block_id == b.block_id).map(|group| {
-            let mut elements: Vec<_> = group.iter().map(button).collect();
-            elements
-                .iter_mut()
-                .filter_map(Value::as_object_mut)
-                .for_each(|element| _ = element.remove("block_id"));
-            json!({ "type": "actions", "block_id": group[0].block_id, "elements": elements })
-        });
-        message["blocks"] = [section].into_iter().chain(actions).collect();
-    }
+        // The blocks that were posted take the place of those that were made up for the buttons.
+        if let Some(layout) = details.extensions.layout() {
+            message.as_object_mut()?.remove("blocks");
+            add_layout(&mut message, Some(&layout));
+        }
 
-    message["text"] = text.into();
-    if let Some(layout) = details.extensions.layout() {
-        message.as_object_mut()?.remove("blocks");
-        add_layout(&mut message, Some(&layout));
-    }
+        let annotations = details.annotations.unwrap_or_default();
+        if let Some(reply) = details.reply {
+            message["thread_ts"] = ts(reply.root.mid).into();
+            message["parent_user_id"] = user_id(reply.root.author).into();
+        } else if annotations.replies > 0 {
+            message["thread_ts"] = ts(event.mid).into();
+            message["reply_count"] = annotations.replies.into();
+        }
 
-    let state = details.annotations.unwrap_or_default();
-    if let Some(reply) = details.reply {
-        message["thread_ts"] = ts(reply.root.mid).into();
-        message["parent_user_id"] = user_id(reply.root.author).into();
-    } else if state.replies > 0 {
-        message["thread_ts"] = ts(event.mid).into();
-        message["reply_count"] = state.replies.into();
-    }
-
-    if let Some(edit) = state.edit.filter(|edit| edit.edited_ms().is_some()) {
-        message["edited"] = json!({ "user": user_id(event.actor), "ts": ts(edit.mid) });
+        if let Some(edit) = annotations.edit.filter(|edit| edit.edited_ms().is_some()) {
+            message["edited"] = json!({ "user": user_id(event.actor), "ts": ts(edit.mid) });
+        }
+        if !annotations.reactions.is_empty() {
+            message["reactions"] = annotations.reactions.iter().map(reaction_object).collect();
+        }
+        if let Some(file) = details.file {
+            message["subtype"] = "file_share".into();
+            message["files"] = json!([self.file_object(event, &file)]);
+        }
+        Some(message)
     }
 
-    if !state.reactions.is_empty() {
-        let reactions = state.reactions.iter().map(|reaction| {
-            let users: Vec<_> = reaction.users.iter().map(|(user, _)| user_id(*user)).collect();
-            json!({ "name": reaction_name(&reaction.emoji), "count": reaction.count(), "users": users })
-        });
-        message["reactions"] = reactions.collect();
-    }
-
-    if let Some(file) = details.file {
-        let room: String = form_urlencoded::byte_serialize(room.as_bytes()).into_iter().collect();
+    /// Describes a message's file. Its URLs lead to chatty's own HTTP API, which also accepts the app's token.
+    fn file_object(&self, event: &Event, file: &Attachment) -> Value {
+        let origin = &self.origin;
+        let room: String = form_urlencoded::byte_serialize(self.room.as_bytes()).collect();
         let url = format!(
             "{origin}/api/v1/rooms/{room}/messages/{}/file?author={}",
             event.mid, event.actor
         );
-        message["subtype"] = "file_share".into();
-        message["files"] = json!([{
+        let file_type = file.name.rsplit_once('.').map_or("binary", |(_, extension)| extension);
+
+        json!({
             "id": ids::file_id(event.room, event.mid), "user": user_id(event.actor), "created": event.wall_ms / 1000,
-            "timestamp": event.wall_ms / 1000, "filetype": file.name.rsplit_once('.').map_or("binary", |(_, end)| end),
+            "timestamp": event.wall_ms / 1000, "filetype": file_type,
             "mode": "hosted", "is_external": false, "permalink": url, "name": file.name, "title": file.name, "mimetype": file.media_type,
             "size": file.size, "url_private": url, "url_private_download": url,
-        }]);
+        })
     }
-    Some(message)
+}
+
+/// A section with the text, followed by an `actions` block for each run of buttons that have the same block ID.
+fn blocks_with_buttons(text: &str, buttons: &[Button]) -> Value {
+    let mut blocks = vec![json!({ "type": "section", "text": { "type": "mrkdwn", "text": text } })];
+    for group in buttons.chunk_by(|a, b| a.block_id == b.block_id) {
+        // Here the block has the ID, and not its buttons.
+        let mut elements: Vec<_> = group.iter().map(button).collect();
+        for element in elements.iter_mut().filter_map(Value::as_object_mut) {
+            element.remove("block_id");
+        }
+        blocks.push(
+            json!({ "type": "actions", "block_id": group[0].block_id, "elements": elements }),
+        );
+    }
+    blocks.into()
+}
+
+fn reaction_object(reaction: &Reaction) -> Value {
+    let users: Vec<_> = reaction.users.iter().map(|(user, _)| user_id(*user)).collect();
+    json!({ "name": reaction_name(&reaction.emoji), "count": reaction.count(), "users": users })
 }

@@ -1,6 +1,7 @@
-//! Sends a command or a click to an app's request URL, signed as Slack does.
+//! Posts an interaction, such as a command or a click, to an app's request URL, signed as Slack does. An app gets its
+//! interactions this way while it has no socket open. The HTTP response is its acknowledgement.
 
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::LazyLock;
 use std::time::{Duration, SystemTime};
 
@@ -25,6 +26,7 @@ const RESPONSE_BYTES_MAX: usize = 256 << 10;
 static TLS: LazyLock<Tls> = LazyLock::new(Tls::default);
 
 impl WebGateway {
+    /// Delivers an interaction in the background. A failure is noted for the administrators.
     pub(crate) fn send_to_app(&self, request: AppRequest) {
         let token = request.token.reveal().to_owned();
         let origin = self.site().origin.clone().unwrap_or_default();
@@ -38,8 +40,10 @@ impl WebGateway {
         };
 
         self.0.runtime.spawn(async move {
-            let sent = tokio::time::timeout(limit, send(&client, &request)).await;
-            match sent.unwrap_or_else(|_| Err(SlackError::new("operation_timeout", ""))) {
+            let outcome = tokio::time::timeout(limit, send(&client, &request))
+                .await
+                .unwrap_or_else(|_| Err(SlackError::new("operation_timeout", "")));
+            match outcome {
                 Ok(response) => {
                     responses::acknowledge(&client, &request.interaction, response).await
                 }
@@ -51,13 +55,16 @@ impl WebGateway {
     }
 }
 
+/// Encodes a payload as a form. A command has a field for each key. Anything else is JSON in the field `payload`.
 fn form(payload: &Value) -> String {
     let mut form = form_urlencoded::Serializer::new(String::new());
     if payload["command"].is_null() {
         return form.append_pair("payload", &payload.to_string()).finish();
     }
+
     for (key, value) in payload.as_object().into_iter().flatten() {
-        form.append_pair(key, &value.as_str().map_or_else(|| value.to_string(), str::to_owned));
+        let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        form.append_pair(key, &text);
     }
     form.finish()
 }
@@ -66,45 +73,63 @@ fn unreachable(error: impl ToString) -> SlackError {
     SlackError::new("unreachable", error.to_string())
 }
 
+/// Posts the interaction, and returns the app's response.
 async fn send(client: &Client, request: &AppRequest) -> Outcome {
     let url: Uri = request.url.parse().map_err(unreachable)?;
+    let addresses = allowed_addresses(&url, &request.private_hosts).await?;
+    let body = form(&interactions::payload(client, &request.interaction).await?);
+    let post = signed_post(&url, request.signing_secret.reveal(), body)?;
+
+    let stream = connect(addresses).await.map_err(unreachable)?;
+    if is_https(&url) {
+        let host = url.host().unwrap_or_default();
+        let stream = TLS.handshake(host, stream).await.map_err(unreachable)?;
+        exchange(stream, post, read_response).await.map_err(unreachable)?
+    } else {
+        exchange(stream, post, read_response).await.map_err(unreachable)?
+    }
+}
+
+fn is_https(url: &Uri) -> bool {
+    url.scheme_str() == Some("https")
+}
+
+/// Resolves a URL's host. The URL must use HTTPS and a public address, unless its host and port are in `private_hosts`,
+/// which is the setting `apps.private_hosts`.
+async fn allowed_addresses(url: &Uri, private_hosts: &str) -> Result<Vec<SocketAddr>, SlackError> {
     let host = url.host().unwrap_or_default();
-    let is_secure = url.scheme_str() == Some("https");
-    let port = url.port_u16().unwrap_or(if is_secure { 443 } else { 80 });
-    let mut listed = request.private_hosts.split(',').filter_map(Authority::parse);
-    let is_listed =
-        listed.any(|allowed| allowed.host.eq_ignore_ascii_case(host) && allowed.port == port);
-    let allowed = addresses::allowed(
-        tokio::net::lookup_host((host, port)).await.map_err(unreachable)?,
-        is_listed,
-    );
-    if allowed.is_empty() || !(is_secure || is_listed) {
+    let port = url.port_u16().unwrap_or(if is_https(url) { 443 } else { 80 });
+    let is_listed = private_hosts
+        .split(',')
+        .filter_map(Authority::parse)
+        .any(|listed| listed.host.eq_ignore_ascii_case(host) && listed.port == port);
+
+    let resolved = tokio::net::lookup_host((host, port)).await.map_err(unreachable)?;
+    let allowed = addresses::allowed(resolved, is_listed);
+    if allowed.is_empty() || !(is_https(url) || is_listed) {
         return Err(SlackError::new("host_not_in_apps.private_hosts", ""));
     }
+    Ok(allowed)
+}
 
-    let body = form(&interactions::payload(client, &request.interaction).await?);
+/// A request with Slack's signature, which covers the current time and the body.
+fn signed_post(url: &Uri, secret: &str, body: String) -> Result<Request<Full<Bytes>>, SlackError> {
     let seconds = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
-    let key = hmac::Key::new(hmac::HMAC_SHA256, request.signing_secret.reveal().as_bytes());
+    let key = hmac::Key::new(hmac::HMAC_SHA256, secret.as_bytes());
     let signature =
         hex::encode(hmac::sign(&key, format!("v0:{seconds}:{body}").as_bytes()).as_ref());
-    let post = Request::post(url.path_and_query().map_or("/", |path| path.as_str()))
-        .header(HOST, url.authority().map_or(host, |authority| authority.as_str()))
+
+    Request::post(url.path_and_query().map_or("/", |path| path.as_str()))
+        .header(HOST, url.authority().map_or("", |authority| authority.as_str()))
         .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
         .header("x-slack-request-timestamp", seconds)
         .header("x-slack-signature", format!("v0={signature}"))
         .body(Full::new(Bytes::from(body)))
-        .map_err(unreachable)?;
-    let stream = connect(allowed).await.map_err(unreachable)?;
-    if is_secure {
-        exchange(TLS.handshake(host, stream).await.map_err(unreachable)?, post, read)
-            .await
-            .map_err(unreachable)?
-    } else {
-        exchange(stream, post, read).await.map_err(unreachable)?
-    }
+        .map_err(unreachable)
 }
 
-async fn read(response: Response<Incoming>) -> Outcome {
+/// The JSON object in a response's body. Any other body counts as the text of a message.
+async fn read_response(response: Response<Incoming>) -> Outcome {
     if !response.status().is_success() {
         return Err(SlackError::new("dispatch_failed", response.status().to_string()));
     }

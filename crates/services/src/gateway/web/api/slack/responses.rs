@@ -1,5 +1,7 @@
-//! What an app responds to a command, a click or a submission: with its acknowledgement, or later at its `response_url`.
+//! Handles an app's response to a command, a click or a submitted form. The app sends it either with its
+//! acknowledgement, or later to the `response_url` in the interaction's payload.
 
+use chatty_archive::slack::plain_label;
 use chatty_core::chat::features::apps::{
     AcknowledgeInteraction, AnswerForm, ControlOrigin, FormOutcome, Gesture, Interaction,
     InteractionInput, MODALS_MAX, ViewPlace,
@@ -22,13 +24,14 @@ use super::{Arguments, Client, Outcome, SlackError, chat, ids, interactions, not
 pub(super) struct Place {
     user: AccountId,
     room: RoomId,
-    /// What had the button.
+    /// The message whose button or other control was used. The response can replace or delete it.
     original: Option<Original>,
 }
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
 enum Original {
     Message(MessageRef),
+    /// A private reply, which only the user sees.
     Private(Mid),
 }
 
@@ -52,33 +55,46 @@ impl Place {
     }
 }
 
-/// Tells the user that the app has it, and shows what came with the acknowledgement.
+/// Tells the user that the app has received their interaction, and shows any response that came with the acknowledgement.
 pub(super) async fn acknowledge(
     client: &Client,
     interaction: &Interaction,
     response: Value,
 ) -> Result<(), SlackError> {
     let mut call = client.open().await?;
-    let Interaction { user, id, .. } = *interaction;
-    if matches!(&interaction.input, InteractionInput::Control(input) if input.gesture == Gesture::Submit)
-    {
-        let answered = answer_form(&mut call, interaction, response).await;
-        let outcome = answered.as_ref().map_or(FormOutcome::Unreadable, Clone::clone);
-        call.feature(AnswerForm::new(user, id, outcome)).await?;
-        return note_refusal(&mut call, "view_submission", answered.map(|_| Value::Null))
-            .await
-            .map(drop);
+    let is_submission = matches!(&interaction.input, InteractionInput::Control(input) if input.gesture == Gesture::Submit);
+    if is_submission {
+        return acknowledge_submission(&mut call, interaction, response).await;
     }
 
-    call.feature(AcknowledgeInteraction::new(user, id)).await?;
-    let keys = ["text", "markdown_text", "blocks", "attachments"];
-    if keys.iter().any(|key| !response[key].is_null() && response[key] != "") {
+    call.feature(AcknowledgeInteraction::new(interaction.user, interaction.id)).await?;
+    if has_message(&response) {
         let outcome = respond(&mut call, Place::of(interaction), &Arguments(response)).await;
         note_refusal(&mut call, "acknowledgement", outcome).await?;
     }
     Ok(())
 }
 
+fn has_message(response: &Value) -> bool {
+    let keys = ["text", "markdown_text", "blocks", "attachments"];
+    keys.iter().any(|key| !response[key].is_null() && response[key] != "")
+}
+
+/// Tells the user what happens to their form. They also get an answer if the app's response is invalid.
+async fn acknowledge_submission(
+    call: &mut Call,
+    interaction: &Interaction,
+    response: Value,
+) -> Result<(), SlackError> {
+    let answered = answer_form(call, interaction, response).await;
+    let outcome = answered.as_ref().map_or(FormOutcome::Unreadable, Clone::clone);
+    call.feature(AnswerForm::new(interaction.user, interaction.id, outcome)).await?;
+
+    note_refusal(call, "view_submission", answered.map(|_| Value::Null)).await?;
+    Ok(())
+}
+
+/// Executes the `response_action` with which an app answers a submitted form.
 async fn answer_form(
     call: &mut Call,
     interaction: &Interaction,
@@ -88,15 +104,7 @@ async fn answer_form(
     let step = match response["response_action"].as_str() {
         None => return Ok(FormOutcome::Close),
         Some("clear") => return Ok(FormOutcome::CloseAll),
-        Some("errors") => {
-            let errors = response["errors"]
-                .as_object()
-                .ok_or_else(|| SlackError::invalid("`errors` must be an object"))?;
-            let errors = errors
-                .iter()
-                .map(|(block, text)| (block.clone(), chatty_archive::slack::plain_label(text)));
-            return Ok(FormOutcome::Stay(errors.collect()));
-        }
+        Some("errors") => return Ok(FormOutcome::Stay(form_errors(&response)?)),
         Some("update") => Step::Update(None),
         Some("push") if stack.len() >= MODALS_MAX => {
             return Err(SlackError::new("push_limit_reached", ""));
@@ -114,6 +122,15 @@ async fn answer_form(
     Ok(FormOutcome::Stay(Vec::new()))
 }
 
+/// The errors that an app wants to show in a form, each as a block's ID and a text.
+fn form_errors(response: &Value) -> Result<Vec<(String, String)>, SlackError> {
+    let errors = response["errors"]
+        .as_object()
+        .ok_or_else(|| SlackError::invalid("`errors` must be an object"))?;
+    Ok(errors.iter().map(|(block_id, text)| (block_id.clone(), plain_label(text))).collect())
+}
+
+/// Handles a request to a `response_url`.
 pub(super) async fn respond_at_url(
     client: &Client,
     head: &Parts,
@@ -126,6 +143,7 @@ pub(super) async fn respond_at_url(
     note_refusal(&mut call, "response_url", outcome).await
 }
 
+/// Deletes or replaces the original message, or sends a new one.
 async fn respond(
     call: &mut Call,
     Place { user, room, original }: Place,
@@ -137,35 +155,48 @@ async fn respond(
     }
 
     // As in Slack, the response to a click replaces its message unless it says otherwise.
-    let replaces =
+    let is_replacement =
         arguments.text("replace_original").is_none() || arguments.flag("replace_original");
+    let affected = if is_deletion || is_replacement { original } else { None };
     let content =
         if is_deletion { Content::default() } else { Content::of(call, &arguments.0).await? };
-    match original.filter(|_| replaces || is_deletion) {
+
+    match affected {
         Some(Original::Message(message)) if is_deletion => {
-            _ = call.change(DeleteMessage::new(message.in_room(room))).await?
+            call.change(DeleteMessage::new(message.in_room(room))).await?;
         }
         Some(Original::Message(message)) => {
-            _ = call.change(content.edit_of(message.in_room(room))).await?
+            call.change(content.edit_of(message.in_room(room))).await?;
         }
         Some(Original::Private(id)) => content.reply_privately(call, user, room, id).await?,
-        None => {
-            if arguments.0["response_type"] == "in_channel" {
-                match post(call, user, room, &content, arguments).await {
-                    // The app can't post there. The user still gets their answer.
-                    Err(SlackError(error))
-                        if matches!(
-                            error.code,
-                            "channel_not_found" | "not_in_channel" | "restricted_action"
-                        ) => {}
-                    posted => return posted,
-                }
-            }
-            let id = call.new_mid()?;
-            content.reply_privately(call, user, room, id).await?;
-        }
+        None => return send_new(call, user, room, &content, arguments).await,
     }
     Ok(content.warn(json!({})))
+}
+
+/// Sends a response as a new message. Only the user sees it, unless the app asks for `in_channel`.
+async fn send_new(
+    call: &mut Call,
+    user: AccountId,
+    room: RoomId,
+    content: &Content,
+    arguments: &Arguments,
+) -> Outcome {
+    if arguments.0["response_type"] == "in_channel" {
+        match post(call, user, room, content, arguments).await {
+            // The user still gets their answer, in private.
+            Err(error) if is_posting_forbidden(&error) => {}
+            outcome => return outcome,
+        }
+    }
+
+    let id = call.new_mid()?;
+    content.reply_privately(call, user, room, id).await?;
+    Ok(content.warn(json!({})))
+}
+
+fn is_posting_forbidden(SlackError(error): &SlackError) -> bool {
+    matches!(error.code, "channel_not_found" | "not_in_channel" | "restricted_action")
 }
 
 async fn post(

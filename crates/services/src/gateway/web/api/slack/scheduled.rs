@@ -1,4 +1,5 @@
-//! The methods that send a message later. Its blocks become text, because a scheduled message has nothing else.
+//! The methods that schedule a message, and list and cancel scheduled ones. Blocks become text, because a scheduled
+//! message can only hold text.
 
 use std::time::Duration;
 
@@ -7,7 +8,7 @@ use chatty_core::chat::features::timeline::plans::{
     Scheduled,
 };
 use chatty_core::id::Mid;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::super::call::{Call, response_to};
 use super::content::Content;
@@ -20,10 +21,11 @@ fn id_of(mid: Mid) -> String {
 }
 
 pub(super) async fn schedule(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let seconds = arguments.required("post_at")?.parse::<f64>();
-    let at_ms = (seconds
-        .map_err(|_| SlackError::new("invalid_time", "`post_at` is in Unix seconds"))?
-        * 1000.0) as u64;
+    let seconds: f64 = arguments
+        .required("post_at")?
+        .parse()
+        .map_err(|_| SlackError::new("invalid_time", "`post_at` is in Unix seconds"))?;
+    let at_ms = (seconds * 1000.0) as u64;
     if at_ms <= call.now_ms() {
         return Err(SlackError::new("time_in_past", "`post_at` must be in the future"));
     }
@@ -46,46 +48,56 @@ pub(super) async fn schedule(call: &mut Call, arguments: &Arguments) -> Outcome 
     let items = call.feature(request.marked_as_text()).await?;
     let MessageScheduled { message, .. } = response_to::<ScheduleMessage>(&items)?;
     call.level_after(items).await;
+
     let written = objects::written(call, message.mid, &content, arguments);
     Ok(content.warn(json!({ "channel": channel, "scheduled_message_id": id_of(message.mid), "post_at": at_ms / 1000, "message": written })))
 }
 
-async fn waiting(call: &mut Call) -> Result<Vec<Scheduled>, SlackError> {
+/// The app's scheduled messages, including those that have failed.
+async fn scheduled_messages(call: &mut Call) -> Result<Vec<Scheduled>, SlackError> {
     Ok(call.query(ListPlans::default()).await?.scheduled)
 }
 
 pub(super) async fn list(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let only = match arguments.text("channel") {
+    let wanted_room = match arguments.text("channel") {
         Some(channel) => Some(find_channel(call, &channel).await?.id),
         None => None,
     };
-    let mut all = waiting(call).await?;
-    all.retain(|plan| plan.failure.is_none() && only.is_none_or(|room| room == plan.message.room));
 
-    let describe = |Scheduled { message, content, .. }: Scheduled| {
-        let channel = content
-            .to
-            .map_or_else(|| encode('C', message.room.bits()), |user| encode('D', user.bits()));
-        json!({ "id": id_of(message.mid), "channel_id": channel, "post_at": message.mid.unix_ms() / 1000, "text": objects::mrkdwn(&content.text, &Default::default()) })
+    let mut messages = scheduled_messages(call).await?;
+    messages.retain(|Scheduled { message, failure, .. }| {
+        failure.is_none() && wanted_room.is_none_or(|room| room == message.room)
+    });
+    Ok(page("scheduled_messages", messages.into_iter().map(describe).collect(), arguments))
+}
+
+fn describe(Scheduled { message, content, .. }: Scheduled) -> Value {
+    let channel = match content.to {
+        Some(user) => encode('D', user.bits()),
+        None => encode('C', message.room.bits()),
     };
-    Ok(page("scheduled_messages", all.into_iter().map(describe).collect(), arguments))
+    let text = objects::mrkdwn(&content.text, &Default::default());
+    // A scheduled message's ID holds the time at which it is due.
+    let post_at = message.mid.unix_ms() / 1000;
+    json!({ "id": id_of(message.mid), "channel_id": channel, "post_at": post_at, "text": text })
 }
 
 pub(super) async fn cancel(call: &mut Call, arguments: &Arguments) -> Outcome {
     let id = arguments.required("scheduled_message_id")?;
     let room = find_channel(call, &arguments.required("channel")?).await?.id;
-    let plan = waiting(call)
+    let scheduled = scheduled_messages(call)
         .await?
         .into_iter()
-        .find(|plan| id_of(plan.message.mid) == id && plan.message.room == room);
-    let plan = plan.ok_or_else(|| {
-        SlackError::new(
+        .find(|Scheduled { message, .. }| id_of(message.mid) == id && message.room == room);
+    let Some(scheduled) = scheduled else {
+        return Err(SlackError::new(
             "invalid_scheduled_message_id",
             "no such message waits; it may have been sent",
-        )
-    })?;
+        ));
+    };
 
-    let request = CancelScheduled::new(plan.message, plan.content.site);
+    // A cancellation is confirmed once every server that could send the message has it. Repeating it asks whether they do.
+    let request = CancelScheduled::new(scheduled.message, scheduled.content.site);
     for pause_ms in CONFIRMATION_PAUSES_MS {
         tokio::time::sleep(Duration::from_millis(pause_ms)).await;
         if call.query(request.clone()).await?.is_confirmed {

@@ -1,4 +1,7 @@
-//! Answers that an app writes piece by piece. Each piece is an edit that doesn't mark the message as edited.
+//! Streams, which are messages that an app writes piece by piece, and the status that an app shows meanwhile.
+//!
+//! Each piece is an edit that doesn't mark the message as edited. A message counts as complete once it has a layout or
+//! buttons.
 
 use chatty_core::chat::features::apps::{LABEL_BYTES_MAX, SetAppStatus};
 use serde_json::{Value, json};
@@ -12,7 +15,8 @@ use super::{Arguments, Outcome, SlackError, objects};
 /// The text of a stream that has none yet.
 const WAITING: &str = "…";
 
-/// The Markdown that a call adds to a text. A task gets a line once it has ended, because lines are never changed.
+/// Returns `text` followed by the Markdown that a call adds. A task only gets a line once it has ended, because lines are
+/// never changed.
 fn extended(mut text: String, arguments: &Arguments) -> String {
     text += arguments.0["markdown_text"].as_str().unwrap_or_default();
     for chunk in arguments.0["chunks"].as_array().into_iter().flatten() {
@@ -27,20 +31,25 @@ fn extended(mut text: String, arguments: &Arguments) -> String {
             ("task_update", "error") => format!("✗ {}", field("title")),
             _ => continue,
         };
-        let start = if text.is_empty() || text.ends_with('\n') { "" } else { "\n" };
-        text.extend([start, &line, "\n"]);
+
+        if !text.is_empty() && !text.ends_with('\n') {
+            text.push('\n');
+        }
+        text += &line;
+        text.push('\n');
     }
+
     if text.trim().is_empty() { WAITING.into() } else { text }
 }
 
 pub(super) async fn start(call: &mut Call, arguments: &Arguments) -> Outcome {
     let conversation = find_channel(call, &arguments.required("channel")?).await?;
-    let content =
-        Content::of(call, &json!({ "markdown_text": extended(String::new(), arguments) })).await?;
+    let text = extended(String::new(), arguments);
+    let content = Content::of(call, &json!({ "markdown_text": text })).await?;
     chat::post(call, conversation, &content, arguments).await
 }
 
-/// The last piece can have blocks. Without any, it gets an empty layout, because a message with a layout is complete.
+/// Adds a piece to a stream. The last piece ends the stream, and can have blocks.
 pub(super) async fn append(call: &mut Call, arguments: &Arguments, is_last: bool) -> Outcome {
     let subject = Subject::own(call, arguments, "message_not_owned_by_app").await?;
     let details = subject.entry.event.details();
@@ -50,24 +59,18 @@ pub(super) async fn append(call: &mut Call, arguments: &Arguments, is_last: bool
 
     let before = subject.entry.event.text().filter(|text| *text != WAITING).unwrap_or_default();
     let text = extended(before.to_owned(), arguments);
-    let payload = match arguments.0["blocks"].as_array().filter(|blocks| !blocks.is_empty()) {
-        None => json!({ "markdown_text": text }),
-        Some(blocks) => {
-            let answer = json!({ "type": "markdown", "text": text });
-            json!({ "blocks": Value::from_iter([&answer].into_iter().chain(blocks).cloned()) })
-        }
-    };
+    let content = Content::of(call, &payload(&text, arguments)).await?;
 
-    let content = Content::of(call, &payload).await?;
     let mut edit = content.edit_of(subject.message);
     edit.extensions.set_streamed();
     if is_last && content.layout.is_none() && content.buttons.is_empty() {
+        // An empty layout marks the message as complete.
         edit.extensions.set_layout(&Default::default());
     }
-
     subject.edit(call, edit).await?;
+
     if is_last {
-        // Only a new message ends a status by itself.
+        // A new message would end the app's status, but an edit doesn't.
         _ = call.feature(SetAppStatus::new(subject.message.room, String::new())).await;
     }
 
@@ -76,6 +79,19 @@ pub(super) async fn append(call: &mut Call, arguments: &Arguments, is_last: bool
     Ok(content.warn(response))
 }
 
+/// The whole message as an app would post it: the text so far, followed by any blocks in the call.
+fn payload(text: &str, arguments: &Arguments) -> Value {
+    match arguments.0["blocks"].as_array() {
+        Some(added) if !added.is_empty() => {
+            let mut blocks = vec![json!({ "type": "markdown", "text": text })];
+            blocks.extend_from_slice(added);
+            json!({ "blocks": blocks })
+        }
+        _ => json!({ "markdown_text": text }),
+    }
+}
+
+/// Shows what the app is doing, like a typing indicator.
 pub(super) async fn set_status(call: &mut Call, arguments: &Arguments) -> Outcome {
     let conversation = find_channel(call, &arguments.required("channel_id")?).await?;
     let mut status = chatty_archive::slack::plain_label(&arguments.0["status"]);

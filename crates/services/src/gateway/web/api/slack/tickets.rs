@@ -1,4 +1,7 @@
-//! The IDs of triggers and views. Each holds, encrypted, whom it leads to, so that any server can route a view.
+//! The IDs of triggers and views. A trigger lets an app open a modal for the user who has just used the app.
+//!
+//! No server stores these. Instead, each ID is an encrypted [`Ticket`] that names the user, so any server can route a
+//! view to them.
 
 use chatty_core::chat::features::apps::TRIGGER_MS;
 use chatty_core::id::{AccountId, Mid, RoomId};
@@ -20,10 +23,11 @@ pub(super) struct Ticket {
     pub(super) target: Target,
 }
 
+/// What an ID stands for.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) enum Target {
     Trigger {
-        /// The client's number for it.
+        /// The number that the user's client gave the trigger.
         id: u64,
         made_ms: u64,
         /// The modals that were open, from the bottom.
@@ -34,7 +38,7 @@ pub(super) enum Target {
 }
 
 impl Ticket {
-    /// The same ticket always gives the same ID.
+    /// Encrypts the ticket into an ID for the calling app. The same ticket always gives the same ID.
     pub(super) async fn seal(&self, call: &Call) -> Result<String, SlackError> {
         let bytes = to_bytes(&(call.account(), self));
         let sealed = inspect(&call.gateway, move |replica| replica.seal_app_ticket(&bytes)).await?;
@@ -47,8 +51,9 @@ impl Ticket {
         Self { target, ..*self }.seal(call).await
     }
 
-    /// `None` unless the ID was made for this app.
+    /// Decrypts an ID. Returns `None` unless it was made for the calling app.
     pub(super) async fn open(call: &Call, id: &str) -> Result<Option<Self>, SlackError> {
+        // The first letter only shows the ID's kind.
         let sealed = Secret::new(id.get(1..).unwrap_or_default());
         let bytes = inspect(&call.gateway, move |replica| replica.open_app_ticket(&sealed)).await?;
         let opened = bytes.and_then(|bytes| postcard::from_bytes::<(AccountId, Self)>(&bytes).ok());

@@ -1,5 +1,6 @@
 //! The methods about the chat, its users and its user groups.
 
+use chatty_archive::slack::reaction_name;
 use chatty_core::chat::features::members::user_groups::{ListUserGroups, UserGroup};
 use chatty_core::chat::features::profiles::{GetProfiles, PROFILES_MAX, SearchPeople, UserProfile};
 use chatty_core::id::AccountId;
@@ -13,6 +14,7 @@ use super::super::parameters::UserPosition;
 use super::ids::{self, encode, team_id, user_id};
 use super::{Arguments, Client, Outcome, SlackError};
 
+/// The response to `auth.test`, which tells an app who it is.
 pub(super) fn identity(client: &Client, call: &Call) -> Value {
     let app = call.account();
     json!({
@@ -21,6 +23,7 @@ pub(super) fn identity(client: &Client, call: &Call) -> Value {
     })
 }
 
+/// Describes the chat, which Slack calls a team.
 pub(super) async fn team(client: &Client, call: &Call) -> Outcome {
     let name = inspect(&call.gateway, |replica| replica.chat_name())
         .await?
@@ -90,7 +93,11 @@ impl User {
         let real_name = if user.name.is_empty() { user.nick.clone() } else { user.name };
         let (first_name, last_name) = real_name.split_once(' ').unwrap_or((&real_name, ""));
         let status = user.status.unwrap_or_default();
-        let emoji = Some(&status.emoji).filter(|emoji| !emoji.is_empty());
+        let status_emoji = if status.emoji.is_empty() {
+            String::new()
+        } else {
+            format!(":{}:", reaction_name(&status.emoji))
+        };
         let zone = TimeZone::get(&user.time_zone).unwrap_or(TimeZone::UTC);
 
         let profile = Profile {
@@ -101,9 +108,7 @@ impl User {
             display_name_normalized: user.nick.clone(),
             first_name: first_name.into(),
             last_name: last_name.into(),
-            status_emoji: emoji
-                .map(|emoji| format!(":{}:", chatty_archive::slack::reaction_name(emoji)))
-                .unwrap_or_default(),
+            status_emoji,
             status_text: status.text,
             status_expiration: status.expires_ms.unwrap_or(0) / 1000,
             team: team_id(call),
@@ -133,6 +138,7 @@ impl User {
     }
 }
 
+/// An account's profile. That of a webhook has only its name.
 pub(super) async fn find(call: &mut Call, account: AccountId) -> Result<UserProfile, SlackError> {
     let missing = || SlackError::new("user_not_found", "there is no such user");
     if account.is_webhook() {
@@ -148,13 +154,16 @@ pub(super) async fn find(call: &mut Call, account: AccountId) -> Result<UserProf
     list.profiles.pop().ok_or_else(missing)
 }
 
-/// The user in an argument, or else the app itself.
-async fn given(
+/// The user whose ID is in the argument `name`, or the app itself if there is no such argument.
+async fn user_or_app(
     call: &mut Call,
     arguments: &Arguments,
     name: &str,
 ) -> Result<UserProfile, SlackError> {
-    let account = arguments.text(name).map_or(Ok(call.account()), |id| ids::account(&id))?;
+    let account = match arguments.text(name) {
+        Some(id) => ids::account(&id)?,
+        None => call.account(),
+    };
     find(call, account).await
 }
 
@@ -164,22 +173,23 @@ pub(super) async fn info(call: &mut Call, arguments: &Arguments) -> Outcome {
 }
 
 pub(super) async fn profile(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let user = given(call, arguments, "user").await?;
+    let user = user_or_app(call, arguments, "user").await?;
     Ok(json!({ "profile": User::new(call, user).profile }))
 }
 
 pub(super) async fn presence(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let user = given(call, arguments, "user").await?;
+    let user = user_or_app(call, arguments, "user").await?;
     Ok(json!({ "presence": if user.is_online { "active" } else { "away" } }))
 }
 
 pub(super) async fn bot(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let user = given(call, arguments, "bot")
+    let user = user_or_app(call, arguments, "bot")
         .await
         .map_err(|error| error.renamed("user_not_found", "bot_not_found"))?;
     let User { id, name, deleted, updated, profile, .. } = User::new(call, user);
     let bot_id =
         profile.bot_id.ok_or_else(|| SlackError::new("bot_not_found", "that is a person"))?;
+
     let icons = json!({ "image_36": "", "image_48": "", "image_72": "" });
     let app_id = profile.api_app_id.unwrap_or_default();
     Ok(
@@ -215,7 +225,8 @@ fn member_ids(group: &UserGroup) -> Value {
 }
 
 pub(super) async fn groups(call: &mut Call, arguments: &Arguments) -> Outcome {
-    let groups = all_groups(call).await?.into_iter().map(|group| {
+    let mut objects = Vec::new();
+    for group in all_groups(call).await? {
         let mut object = json!({
             "id": ids::group_id(&group.name), "team_id": team_id(call), "is_usergroup": true, "is_subteam": true, "name": group.name,
             "handle": group.name, "description": "", "is_external": false, "date_create": 0, "date_update": 0, "date_delete": 0,
@@ -224,9 +235,9 @@ pub(super) async fn groups(call: &mut Call, arguments: &Arguments) -> Outcome {
         if arguments.flag("include_users") {
             object["users"] = member_ids(&group);
         }
-        object
-    });
-    Ok(json!({ "usergroups": Value::from_iter(groups) }))
+        objects.push(object);
+    }
+    Ok(json!({ "usergroups": objects }))
 }
 
 pub(super) async fn group_members(call: &mut Call, arguments: &Arguments) -> Outcome {

@@ -1,4 +1,9 @@
-//! Modals and App Homes: the methods that show them, and their JSON for an app.
+//! Views, which are modals and App Homes: the methods that show them, and the JSON in which an app gets them back.
+//!
+//! No server stores a view. It is sent to the user's tab together with its *source*, which is the app's JSON in encrypted
+//! form. Modals can be on top of each other, and a *stack* is a list of their IDs, from the bottom.
+
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use chatty_archive::slack::{Surface, assign_ids, draw, pack, plain_label};
 use chatty_core::chat::features::apps::{
@@ -15,7 +20,7 @@ use super::{Arguments, Outcome, SlackError, actions, content, ids, users};
 
 /// The most bytes of a view's JSON.
 const JSON_BYTES_MAX: usize = 32 << 10;
-/// Slack's limits in characters.
+/// Slack's limits for a view's texts, each as a JSON pointer and a number of characters.
 const LIMITS: [(&str, usize); 5] = [
     ("/title/text", 24),
     ("/submit/text", 24),
@@ -24,12 +29,38 @@ const LIMITS: [(&str, usize); 5] = [
     ("/callback_id", 255),
 ];
 
+/// An error in Slack's format for the part of a view at this JSON pointer.
 fn invalid(reason: &str, path: &str) -> SlackError {
     SlackError::invalid(format!("[ERROR] {reason} [json-pointer:/view{path}]"))
 }
 
 fn too_large() -> SlackError {
     SlackError::new("view_too_large", format!("a view can have {JSON_BYTES_MAX} bytes"))
+}
+
+/// Checks the fields of a view other than the contents of its blocks.
+fn check_fields(source: &Value, is_modal: bool) -> Result<(), SlackError> {
+    let kind = if is_modal { "modal" } else { "home" };
+    if source["type"] != kind {
+        return Err(invalid(&format!("must be {kind}"), "/type"));
+    }
+    if !source["blocks"].is_array() {
+        return Err(invalid("missing required field: blocks", ""));
+    }
+    if is_modal && plain_label(&source["title"]).is_empty() {
+        return Err(invalid("missing required field: title", ""));
+    }
+    if source["external_id"].as_str().is_some_and(|id| !id.is_empty()) {
+        return Err(invalid("chatty has no external IDs; use the view's `id`", "/external_id"));
+    }
+
+    for (path, max) in LIMITS {
+        let text = source.pointer(path).and_then(Value::as_str).unwrap_or_default();
+        if text.chars().count() > max {
+            return Err(invalid(&format!("must be less than {} characters", max + 1), path));
+        }
+    }
+    Ok(())
 }
 
 /// A view that an app has sent, and that can be shown.
@@ -40,6 +71,7 @@ pub(super) struct View {
 }
 
 impl View {
+    /// Validates a view's JSON, and lays out its blocks.
     pub(super) async fn check(
         call: &mut Call,
         mut source: Value,
@@ -49,40 +81,20 @@ impl View {
         if json.len() > JSON_BYTES_MAX {
             return Err(too_large());
         }
-
-        let (kind, surface) =
-            if is_modal { ("modal", Surface::Modal) } else { ("home", Surface::Home) };
-        if source["type"] != kind {
-            return Err(invalid(&format!("must be {kind}"), "/type"));
-        } else if !source["blocks"].is_array() {
-            return Err(invalid("missing required field: blocks", ""));
-        } else if is_modal && plain_label(&source["title"]).is_empty() {
-            return Err(invalid("missing required field: title", ""));
-        } else if source["external_id"].as_str().is_some_and(|id| !id.is_empty()) {
-            return Err(invalid("chatty has no external IDs; use the view's `id`", "/external_id"));
-        }
-
-        for (path, max) in LIMITS {
-            if source
-                .pointer(path)
-                .and_then(Value::as_str)
-                .is_some_and(|text| text.chars().count() > max)
-            {
-                return Err(invalid(&format!("must be less than {} characters", max + 1), path));
-            }
-        }
+        check_fields(&source, is_modal)?;
 
         assign_ids(&mut source);
-        let parts =
-            draw(&source, surface, &content::directory(call, &json).await?).map_err(|error| {
-                SlackError::invalid(
-                    error.to_string().replace("[json-pointer:", "[json-pointer:/view"),
-                )
-            })?;
+        let surface = if is_modal { Surface::Modal } else { Surface::Home };
+        let directory = content::directory(call, &json).await?;
+        let parts = draw(&source, surface, &directory).map_err(|error| {
+            // The error's pointer starts at the view, but the app expects one that starts at the call's arguments.
+            SlackError::invalid(error.to_string().replace("[json-pointer:", "[json-pointer:/view"))
+        })?;
 
         let packed = pack(&source);
         let sealed = inspect(&call.gateway, move |replica| replica.seal_app_view(&packed)).await?;
         let layout = Layout { parts, source: sealed.into() };
+
         let has_input = layout.blocks().any(|block| matches!(block, Block::Input { .. }));
         if is_modal && has_input && plain_label(&source["submit"]).is_empty() {
             return Err(invalid("must define `submit` to use an `input` block", ""));
@@ -90,7 +102,7 @@ impl View {
         Ok(Self { source, layout, is_modal })
     }
 
-    /// Sends it to the ticket's user, and returns it as the app sees it. `stack` ends with its own ID, if it is a modal.
+    /// Sends the view to the ticket's user, and returns it as the app sees it. For a modal, `stack` ends with its own ID.
     pub(super) async fn show(
         self,
         call: &mut Call,
@@ -110,8 +122,11 @@ impl View {
         let mut replaces = None;
         match step {
             Step::Open(trigger) => modal.trigger = Some(trigger),
-            Step::Push(trigger) => (modal.trigger, modal.is_pushed) = (Some(trigger), true),
-            Step::Update(hash) => replaces = hash,
+            Step::Push(trigger) => {
+                modal.trigger = Some(trigger);
+                modal.is_pushed = true;
+            }
+            Step::Update(version) => replaces = version,
         }
 
         let version = next_version(call.now_ms());
@@ -131,22 +146,22 @@ impl View {
 /// How a view gets onto the screen.
 #[derive(Clone, Copy)]
 pub(super) enum Step {
-    /// With the number of the trigger.
+    /// It is the first modal, and answers the trigger with this number.
     Open(u64),
+    /// It goes on top of the open modals, and answers the trigger with this number.
     Push(u64),
-    /// With the only version that it may replace.
+    /// It replaces a view: only this version, or without one any version. Apps know a version as the view's `hash`.
     Update(Option<u64>),
 }
 
-/// Microseconds of the cluster's time, which increase at this server even within one millisecond.
+/// A version for a new view: the cluster's time in microseconds. At this server, it increases even within a millisecond.
 fn next_version(now_ms: u64) -> u64 {
-    use std::sync::atomic::{AtomicU64, Ordering};
     static LAST: AtomicU64 = AtomicU64::new(0);
     LAST.fetch_max(now_ms * 1000, Ordering::Relaxed);
     LAST.fetch_add(1, Ordering::Relaxed)
 }
 
-/// Completes a view's source with what Slack adds. `stack` ends with its own ID, and is empty for an App Home.
+/// Completes a view's source with what Slack adds. `stack` ends with a modal's own ID, and is empty for an App Home.
 pub(super) async fn object(
     call: &Call,
     ticket: &Ticket,
@@ -155,12 +170,12 @@ pub(super) async fn object(
     version: u64,
     state: Value,
 ) -> Outcome {
-    let mut ids = Vec::new();
+    let mut view_ids = Vec::new();
     for id in stack {
-        ids.push(ticket.seal_for(call, Target::Modal(*id)).await?);
+        view_ids.push(ticket.seal_for(call, Target::Modal(*id)).await?);
     }
-    if ids.is_empty() {
-        ids.push(ticket.seal_for(call, Target::Home).await?);
+    if view_ids.is_empty() {
+        view_ids.push(ticket.seal_for(call, Target::Home).await?);
     }
 
     let defaults = json!({
@@ -174,9 +189,9 @@ pub(super) async fn object(
     }
 
     let app = call.account().bits();
-    view["id"] = json!(ids.last());
-    view["root_view_id"] = json!(ids.first());
-    view["previous_view_id"] = json!(ids.iter().nth_back(1));
+    view["id"] = json!(view_ids.last());
+    view["root_view_id"] = json!(view_ids.first());
+    view["previous_view_id"] = json!(view_ids.iter().nth_back(1));
     view["hash"] = version.to_string().into();
     view["state"] = state;
     view["team_id"] = ids::team_id(call).into();
@@ -186,6 +201,7 @@ pub(super) async fn object(
     Ok(view)
 }
 
+/// Opens a modal, or with `is_pushed` puts one on top of those that are open.
 pub(super) async fn open(call: &mut Call, arguments: &Arguments, is_pushed: bool) -> Outcome {
     let view = View::check(call, arguments.object("view")?, true).await?;
     let ticket = Ticket::open(call, &arguments.required("trigger_id")?).await?;
@@ -216,8 +232,10 @@ pub(super) async fn open(call: &mut Call, arguments: &Arguments, is_pushed: bool
 }
 
 fn update_step(arguments: &Arguments) -> Result<Step, SlackError> {
-    let hash = arguments.text("hash").map(|hash| hash.parse()).transpose();
-    Ok(Step::Update(hash.map_err(|_| SlackError::new("hash_conflict", "use the view's `hash`"))?))
+    let Some(hash) = arguments.text("hash") else { return Ok(Step::Update(None)) };
+    let version =
+        hash.parse().map_err(|_| SlackError::new("hash_conflict", "use the view's `hash`"))?;
+    Ok(Step::Update(Some(version)))
 }
 
 pub(super) async fn update(call: &mut Call, arguments: &Arguments) -> Outcome {
@@ -234,10 +252,13 @@ pub(super) async fn update(call: &mut Call, arguments: &Arguments) -> Outcome {
         Target::Home => Vec::new(),
         Target::Trigger { .. } => return Err(not_found()),
     };
-    let view = View::check(call, arguments.object("view")?, !stack.is_empty()).await?;
+
+    let is_modal = !stack.is_empty();
+    let view = View::check(call, arguments.object("view")?, is_modal).await?;
     view.show(call, &ticket, &stack, update_step(arguments)?).await
 }
 
+/// Shows a user's App Home.
 pub(super) async fn publish(call: &mut Call, arguments: &Arguments) -> Outcome {
     let view = View::check(call, arguments.object("view")?, false).await?;
     let user = users::find(call, ids::account(&arguments.required("user_id")?)?).await?.account;
