@@ -1,6 +1,9 @@
-//! Account and administration screens outside the conversations: the account and its devices,
-//! invitations, and the cluster's users and rooms. The results are stored here for the front end to
-//! show.
+//! The state behind the account and administration screens: the account and its devices, invitations, and the
+//! cluster's users and rooms.
+//!
+//! A front end sends an [`AccountAction`], which becomes a request to the server. The responses are stored in an
+//! [`AccountState`] for the front end to show. A request that changes something also names what to reload once it has
+//! succeeded.
 
 pub mod deletion;
 pub mod user_commands;
@@ -86,7 +89,7 @@ pub(crate) enum LoadResult {
 /// The user's role in the chat, and the lists that it lets them load.
 #[derive(Clone, Debug, Default)]
 struct Administration {
-    /// Whether a server has said if the user is the owner. The oldest ones don't.
+    /// Whether a server has reported if the user is the owner. The oldest ones don't.
     is_role_known: bool,
     is_administrator: bool,
     accounts: AccountLoader,
@@ -111,11 +114,11 @@ pub(crate) struct Account {
     away: Option<String>,
     /// Whether this server has listed the user as away since they set it.
     is_seen_away: bool,
-    /// What the server has said so far about the directory that is loading.
+    /// What the server has sent so far about the directory that is loading.
     directory_marks: DirectoryMarks,
     administration: Administration,
     mailing: email::Mailing,
-    /// The last warning that was shown. Every server sends it again.
+    /// The last warning about wrong second-factor codes that was shown. Every server sends it again.
     warned: Option<WrongCodes>,
 }
 
@@ -132,6 +135,7 @@ impl Account {
         self.device = Some(name);
     }
 
+    /// The name under which a login from here appears in the account's device list.
     fn device(&self) -> String {
         self.device.as_deref().unwrap_or("a chat window").to_owned()
     }
@@ -153,7 +157,7 @@ impl Account {
         self.resend_away(active, session);
     }
 
-    /// Handles a notice from the client. During a login from a form, it is the reason for its failure.
+    /// Handles a notice from the client. During a login from a form, the notice says why the login failed.
     pub(crate) fn on_notice(
         &mut self,
         text: String,
@@ -173,7 +177,8 @@ impl Account {
         conversations: &mut Conversations,
         session: &Session,
     ) {
-        if self.warned.replace(warning) != Some(warning) {
+        if self.warned != Some(warning) {
+            self.warned = Some(warning);
             conversations.show_in_active(EntryKind::Error, translate(&warning.to_text()), session);
         }
     }
@@ -182,7 +187,8 @@ impl Account {
         self.renewals += 1;
     }
 
-    /// Handles the response to a census, which tells the owner apart on servers that don't report the role.
+    /// Records whether a census (a list of all users) was allowed. On servers that don't report the user's role, this is
+    /// how the owner is recognized.
     pub(crate) fn set_owner(&mut self, is_owner: bool) {
         if !self.administration.is_role_known {
             self.state.chat.is_owner = is_owner;
@@ -190,6 +196,7 @@ impl Account {
         }
     }
 
+    /// Recomputes whether the user can administer the chat, and if not, forgets what only administrators may see.
     fn on_role_changed(&mut self) {
         let state = &mut self.state;
         state.is_owner = state.chat.is_owner;
@@ -245,18 +252,12 @@ impl Account {
             }
             AccountAction::LogIn(name, password) => {
                 let login = Login { name, password, device: self.device() };
-                self.state.status =
-                    match composer.log_in(login.name.clone(), &login, conversations, session) {
-                        Ok(()) => RequestStatus::LoggingIn,
-                        Err(failure) => RequestStatus::Failed(translate(&failure)),
-                    };
+                let started = composer.log_in(login.name.clone(), &login, conversations, session);
+                self.state.status = status_of_login(started);
             }
             AccountAction::ResetPassword(secret, password) => {
                 let reset = ResetPassword { secret, password, device: self.device() };
-                self.state.status = match session.log_in(&reset) {
-                    Ok(()) => RequestStatus::LoggingIn,
-                    Err(failure) => RequestStatus::Failed(translate(&failure)),
-                };
+                self.state.status = status_of_login(session.log_in(&reset));
             }
             AccountAction::CreateResetLink(account) => {
                 self.state.reset_links.clear();
@@ -270,11 +271,8 @@ impl Account {
             }
             AccountAction::Invite(room, people) => {
                 self.state.links.clear();
-                self.send_request(
-                    &new_invitation(room, people, session),
-                    Refresh::Invitations,
-                    session,
-                );
+                let request = new_invitation(room, people, session);
+                self.send_request(&request, Refresh::Invitations, session);
             }
             AccountAction::InviteExternal(room, people) => {
                 self.state.links.clear();
@@ -285,10 +283,12 @@ impl Account {
                 let request = SetExternal::new(account, terms.map(Into::into));
                 self.send_request(&request, Refresh::People, session);
             }
-            AccountAction::RevokeInvitation(which) => match RevokeInvitations::parse(&which) {
-                Ok(which) => self.send_request(&which, Refresh::Invitations, session),
-                Err(cause) => self.state.status = RequestStatus::Failed(translate(&cause)),
-            },
+            AccountAction::RevokeInvitation(id_or_link) => {
+                match RevokeInvitations::parse(&id_or_link) {
+                    Ok(request) => self.send_request(&request, Refresh::Invitations, session),
+                    Err(cause) => self.state.status = RequestStatus::Failed(translate(&cause)),
+                }
+            }
             AccountAction::RevokeAllInvitations => {
                 self.send_request(&RevokeInvitations::All, Refresh::Invitations, session);
             }
@@ -308,26 +308,15 @@ impl Account {
                 self.send_request(&FreeName { account }, Refresh::People, session)
             }
             AccountAction::DeleteAccount { account, messages } => {
-                let then = if account.is_some() { Refresh::People } else { Refresh::Nothing };
-                match account.or(session.client().account()) {
-                    Some(account) => {
-                        self.send_request(&DeleteAccount::new(account, messages), then, session);
-                    }
-                    None => {
-                        self.state.status = RequestStatus::Failed(deletion::not_connected());
-                    }
-                }
+                self.send_account_deletion(account, messages, session);
             }
             AccountAction::SetClusterRole(account, role) => {
                 let appoint = Appoint { room: RoomId::cluster(), account, rank: role.into() };
                 self.send_request(&appoint, Refresh::People, session);
             }
             AccountAction::AppointModerator(room, account) => {
-                self.send_request(
-                    &Appoint { room, account, rank: Rank::Op },
-                    Refresh::Rooms,
-                    session,
-                );
+                let appoint = Appoint { room, account, rank: Rank::Op };
+                self.send_request(&appoint, Refresh::Rooms, session);
             }
             AccountAction::CreateRoom { name, is_private } => {
                 self.create_room(&name, is_private, composer, conversations, session)
@@ -341,11 +330,8 @@ impl Account {
             }
             AccountAction::ChangeSetting { key, value, is_confirmed } => {
                 self.state.setting_warning = None;
-                self.send_request(
-                    &SetClusterSetting::new(key, value, is_confirmed),
-                    Refresh::Settings,
-                    session,
-                );
+                let request = SetClusterSetting::new(key, value, is_confirmed);
+                self.send_request(&request, Refresh::Settings, session);
             }
             AccountAction::LoadAccounts { query, filter } => {
                 let request = ListAccounts::new(query, filter.into(), None);
@@ -394,25 +380,17 @@ impl Account {
             AccountAction::RevokeCredential(room, id) => self.revoke_credential(room, id, session),
             AccountAction::LoadRestrictions(room) => {
                 self.state.restrictions = None;
-                restrictions::load(
-                    room,
-                    RequestPurpose::AccountRequest(Refresh::Nothing),
-                    conversations,
-                    session,
-                );
+                let purpose = RequestPurpose::AccountRequest(Refresh::Nothing);
+                restrictions::load(room, purpose, conversations, session);
             }
-            AccountAction::Restrict(room, setting) => self.restrict(
-                room,
-                restrictions::parse(&setting).ok().flatten(),
-                conversations,
-                session,
-            ),
-            AccountAction::SetRestriction { room, kind, value, on } => self.restrict(
-                room,
-                restrictions::mode(kind, &value, on).ok(),
-                conversations,
-                session,
-            ),
+            AccountAction::Restrict(room, setting) => {
+                let mode = restrictions::parse(&setting).ok().flatten();
+                self.restrict(room, mode, conversations, session);
+            }
+            AccountAction::SetRestriction { room, kind, value, on } => {
+                let mode = restrictions::mode(kind, &value, on).ok();
+                self.restrict(room, mode, conversations, session);
+            }
             AccountAction::ClaimIdentity => match self.claim.request() {
                 Some(request) => self.send_request(&request, Refresh::Nothing, session),
                 None => self.state.status = RequestStatus::Failed(claim::no_offer()),
@@ -420,16 +398,28 @@ impl Account {
             AccountAction::DismissIdentityOffer => self.claim = claim::IdentityClaim::default(),
             AccountAction::LoadIdentities => refresh(Refresh::Identities, conversations, session),
             AccountAction::AssignIdentity(identity, account) => {
-                self.send_request(
-                    &AssignIdentity::new(identity, account),
-                    Refresh::Identities,
-                    session,
-                );
+                let request = AssignIdentity::new(identity, account);
+                self.send_request(&request, Refresh::Identities, session);
             }
         }
     }
 
-    /// Changes a restriction. `None` stands for an invalid one.
+    /// Deletes an account, or without one the user's own.
+    fn send_account_deletion(
+        &mut self,
+        account: Option<AccountId>,
+        with_messages: bool,
+        session: &mut Session,
+    ) {
+        let then = if account.is_some() { Refresh::People } else { Refresh::Nothing };
+        let Some(account) = account.or(session.client().account()) else {
+            self.state.status = RequestStatus::Failed(deletion::not_connected());
+            return;
+        };
+        self.send_request(&DeleteAccount::new(account, with_messages), then, session);
+    }
+
+    /// Changes a restriction of a room. `mode` is `None` if the user's input was invalid.
     fn restrict(
         &mut self,
         room: RoomId,
@@ -451,11 +441,13 @@ impl Account {
         }
     }
 
+    /// Sends a request whose progress the front end shows. `then` is what to reload once it has succeeded.
     fn send_request(&mut self, feature: &impl Feature, then: Refresh, session: &mut Session) {
         self.state.status = RequestStatus::Pending;
         session.request_feature(NO_CONVERSATION, RequestPurpose::AccountRequest(then), feature);
     }
 
+    /// Handles the success of a request, and reloads what it has changed.
     pub(crate) fn on_done(
         &mut self,
         then: Refresh,
@@ -467,7 +459,9 @@ impl Account {
         }
 
         self.state.status = RequestStatus::Done;
-        self.renewals += u64::from(then == Refresh::Account);
+        if then == Refresh::Account {
+            self.renewals += 1;
+        }
         if let Refresh::RoomsWithout(deleted) = then {
             self.state.rooms.retain(|room| room.id != deleted);
         }
@@ -479,11 +473,12 @@ impl Account {
         }
     }
 
-    /// Stores account and administration updates. Lists arrive in chunks, and restart with the
-    /// first.
+    /// Stores an update about the account or the administration. Any other update is ignored.
     pub(crate) fn on_update(&mut self, update: &RawUpdate, session: &mut Session) {
         self.login_step.on_update(update);
         let state = &mut self.state;
+
+        // Each of these returns whether it has handled the update.
         if invitations::store(state, update)
             || security::store(&mut state.security, update)
             || email::store(state, update)
@@ -525,28 +520,44 @@ impl Account {
         } else if let Some(status) = quiet::ReadOnlyStatus::read(update) {
             let quiet::ReadOnlyStatus { room, account, is_read_only } = status;
             state.read_only = Some(ReadOnlyStatus { room, account, is_read_only });
-        } else if let Some(CensusPage { people, rooms }) = GetCensus::response_in(update) {
-            let mut people: Vec<UserSummary> = people.into_iter().map(Into::into).collect();
-            for reason in people.iter_mut().filter_map(|user| user.suspended.as_mut()) {
-                *reason = translate_reason(session.client(), reason, None);
-            }
-
-            let rooms: Vec<RoomSummary> = rooms.into_iter().map(Into::into).collect();
-            let account = |people: Option<&UserSummary>| people.map(|user| user.account);
-            if !people.is_empty() && account(people.first()) <= account(state.users.last()) {
-                state.users.clear();
-            }
-
-            state.users.extend(people);
-            let id = |rooms: Option<&RoomSummary>| rooms.map(|room| room.id);
-            if !rooms.is_empty() && id(rooms.first()) <= id(state.rooms.last()) {
-                state.rooms.clear();
-            }
-            state.rooms.extend(rooms);
+        } else if let Some(page) = GetCensus::response_in(update) {
+            store_census(state, page, session);
         }
     }
 }
 
+/// The status after an attempt to send a login.
+fn status_of_login(started: Result<(), Failure>) -> RequestStatus {
+    match started {
+        Ok(()) => RequestStatus::LoggingIn,
+        Err(failure) => RequestStatus::Failed(translate(&failure)),
+    }
+}
+
+/// Stores a chunk of the list of all users or of all rooms.
+fn store_census(state: &mut AccountState, page: CensusPage, session: &Session) {
+    let mut users: Vec<UserSummary> = page.people.into_iter().map(Into::into).collect();
+    for reason in users.iter_mut().filter_map(|user| user.suspended.as_mut()) {
+        *reason = translate_reason(session.client(), reason, None);
+    }
+    add_chunk(&mut state.users, users, |user| user.account);
+
+    let rooms: Vec<RoomSummary> = page.rooms.into_iter().map(Into::into).collect();
+    add_chunk(&mut state.rooms, rooms, |room| room.id);
+}
+
+/// Appends a chunk to a list that arrives sorted by ID. A chunk that doesn't follow the list's end is the start of a
+/// reload, so it replaces the list.
+fn add_chunk<T, Id: PartialOrd>(list: &mut Vec<T>, chunk: Vec<T>, id_of: impl Fn(&T) -> Id) {
+    if let (Some(first), Some(last)) = (chunk.first(), list.last())
+        && id_of(first) <= id_of(last)
+    {
+        list.clear();
+    }
+    list.extend(chunk);
+}
+
+/// Loads or reloads a part of the account's state.
 fn refresh(what: Refresh, conversations: &Conversations, session: &mut Session) {
     match what {
         Refresh::Nothing => {}
@@ -564,7 +575,9 @@ fn refresh(what: Refresh, conversations: &Conversations, session: &mut Session) 
         Refresh::Account => {
             session.load(&ListDevices {});
             session.load(&GetLoginStatus {});
-            // No user follows the last account, so the answer is empty or a refusal.
+
+            // This finds out whether the user is the owner. No user follows the highest ID, so the response is either
+            // empty or a refusal.
             let nobody = GetCensus::People(AccountId::new(u128::MAX));
             session.request_feature(NO_CONVERSATION, RequestPurpose::Owner, &nobody);
         }

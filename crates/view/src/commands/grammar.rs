@@ -1,5 +1,7 @@
-//! The input grammar shared by all front ends. It accepts the commands of irssi, WeeChat, Slack,
-//! Discord and Teams, and never takes a possible message for a command.
+//! Parses what the user types, for all front ends. It accepts the commands of irssi, WeeChat, Slack, Discord and Teams.
+//!
+//! Input that looks like a message, such as a path or several pasted lines, is sent as one even if it starts with a slash.
+//! But a command that may contain a password or a direct message must not be sent to a room by mistake.
 
 mod table;
 
@@ -131,9 +133,12 @@ pub fn password_at(line: &str) -> Option<usize> {
         return None; // `//login is a command` is a text.
     }
 
-    let near = || nearest(typed, all_words().map(|(word, _)| word)).and_then(canonical_command);
-    let named = rest.trim_start().split_once(char::is_whitespace);
-    let password = match (canonical_command(typed).or_else(near), named) {
+    let command = canonical_command(typed).or_else(|| {
+        let meant = nearest(typed, all_words().map(|(word, _)| word))?;
+        canonical_command(meant)
+    });
+    let name_and_rest = rest.trim_start().split_once(char::is_whitespace);
+    let password = match (command, name_and_rest) {
         _ if is_irc_login(typed) => rest,
         (Some("password" | "verify"), _) => rest,
         (Some("register" | "login"), Some((_, password))) => password,
@@ -166,6 +171,7 @@ const IRC_LOGINS: &[&str] = &[
     "setpass",
 ];
 
+/// Whether a command is one of [`IRC_LOGINS`], or a misspelling of `identify` or `nickserv`.
 fn is_irc_login(typed: &str) -> bool {
     IRC_LOGINS.iter().any(|name| typed.eq_ignore_ascii_case(name))
         || nearest(typed, ["identify", NICKSERV].into_iter()).is_some()
@@ -185,7 +191,8 @@ pub fn parse(line: &str) -> ParsedInput {
     | ParsedInput::Login(_, Some(password))
     | ParsedInput::Account(AccountCommand::Password(Some(password))) = &mut input
     {
-        let spaces = line[line.trim_end().len()..].split(['\r', '\n']).next().unwrap_or_default();
+        let trailing = &line[line.trim_end().len()..];
+        let spaces = trailing.split(['\r', '\n']).next().unwrap_or_default();
         *password = Secret::new(format!("{}{spaces}", password.reveal()));
     }
     input
@@ -205,13 +212,13 @@ fn parse_trimmed(line: &str) -> ParsedInput {
     input.unwrap_or_else(|| ParsedInput::Text(line.trim_start_matches(['\r', '\n']).to_owned()))
 }
 
-/// `#name` and nothing else, if it could be the name of a room.
+/// Parses a line that is only `#name`, if that could be the name of a room.
 fn hashtag(bare: &str) -> Option<ParsedInput> {
     let name = bare.strip_prefix('#').filter(|name| !name.is_empty())?;
     (!name.contains(is_invisible)).then(|| ParsedInput::Hashtag(name.to_owned()))
 }
 
-/// Parses a line that starts with a slash. `None` means that it is a message, including the slash.
+/// Parses what follows a line's first slash. `None` means that the line is a message, including the slash.
 fn after_slash(after: &str) -> Option<ParsedInput> {
     if after.is_empty() {
         return Some(ParsedInput::Help(None));
@@ -223,33 +230,35 @@ fn after_slash(after: &str) -> Option<ParsedInput> {
         return is_escaped.then(|| ParsedInput::Text(after.to_owned()));
     }
 
-    if let Some((first, _)) = after.split_once('\n') {
-        // Multi-line input is a message. But a direct message or a password must not be sent to a
-        // room.
-        let is_message = matches!(
-            command(first),
-            Some(
-                ParsedInput::Marked(..)
-                    | ParsedInput::Person(..)
-                    | ParsedInput::Status
-                    | ParsedInput::Message(
-                        MessageCommand::Edit(_)
-                            | MessageCommand::Reply { .. }
-                            | MessageCommand::Upload(_)
-                    )
-                    | ParsedInput::Attention(AttentionCommand::Urgent(_))
-                    | ParsedInput::Register(..)
-                    | ParsedInput::Login(..)
-                    | ParsedInput::Account(AccountCommand::Password(_) | AccountCommand::Verify(_))
-            )
-        );
-        let whole = command(after);
-        return whole.filter(|whole| is_message || matches!(whole, ParsedInput::In(..)));
-    }
-    command(after)
+    let input = parse_command(after)?;
+    let Some((first_line, _)) = after.split_once('\n') else { return Some(input) };
+
+    // Several lines are a message, unless their command can take several lines.
+    let is_command = matches!(input, ParsedInput::In(..))
+        || parse_command(first_line).as_ref().is_some_and(takes_several_lines);
+    is_command.then_some(input)
 }
 
-fn command(after: &str) -> Option<ParsedInput> {
+/// Whether a command stays one if more lines follow it. Either it takes a text, or it has a direct message or a password
+/// that must not be sent to a room.
+fn takes_several_lines(input: &ParsedInput) -> bool {
+    matches!(
+        input,
+        ParsedInput::Marked(..)
+            | ParsedInput::Person(..)
+            | ParsedInput::Status
+            | ParsedInput::Message(
+                MessageCommand::Edit(_) | MessageCommand::Reply { .. } | MessageCommand::Upload(_)
+            )
+            | ParsedInput::Attention(AttentionCommand::Urgent(_))
+            | ParsedInput::Register(..)
+            | ParsedInput::Login(..)
+            | ParsedInput::Account(AccountCommand::Password(_) | AccountCommand::Verify(_))
+    )
+}
+
+/// Parses a command without its slash. `None` means that it is a message instead, such as a path.
+fn parse_command(after: &str) -> Option<ParsedInput> {
     let (typed, rest) = split(after);
     if after.starts_with(char::is_whitespace) || typed.contains('/') {
         return None;
@@ -267,19 +276,23 @@ fn command(after: &str) -> Option<ParsedInput> {
     if FOLDERS.contains(&folder) || !typed.starts_with(char::is_alphabetic) {
         return None;
     }
+    Some(ParsedInput::Invalid(unknown_command_with_hint(typed)))
+}
 
+/// The error for an unknown command, with a hint on how to send the line as a message.
+fn unknown_command_with_hint(typed: &str) -> String {
     let reason = unknown_command(typed);
     if is_irc_login(typed) {
         // Don't suggest a way to send a password.
-        return Some(ParsedInput::Invalid(reason));
+        return reason;
     }
 
-    Some(ParsedInput::Invalid(tr!(
+    tr!(
         "view-escape-hint",
         "{reason} To send it as a message, start with two slashes: //{typed}",
         reason,
         typed = truncated(typed)
-    )))
+    )
 }
 
 /// Common directory names, so that `/etc` is not taken for a mistyped command.
@@ -288,16 +301,15 @@ const FOLDERS: [&str; 19] = [
     "sbin", "srv", "sys", "tmp", "usr", "var", "Users",
 ];
 
-/// Parses a known command's arguments, or returns an error message.
+/// Parses a known command's arguments, or returns an error message. `command` is the canonical word, not an alias.
 fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
     let (first, more) = split(rest);
-    let some = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+    let (second, after_second) = split(more);
+
     Ok(match command {
-        "me" | "notice" => {
-            let manner = if command == "me" { Manner::Done } else { Manner::Notice };
-            ParsedInput::Marked(manner, some(rest).ok_or_else(|| incomplete(command))?)
-        }
-        "say" => ParsedInput::Marked(Manner::Said, some(rest).ok_or_else(|| incomplete(command))?),
+        "me" => ParsedInput::Marked(Manner::Done, required_text(command, rest)?),
+        "notice" => ParsedInput::Marked(Manner::Notice, required_text(command, rest)?),
+        "say" => ParsedInput::Marked(Manner::Said, required_text(command, rest)?),
         "shrug" => {
             ParsedInput::Marked(Manner::Said, format!(r"{rest} ¯\_(ツ)_/¯").trim().to_owned())
         }
@@ -306,11 +318,11 @@ fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
             ParsedInput::Room(room(command, first)?)
         }
         "msg" if first.starts_with('#') => ParsedInput::In(room(command, first)?, more.to_owned()),
-        "msg" => ParsedInput::Person(required_nick(command, first)?, some(more)),
+        "msg" => ParsedInput::Person(required_nick(command, first)?, optional_text(more)),
         "join" if first.starts_with('@') => {
             ParsedInput::Person(required_nick(command, first)?, None)
         }
-        "join" if !more.is_empty() && split(more).1.is_empty() => {
+        "join" if !second.is_empty() && after_second.is_empty() => {
             ParsedInput::RoomWithKey(room(command, first)?, more.to_owned())
         }
         "join" | "nick" | "new" | "rename" if !more.is_empty() && !first.starts_with('#') => {
@@ -346,10 +358,10 @@ fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
         "who" => ParsedInput::Who(optional_target(command, first)?),
         "rooms" => ParsedInput::Rooms,
         "topic" if rest == "-delete" => ParsedInput::Topic(Some(String::new())),
-        "topic" => ParsedInput::Topic(some(rest)),
+        "topic" => ParsedInput::Topic(optional_text(rest)),
         "pins" => ParsedInput::Pins,
-        "pin" => ParsedInput::Pin(some(rest), Switch::On),
-        "unpin" => ParsedInput::Pin(some(rest), Switch::Off),
+        "pin" => ParsedInput::Pin(optional_text(rest), Switch::On),
+        "unpin" => ParsedInput::Pin(optional_text(rest), Switch::Off),
         "kick" => ParsedInput::Kick(required_nick(command, first)?, more.to_owned()),
         "op" => ParsedInput::Role(required_nick(command, first)?, Rank::Op),
         "deop" => ParsedInput::Role(required_nick(command, first)?, Rank::Member),
@@ -360,11 +372,11 @@ fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
         "ignore" if first.is_empty() => ParsedInput::Ignore(None, Switch::On),
         "ignore" => ParsedInput::Ignore(Some(required_nick(command, first)?), Switch::On),
         "unignore" => ParsedInput::Ignore(Some(required_nick(command, first)?), Switch::Off),
-        "highlight" => ParsedInput::Highlight(some(rest), Switch::On),
-        "unhighlight" => ParsedInput::Highlight(some(rest), Switch::Off),
-        "room" if first.starts_with(['+', '-']) && !more.is_empty() => mode(rest)?,
+        "highlight" => ParsedInput::Highlight(optional_text(rest), Switch::On),
+        "unhighlight" => ParsedInput::Highlight(optional_text(rest), Switch::Off),
+        "room" if first.starts_with(['+', '-']) && !more.is_empty() => parse_irc_mode(rest)?,
         "invite" if !more.is_empty() => {
-            ParsedInput::Admit(required_nick(command, first)?, room(command, split(more).0)?)
+            ParsedInput::Admit(required_nick(command, first)?, room(command, second)?)
         }
         "ban" | "unban" | "quiet" | "unquiet" | "invite" | "room" | "close-room" | "transfer"
         | "group" => ParsedInput::Moderation(moderation::parse_command(command, rest)?),
@@ -374,28 +386,31 @@ fn parse_arguments(command: &str, rest: &str) -> Result<ParsedInput, String> {
         }
         // The usual error would repeat the word, which may be a password.
         "register" | "login" if first.starts_with('#') => return Err(incomplete(command)),
-        "register" => {
-            ParsedInput::Register(required_nick(command, first)?, some(more).map(Secret::new))
+        "register" => ParsedInput::Register(
+            required_nick(command, first)?,
+            optional_text(more).map(Secret::new),
+        ),
+        "login" => {
+            ParsedInput::Login(required_nick(command, first)?, optional_text(more).map(Secret::new))
         }
-        "login" => ParsedInput::Login(required_nick(command, first)?, some(more).map(Secret::new)),
-        "own" => ParsedInput::Own(some(rest).ok_or_else(|| incomplete(command))?),
-        "accept" => ParsedInput::Accept(some(rest).ok_or_else(|| incomplete(command))?),
-        "link" if first == "cluster" => ParsedInput::ClusterLink(some(split(more).0)),
-        "link" => ParsedInput::Link(some(first)),
+        "own" => ParsedInput::Own(required_text(command, rest)?),
+        "accept" => ParsedInput::Accept(required_text(command, rest)?),
+        "link" if first == "cluster" => ParsedInput::ClusterLink(optional_text(second)),
+        "link" => ParsedInput::Link(optional_text(first)),
         "invitations" => ParsedInput::Invitations(rest.to_owned()),
-        "chatname" => ParsedInput::ChatName(some(rest)),
+        "chatname" => ParsedInput::ChatName(optional_text(rest)),
         "people" if first == "rooms" => ParsedInput::ClusterRooms,
         "people" => ParsedInput::ClusterUsers,
         "suspend" => ParsedInput::Suspend(required_nick(command, first)?, more.to_owned()),
         "status" => ParsedInput::Status,
-        "help" => ParsedInput::Help(some(first)),
+        "help" => ParsedInput::Help(optional_text(first)),
         "quit" => ParsedInput::Quit,
         _ => return Err(unknown_command(command)),
     })
 }
 
 /// Translates IRC's `/mode +o bob` and similar. All other modes are room settings.
-fn mode(arguments: &str) -> Result<ParsedInput, String> {
+fn parse_irc_mode(arguments: &str) -> Result<ParsedInput, String> {
     let (mode, target) = split(arguments);
     let (nick, _) = split(target);
     let is_mask = nick.contains(['!', '*']);
@@ -408,7 +423,7 @@ fn mode(arguments: &str) -> Result<ParsedInput, String> {
     })
 }
 
-/// A new name, which must be one word.
+/// Checks that a new name is one word.
 pub(crate) fn without_spaces<'a>(command: &str, name: &'a str) -> Result<&'a str, String> {
     match split(name) {
         (word, "") => Ok(word),
@@ -416,6 +431,7 @@ pub(crate) fn without_spaces<'a>(command: &str, name: &'a str) -> Result<&'a str
     }
 }
 
+/// The error for a name with spaces. It suggests the same name with hyphens.
 fn spaces_error(command: &str, name: &str) -> String {
     let name = name.split_whitespace().collect::<Vec<&str>>().join("-");
     tr!(
@@ -424,6 +440,16 @@ fn spaces_error(command: &str, name: &str) -> String {
         command,
         suggestion = truncated(&name)
     )
+}
+
+/// A required text argument.
+fn required_text(command: &str, text: &str) -> Result<String, String> {
+    optional_text(text).ok_or_else(|| incomplete(command))
+}
+
+/// An optional text argument, which is `None` if it is empty.
+fn optional_text(text: &str) -> Option<String> {
+    (!text.is_empty()).then(|| text.to_owned())
 }
 
 /// A required room argument.
@@ -459,6 +485,7 @@ pub(crate) fn required_nick(command: &str, typed: &str) -> Result<String, String
     }
 }
 
+/// The error for a missing argument, which shows the command's usage.
 pub(crate) fn incomplete(command: &str) -> String {
     tr!("view-usage", "Usage: {usage}", usage = usage(command))
 }
@@ -471,9 +498,6 @@ pub fn split(text: &str) -> (&str, &str) {
         None => (text, ""),
     }
 }
-
-#[cfg(test)]
-mod tests;
 
 /// The error for a line that is not a command but may contain a password.
 fn perhaps_a_password() -> String {
@@ -488,3 +512,6 @@ fn perhaps_a_password() -> String {
 pub(crate) fn is_built_in(word: &str) -> bool {
     table::canonical_command(word).is_some() || is_irc_login(word)
 }
+
+#[cfg(test)]
+mod tests;

@@ -1,4 +1,5 @@
-//! Converts events into timeline entries and their text.
+//! Builds timeline entries from events, outgoing messages and local notes, and applies edits to them. It also writes
+//! the sentences for events that are not messages, such as joins and kicks.
 
 use std::sync::Arc;
 
@@ -8,20 +9,18 @@ use chatty_protocol::session::Line;
 use chatty_protocol::types::content::{Content, Kind, kind_of};
 use chatty_protocol::types::file::Attachment;
 use chatty_protocol::types::markup::{Markup, Tables};
-use chatty_protocol::types::message::{Annotations, MessageRef};
+use chatty_protocol::types::message::{Annotations, Edit, MessageRef};
 use chatty_protocol::types::message_style::Manner;
 use chatty_protocol::types::summary::{shorten, summarize};
 
 use super::send_options::SendOptions;
 use crate::conversations::timeline::RawEntry;
-use crate::translation::translate;
-
-use crate::conversations::timeline;
 use crate::model::{
     Author, DeliveryState, EntryId, EntryKind, MembershipChange, author_label, author_tag,
 };
 use crate::session::Session;
 use crate::tr;
+use crate::translation::translate;
 
 /// The maximum length of a preview, in characters.
 const PREVIEW_CHARS_MAX: usize = 200;
@@ -33,18 +32,15 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
     let details = event.details();
     let mentions_me = me.is_some_and(|me| trailing_fields.mentions.contains(&me));
     let body = event.body()?;
-    let target = match &body {
-        Body::Kick(kick) => Some(Box::new((kick.account, kick.account_nick.clone()))),
-        Body::Role(role) => Some(Box::new((role.account, role.account_nick.clone()))),
-        _ => None,
-    };
+    let target = moderation_target(&body);
 
     let (kind, nick, text) = match body {
         Body::Msg(Msg { nick, text }) | Body::Direct(Direct { nick, text, .. }) => {
             // Use the manner that its server recorded. Older servers record only plain messages.
-            let bare = trailing_fields.manner.unmarked(&text);
-            let (manner, bare) =
-                bare.map_or((Manner::Said, &*text), |bare| (trailing_fields.manner, bare));
+            let (manner, bare) = match trailing_fields.manner.unmarked(&text) {
+                Some(bare) => (trailing_fields.manner, bare),
+                None => (Manner::Said, &*text),
+            };
             (kind(manner), nick, display_text(manner, details.caption(bare)))
         }
         body => {
@@ -53,23 +49,27 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
         }
     };
 
+    let markup =
+        if kind == EntryKind::Event { None } else { parse_markup(&text, Some(event.actor)) };
+    let membership = match event.kind {
+        Join::KIND => Some(MembershipChange::Joined),
+        Leave::KIND => Some(MembershipChange::Left),
+        _ => None,
+    };
     let mark = details.extensions.mark();
     let Annotations { edit, reactions, replies, notes, .. } =
         details.annotations.unwrap_or_default();
+
     Some(RawEntry {
         id,
         kind,
-        membership: match event.kind {
-            Join::KIND => Some(MembershipChange::Joined),
-            Leave::KIND => Some(MembershipChange::Left),
-            _ => None,
-        },
+        membership,
         target,
         who: Some((event.actor, nick)),
         mid: line.identity().map(|identity| identity.mid),
         key: Some(line.key()),
         time_ms: event.wall_ms,
-        markup: (kind != EntryKind::Event).then(|| parse(&text, Some(event.actor))).flatten(),
+        markup,
         text,
         message_kind: kind_of(mark, event.text().unwrap_or_default(), details.file.is_some()),
         is_kind_fixed: mark.is_some_and(|mark| mark != Kind::Text),
@@ -95,8 +95,20 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<R
     })
 }
 
-fn parse(text: &str, author: Option<AccountId>) -> Option<Arc<Markup>> {
-    let tables = author.and_then(author_tag).map_or(Tables::Markdown, |_| Tables::Flattened);
+/// The user whom a kick or a change of role is about, with their nickname.
+fn moderation_target(body: &Body) -> Option<Box<(AccountId, String)>> {
+    match body {
+        Body::Kick(kick) => Some(Box::new((kick.account, kick.account_nick.clone()))),
+        Body::Role(role) => Some(Box::new((role.account, role.account_nick.clone()))),
+        _ => None,
+    }
+}
+
+/// Parses a message's text. Returns `None` if it has no markup.
+fn parse_markup(text: &str, author: Option<AccountId>) -> Option<Arc<Markup>> {
+    // Webhooks, apps and imports, whose authors have a tag, turn Slack's tables into text without a row of dashes.
+    let has_tag = author.and_then(author_tag).is_some();
+    let tables = if has_tag { Tables::Flattened } else { Tables::Markdown };
     Markup::parse(text, tables).map(Arc::new)
 }
 
@@ -111,7 +123,7 @@ impl RawEntry {
         self.who.as_ref().map(|(account, nick)| author_label(*account, nick)).unwrap_or_default()
     }
 
-    /// A form of its text, after its file's label if it has one.
+    /// Puts the label of the entry's file, if it has one, in front of `text`.
     pub(crate) fn labelled(&self, text: &str) -> String {
         self.file.as_ref().map_or_else(|| text.to_owned(), |file| file.text_with(text))
     }
@@ -120,7 +132,7 @@ impl RawEntry {
         Content::new(self.message_kind, &self.text)
     }
 
-    /// What its author can change, as they would type it.
+    /// The text that its author can edit, as they would type it. `None` for polls, calls and alerts.
     pub(crate) fn editable_text(&self) -> Option<String> {
         match self.content() {
             Content::Forward { comment, .. } if self.is_kind_fixed && self.key.is_some() => {
@@ -147,20 +159,9 @@ impl RawEntry {
 
     /// Applies the message's current state, and returns whether that changed anything.
     pub(crate) fn annotate(&mut self, annotations: &Annotations) -> bool {
-        let edit = annotations.edit.as_ref().filter(|edit| self.edit < Some(edit.mid));
-        if let Some(edit) = edit {
-            self.set_text(&edit.text);
-            if !self.is_kind_fixed {
-                self.message_kind =
-                    kind_of(edit.extensions.mark(), &edit.text, self.file.is_some());
-            }
-
-            self.mentioned.clone_from(&edit.mentioned);
-            self.buttons.clone_from(&edit.buttons);
-            self.layout = edit.extensions.layout().map(Arc::new);
-            self.alert = edit.extensions.alert().map(Arc::new);
-            self.edit = Some(edit.mid);
-            self.is_edited = edit.edited_ms().is_some();
+        let newer_edit = annotations.edit.as_ref().filter(|edit| self.edit < Some(edit.mid));
+        if let Some(edit) = newer_edit {
+            self.apply_edit(edit);
         }
 
         let is_same = self.reactions == annotations.reactions
@@ -169,7 +170,21 @@ impl RawEntry {
         self.notes.clone_from(&annotations.notes);
         self.reactions.clone_from(&annotations.reactions);
         self.replies = annotations.replies;
-        edit.is_some() || !is_same
+        newer_edit.is_some() || !is_same
+    }
+
+    fn apply_edit(&mut self, edit: &Edit) {
+        self.set_text(&edit.text);
+        if !self.is_kind_fixed {
+            self.message_kind = kind_of(edit.extensions.mark(), &edit.text, self.file.is_some());
+        }
+
+        self.mentioned.clone_from(&edit.mentioned);
+        self.buttons.clone_from(&edit.buttons);
+        self.layout = edit.extensions.layout().map(Arc::new);
+        self.alert = edit.extensions.alert().map(Arc::new);
+        self.edit = Some(edit.mid);
+        self.is_edited = edit.edited_ms().is_some();
     }
 
     /// Takes the text of another copy of the message, if that has a later edit.
@@ -188,12 +203,13 @@ impl RawEntry {
         }
     }
 
+    /// Sets the text as it was typed. A prefix such as `/me` sets the entry's kind, except in a file's caption.
     pub(crate) fn set_text(&mut self, typed: &str) {
         let (manner, bare) =
             if self.file.is_some() { (Manner::Said, typed) } else { Manner::of(typed) };
         self.kind = kind(manner);
         self.text = display_text(manner, bare);
-        self.markup = parse(&self.text, self.who.as_ref().map(|(account, _)| *account));
+        self.markup = parse_markup(&self.text, self.who.as_ref().map(|(account, _)| *account));
     }
 }
 
@@ -206,7 +222,7 @@ const fn kind(manner: Manner) -> EntryKind {
     }
 }
 
-/// The input that produces such an entry.
+/// What a user would type to send an entry of this kind with this text.
 pub(crate) fn as_typed(kind: EntryKind, text: &str) -> String {
     let manner = match kind {
         EntryKind::Emote => Manner::Done,
@@ -216,9 +232,10 @@ pub(crate) fn as_typed(kind: EntryKind, text: &str) -> String {
     format!("{}{text}", manner.mark())
 }
 
-/// The displayed part of a text after its manner prefix.
+/// The text to show for a message. `bare` is its text without the prefix of its manner, such as `/me`.
 fn display_text(manner: Manner, bare: &str) -> String {
-    if manner == Manner::Said { bare } else { bare.trim() }.to_owned()
+    let shown = if manner == Manner::Said { bare } else { bare.trim() };
+    shown.to_owned()
 }
 
 /// The entry for a message that the user is sending.
@@ -254,63 +271,91 @@ pub(crate) fn note(id: EntryId, kind: EntryKind, text: String, time_ms: u64) -> 
     RawEntry { id, kind, time_ms, text, ..RawEntry::default() }
 }
 
-/// The nick of an event's actor, and a sentence that describes the event.
+/// The nickname of an event's actor, and a sentence that describes the event. `None` if the event has no such sentence.
 fn describe_event(body: Body, actor: AccountId, is_ban: bool) -> Option<(String, String)> {
-    let by = |nick: String, describe: &dyn Fn(String) -> String| {
-        let text = describe(author_label(actor, &nick));
-        (nick, text)
-    };
-    Some(match body {
-        Body::Join(body) => by(body.nick, &|name| tr!("view-event-joined", "{name} joined", name)),
-        Body::Leave(body) => by(body.nick, &|name| tr!("view-event-left", "{name} left", name)),
-        Body::Kick(body) => by(body.nick, &|name| {
-            let target = &body.account_nick;
-            let text = if is_ban {
-                tr!("view-event-banned", "{name} banned {target}", name, target)
-            } else {
-                tr!("view-event-removed", "{name} removed {target}", name, target)
-            };
-            if body.reason.is_empty() { text } else { format!("{text}: {}", body.reason) }
-        }),
-        Body::Role(body) => by(body.nick, &|name| match body.role {
-            Rank::Member => tr!(
-                "view-event-demoted",
-                "{name} changed a role: {target} is no longer a moderator",
-                name,
-                target = body.account_nick
-            ),
-            Rank::Founder => tr!(
-                "view-event-founder",
-                "{name} changed a role: {target} is now the founder",
-                name,
-                target = body.account_nick
-            ),
-            Rank::Op => tr!(
-                "view-event-promoted",
-                "{name} changed a role: {target} is now a moderator",
-                name,
-                target = body.account_nick
-            ),
-        }),
-        Body::Topic(body) => by(body.nick, &|name| match body.text.as_str() {
-            "" => tr!("view-event-topic-cleared", "{name} cleared the topic", name),
-            topic => tr!("view-event-topic", "{name} set the topic: {topic}", name, topic),
-        }),
-        Body::Keep(body) => by(body.nick, &|name| {
-            let limit = describe_retention(body.keep);
-            tr!("view-event-retention", "{name} set message retention: {limit}", name, limit)
-        }),
-        Body::Nick(body) if body.before.is_empty() => return None,
-        Body::Nick(body) => by(body.before, &|name| {
-            tr!("view-event-nick", "{name} is now known as {nick}", name, nick = body.nick)
-        }),
+    let label = |nick: &str| author_label(actor, nick);
+    match body {
+        Body::Join(join) => {
+            let text = tr!("view-event-joined", "{name} joined", name = label(&join.nick));
+            Some((join.nick, text))
+        }
+        Body::Leave(leave) => {
+            let text = tr!("view-event-left", "{name} left", name = label(&leave.nick));
+            Some((leave.nick, text))
+        }
+        Body::Kick(kick) => {
+            let text = describe_kick(label(&kick.nick), &kick.account_nick, &kick.reason, is_ban);
+            Some((kick.nick, text))
+        }
+        Body::Role(change) => {
+            let text = describe_role(label(&change.nick), &change.account_nick, change.role);
+            Some((change.nick, text))
+        }
+        Body::Topic(topic) => {
+            let text = describe_topic(label(&topic.nick), &topic.text);
+            Some((topic.nick, text))
+        }
+        Body::Keep(change) => {
+            let name = label(&change.nick);
+            let limit = describe_retention(change.keep);
+            let text =
+                tr!("view-event-retention", "{name} set message retention: {limit}", name, limit);
+            Some((change.nick, text))
+        }
+        Body::Nick(change) if change.before.is_empty() => None,
+        Body::Nick(change) => {
+            let name = label(&change.before);
+            let text =
+                tr!("view-event-nick", "{name} is now known as {nick}", name, nick = change.nick);
+            Some((change.before, text))
+        }
         Body::Boot(_)
         | Body::Msg(_)
         | Body::Direct(_)
         | Body::RoomCreate(_)
         | Body::Mark(_)
-        | Body::Floor(_) => return None,
-    })
+        | Body::Floor(_) => None,
+    }
+}
+
+fn describe_kick(name: String, target: &str, reason: &str, is_ban: bool) -> String {
+    let text = if is_ban {
+        tr!("view-event-banned", "{name} banned {target}", name, target)
+    } else {
+        tr!("view-event-removed", "{name} removed {target}", name, target)
+    };
+    if reason.is_empty() { text } else { format!("{text}: {reason}") }
+}
+
+fn describe_role(name: String, target: &str, role: Rank) -> String {
+    match role {
+        Rank::Member => tr!(
+            "view-event-demoted",
+            "{name} changed a role: {target} is no longer a moderator",
+            name,
+            target
+        ),
+        Rank::Founder => tr!(
+            "view-event-founder",
+            "{name} changed a role: {target} is now the founder",
+            name,
+            target
+        ),
+        Rank::Op => tr!(
+            "view-event-promoted",
+            "{name} changed a role: {target} is now a moderator",
+            name,
+            target
+        ),
+    }
+}
+
+fn describe_topic(name: String, topic: &str) -> String {
+    if topic.is_empty() {
+        tr!("view-event-topic-cleared", "{name} cleared the topic", name)
+    } else {
+        tr!("view-event-topic", "{name} set the topic: {topic}", name, topic)
+    }
 }
 
 /// Describes a retention policy.
@@ -326,7 +371,7 @@ pub(crate) fn describe_retention(keep: Retention) -> String {
 
     match (days, messages) {
         (None, None) => tr!("view-retention-forever", "forever"),
-        (Some(one), None) | (None, Some(one)) => one,
+        (Some(limit), None) | (None, Some(limit)) => limit,
         (Some(days), Some(messages)) => {
             tr!("view-retention-both", "{days}, and {messages}", days, messages)
         }
@@ -334,13 +379,13 @@ pub(crate) fn describe_retention(keep: Retention) -> String {
 }
 
 impl Session {
-    pub(crate) fn author_of(&self, entry: &timeline::RawEntry) -> Option<Author> {
-        entry.who.as_ref().map(|(account, nick)| {
-            // An outgoing message is the user's own, even before a server has confirmed the
-            // account.
-            let is_me = Some(*account) == self.account() || entry.state == DeliveryState::Sending;
-            Author::new(self.account().filter(|_| is_me).unwrap_or(*account), nick, is_me)
-        })
+    pub(crate) fn author_of(&self, entry: &RawEntry) -> Option<Author> {
+        let (account, nick) = entry.who.as_ref()?;
+
+        // An outgoing message is the user's own, even before a server has confirmed the account.
+        let is_me = Some(*account) == self.account() || entry.state == DeliveryState::Sending;
+        let account = if is_me { self.account().unwrap_or(*account) } else { *account };
+        Some(Author::new(account, nick, is_me))
     }
 }
 

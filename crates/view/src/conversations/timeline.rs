@@ -1,7 +1,12 @@
 //! A conversation's timeline, ordered by key whatever the arrival order.
 //!
-//! A message is identified by its author and message ID, so it appears once even if its key
-//! changes. Outgoing messages follow all other entries until they have a key.
+//! A message is identified by its author and message ID, so it appears once even if its key changes. Outgoing messages
+//! follow all other entries until they have a key. All other entries are *positioned*. These include *notes*, which are
+//! entries that this client has generated, such as the output of a command.
+//!
+//! Only a range of the history is loaded, and that range must have no gaps. As on the screen, older entries are *above*
+//! and newer ones *below*. A *live* entry is one that arrives as it happens, and not in a page. A parameter `wanted`
+//! selects the entries that count, such as those that are not hidden from the user.
 
 mod cached;
 
@@ -24,9 +29,9 @@ use chatty_protocol::types::layout::Layout;
 use chatty_protocol::types::markup::Markup;
 use chatty_protocol::types::mentioned::MentionedUsers;
 use chatty_protocol::types::message::{MessageRef, Reaction, Reply};
+use chatty_protocol::types::note::Notes;
 
 use crate::model::{DeliveryState, EntryId, EntryKind, HistoryState, MembershipChange};
-use chatty_protocol::types::note::Notes;
 
 /// The maximum number of entries loaded for the active conversation. Beyond it the far end is
 /// evicted, and refetched on demand.
@@ -36,8 +41,8 @@ pub(crate) const INACTIVE_ENTRIES_MAX: usize = 200;
 /// For how many deleted entries the position is remembered.
 const VACATED_MAX: usize = 64;
 
-/// An entry's position: an event's key, or for a local note the key of the last entry at that time
-/// and a counter.
+/// An entry's position. An event is at its key and 0. Any other entry, such as a note, is at the key of the entry that it
+/// follows and a number from [`Timeline::last_note`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct EntryPosition(Key, u64);
 
@@ -58,7 +63,7 @@ pub(crate) struct RawEntry {
     /// Its text, without its file's label.
     pub(crate) text: String,
     pub(crate) message_kind: Kind,
-    /// Whether its sender has fixed that, so that it outlasts any edit.
+    /// Whether its sender has set `message_kind` explicitly, so that no edit changes it.
     pub(crate) is_kind_fixed: bool,
     pub(crate) file: Option<Arc<Attachment>>,
     /// Its parsed text, if that has markup.
@@ -70,7 +75,7 @@ pub(crate) struct RawEntry {
     pub(crate) reply: Option<Reply>,
     /// The ID of the edit that its text is from.
     pub(crate) edit: Option<Mid>,
-    /// Whether its author has edited it, which the repair of an import is not.
+    /// Whether its author has edited it. The repair of an import doesn't count as an edit.
     pub(crate) is_edited: bool,
     pub(crate) reactions: Vec<Reaction>,
     /// The number of replies in the thread that it starts.
@@ -100,10 +105,13 @@ pub(crate) struct Timeline {
     positioned: BTreeMap<EntryPosition, RawEntry>,
     /// Outgoing messages, in the order sent.
     outgoing: VecDeque<(Ticket, RawEntry)>,
+    /// The position of each positioned entry.
     ids: BTreeMap<EntryId, EntryPosition>,
     /// The user's messages that a server has refused, or that were given up. They are never evicted.
     refused: BTreeSet<EntryId>,
+    /// The position of each positioned message, by its author and message ID.
     by_identity: BTreeMap<(AccountId, Mid), EntryPosition>,
+    /// A counter that orders the entries that follow the same event.
     last_note: u64,
     above: OlderEntries,
     below: NewerEntries,
@@ -156,7 +164,9 @@ pub(crate) enum EntryLocation {
 /// A range of entries, oldest first.
 pub(crate) struct Window<'a> {
     pub(crate) lines: Vec<&'a RawEntry>,
+    /// What precedes the range.
     pub(crate) older: HistoryState,
+    /// How many wanted entries follow the range.
     pub(crate) newer: usize,
 }
 
@@ -165,9 +175,9 @@ impl Timeline {
     /// later. Returns whether it was new.
     pub(crate) fn insert_live(&mut self, key: Key, entry: RawEntry) -> bool {
         if self.position_of(key, &entry).is_none() {
-            let is_below = self.below == NewerEntries::Evicted
+            let is_below_loaded = self.below == NewerEntries::Evicted
                 && self.newest().is_some_and(|newest| newest < key);
-            if self.is_above_loaded(key) || is_below {
+            if self.is_above_loaded(key) || is_below_loaded {
                 return true;
             }
         }
@@ -176,14 +186,14 @@ impl Timeline {
 
     /// Inserts an entry at its key. Returns whether it was new.
     pub(crate) fn insert(&mut self, key: Key, mut entry: RawEntry) -> bool {
-        let held = self.position_of(key, &entry).and_then(|before| self.take(before));
-        let is_new = held.is_none();
-        if let Some(held) = held {
-            entry.id = held.id;
-            entry.keep_later_edit(&held);
-            // An unconfirmed message turns out to have been sent.
-            if !matches!(held.state, DeliveryState::Unconfirmed(_)) {
-                entry.state = held.state;
+        let existing = self.position_of(key, &entry).and_then(|position| self.take(position));
+        let is_new = existing.is_none();
+        if let Some(existing) = existing {
+            entry.id = existing.id;
+            entry.keep_later_edit(&existing);
+            // The delivery state stays, unless it was unconfirmed: that message turns out to have been sent.
+            if !matches!(existing.state, DeliveryState::Unconfirmed(_)) {
+                entry.state = existing.state;
             }
         }
 
@@ -192,7 +202,8 @@ impl Timeline {
         is_new
     }
 
-    /// Inserts an entry that is no event of its own after the one with this key, and evicts it with that.
+    /// Inserts an entry that has no event of its own, such as a placeholder, after the event with this key. It gets the
+    /// same key, so it is evicted with that event.
     pub(crate) fn insert_beside(&mut self, key: Key, entry: RawEntry) {
         self.last_note += 1;
         self.put(EntryPosition(key, self.last_note), RawEntry { key: Some(key), ..entry });
@@ -200,14 +211,19 @@ impl Timeline {
 
     /// Moves a message to an earlier key, if it is here under a later one. Returns whether anything changed.
     pub(crate) fn move_up(&mut self, message: Identity, key: Key, time_ms: u64) -> bool {
-        let position = self.by_identity.get(&(message.account, message.mid)).copied();
-        let position =
-            position.filter(|position| key < position.0 && position.1 == 0 && !self.has(key));
-        let Some(position) = position else { return false };
+        let Some(&position) = self.by_identity.get(&(message.account, message.mid)) else {
+            return false;
+        };
+        let EntryPosition(old_key, note_number) = position;
+        let is_event = note_number == 0;
+        if !is_event || old_key <= key || self.has(key) {
+            return false;
+        }
 
-        // Before the loaded entries it would hide a gap. It comes back with its page.
+        // Above the loaded entries the message would hide a gap, so it is only removed. It comes back with its page.
         let is_above = self.is_above_loaded(key);
-        if let Some(entry) = self.take(position).filter(|_| !is_above) {
+        let entry = self.take(position);
+        if !is_above && let Some(entry) = entry {
             self.put(EntryPosition(key, 0), RawEntry { key: Some(key), time_ms, ..entry });
         }
         true
@@ -259,15 +275,15 @@ impl Timeline {
     }
 
     pub(crate) fn rewrite_outgoing(&mut self, ticket: Ticket, text: &str) {
-        if let Some((_, entry)) = self.outgoing.iter_mut().find(|(own, _)| *own == ticket) {
+        if let Some((_, entry)) = self.outgoing.iter_mut().find(|(queued, _)| *queued == ticket) {
             entry.set_text(text);
         }
     }
 
     /// Removes the outgoing message with this ticket.
     pub(crate) fn take_outgoing(&mut self, ticket: Ticket) -> Option<RawEntry> {
-        let at = self.outgoing.iter().position(|(own, _)| *own == ticket)?;
-        self.outgoing.remove(at).map(|(_, entry)| entry)
+        let index = self.outgoing.iter().position(|(queued, _)| *queued == ticket)?;
+        self.outgoing.remove(index).map(|(_, entry)| entry)
     }
 
     /// A positioned message, by its author and message ID.
@@ -278,8 +294,8 @@ impl Timeline {
 
     /// A message that a server has stored.
     pub(crate) fn message(&self, message: MessageRef) -> Option<&RawEntry> {
-        let entry = self.positioned.get(self.by_identity.get(&(message.author, message.mid))?);
-        entry.filter(|entry| entry.key.is_some())
+        let position = self.by_identity.get(&(message.author, message.mid))?;
+        self.positioned.get(position).filter(|entry| entry.key.is_some())
     }
 
     /// Removes a deleted message.
@@ -294,15 +310,16 @@ impl Timeline {
 
     /// Where an entry is, or was until it was deleted.
     fn position_by_id(&self, id: EntryId) -> Option<EntryPosition> {
-        let vacated =
-            || self.vacated.iter().find(|(of, _)| *of == id).map(|(_, position)| *position);
-        self.ids.get(&id).copied().or_else(vacated)
+        if let Some(position) = self.ids.get(&id) {
+            return Some(*position);
+        }
+        self.vacated.iter().find(|(deleted, _)| *deleted == id).map(|(_, position)| *position)
     }
 
     /// The entries that no server has stored: notes and failed messages, and then outgoing ones.
     pub(crate) fn unsent(&self) -> impl Iterator<Item = &RawEntry> {
-        let failed = self.positioned.values().filter(|entry| entry.key.is_none());
-        failed.chain(self.outgoing.iter().map(|(_, entry)| entry))
+        let local = self.positioned.values().filter(|entry| entry.key.is_none());
+        local.chain(self.outgoing())
     }
 
     /// The user's messages that a server has refused, or that were given up, oldest first.
@@ -310,10 +327,9 @@ impl Timeline {
         self.refused.iter().filter_map(|id| self.get(*id))
     }
 
-    /// What its replies reply to.
+    /// The parent and the thread of each reply, including the outgoing ones.
     pub(crate) fn replies(&self) -> impl Iterator<Item = Reply> {
-        let all = self.positioned.values().chain(self.outgoing.iter().map(|(_, entry)| entry));
-        all.filter_map(|entry| entry.reply)
+        self.positioned.values().chain(self.outgoing()).filter_map(|entry| entry.reply)
     }
 
     pub(crate) const fn had_replies(&self) -> bool {
@@ -330,6 +346,7 @@ impl Timeline {
         self.take(position)
     }
 
+    /// Stores an entry, and adds it to the indexes.
     fn put(&mut self, position: EntryPosition, entry: RawEntry) {
         self.had_replies |= entry.reply.is_some();
         self.ids.insert(entry.id, position);
@@ -342,6 +359,7 @@ impl Timeline {
         self.positioned.insert(position, entry);
     }
 
+    /// Removes an entry, also from the indexes.
     fn take(&mut self, position: EntryPosition) -> Option<RawEntry> {
         let entry = self.positioned.remove(&position)?;
         self.ids.remove(&entry.id);
@@ -365,10 +383,15 @@ impl Timeline {
     /// Replaces all entries with one that may lie far before them. Only the user's unsent messages stay.
     pub(crate) fn detach_at(&mut self, key: Key, entry: RawEntry) {
         self.clear();
-        let notes = self.positioned.values();
-        let notes =
-            notes.filter(|note| note.state == DeliveryState::Replicated && !note.has_unsaved_text);
-        for id in notes.map(|note| note.id).collect::<Vec<_>>() {
+
+        // Only notes and failed messages are left. A note has the default state, which is `Replicated`.
+        let notes: Vec<EntryId> = self
+            .positioned
+            .values()
+            .filter(|note| note.state == DeliveryState::Replicated && !note.has_unsaved_text)
+            .map(|note| note.id)
+            .collect();
+        for id in notes {
             self.remove(id);
         }
 
@@ -407,6 +430,7 @@ impl Timeline {
         }
     }
 
+    /// Removes the entries whose keys match. Entries without a key stay.
     fn forget(&mut self, is_gone: impl Fn(Key) -> bool) {
         let gone = self.positioned.iter().filter(|(_, entry)| entry.key.is_some_and(&is_gone));
         let gone: Vec<EntryPosition> = gone.map(|(position, _)| *position).collect();
@@ -420,7 +444,9 @@ impl Timeline {
     /// dropped and refetched.
     pub(crate) fn replace_newest(&mut self, newest: Vec<(Key, RawEntry)>, above: OlderEntries) {
         self.drop_cached(&newest);
-        if let Some((first, _)) = newest.first().filter(|_| above != OlderEntries::Nothing) {
+        if above != OlderEntries::Nothing
+            && let Some((first, _)) = newest.first()
+        {
             self.forget(|key| key < *first);
         }
 
@@ -478,6 +504,7 @@ impl Timeline {
         if self.positioned.len() > max && keep == KeepEnd::Oldest {
             self.stop_paging();
         }
+
         while self.positioned.len() > max {
             let mut evictable =
                 self.positioned.iter().filter(|(_, entry)| !self.refused.contains(&entry.id));
@@ -500,13 +527,14 @@ impl Timeline {
         if self.positioned.len() <= max {
             return;
         }
-        let seen = seen.and_then(|id| self.ids.get(&id));
-        let is_far_above =
-            seen.is_some_and(|seen| self.positioned.range(*seen..).nth(max / 2).is_some());
-        self.trim(max, if is_far_above { KeepEnd::Oldest } else { KeepEnd::Newest });
+
+        let position = seen.and_then(|id| self.ids.get(&id));
+        let is_far_from_newest = position
+            .is_some_and(|position| self.positioned.range(*position..).nth(max / 2).is_some());
+        self.trim(max, if is_far_from_newest { KeepEnd::Oldest } else { KeepEnd::Newest });
     }
 
-    /// The entry that is `by` entries after `from`, or after the start.
+    /// The wanted entry that is `by` wanted entries after `from`. Without `from`, it counts from the start.
     pub(crate) fn entry_after(
         &self,
         from: Option<EntryId>,
@@ -562,6 +590,7 @@ impl Timeline {
             None if self.outgoing.iter().any(|(_, entry)| entry.id == id) => Bound::Unbounded,
             None => return None,
         };
+
         let mut seen = self.positioned.range((Bound::Unbounded, end)).rev();
         seen.find_map(|(_, entry)| entry.key)
     }
@@ -569,8 +598,9 @@ impl Timeline {
     /// Whether one entry precedes another. Outgoing messages follow all others.
     pub(crate) fn is_above(&self, id: EntryId, other: EntryId) -> bool {
         match (self.ids.get(&id), self.ids.get(&other)) {
-            (Some(id), Some(other)) => id < other,
-            (id, _) => id.is_some(),
+            (Some(position), Some(other_position)) => position < other_position,
+            (Some(_), None) => true,
+            (None, _) => false,
         }
     }
 
@@ -582,21 +612,28 @@ impl Timeline {
         wanted: impl Fn(&RawEntry) -> bool,
     ) -> Window<'_> {
         let upto = upto.and_then(|id| self.position_by_id(id));
-        let own = self.outgoing().rev().filter(|entry| wanted(entry));
+        let outgoing = self.outgoing().rev().filter(|entry| wanted(entry));
+
+        // The entries are collected newest first, and reversed at the end.
         let mut entries: Vec<&RawEntry> = Vec::new();
         let mut newer = 0;
         match upto {
-            None => entries.extend(own.take(count)),
+            None => entries.extend(outgoing.take(count)),
             Some(upto) => {
                 let below = self.positioned.range((Bound::Excluded(upto), Bound::Unbounded));
-                newer = own.count() + below.filter(|(_, entry)| wanted(entry)).count();
+                newer = outgoing.count() + below.filter(|(_, entry)| wanted(entry)).count();
             }
         }
 
+        // Live entries after a page that is still loading stay hidden, because a gap may precede them.
         let end = if let NewerEntries::Paging(after) = self.below { after } else { Key::MAX };
         let last = upto.unwrap_or(EntryPosition(end, u64::MAX));
-        let mut above =
-            self.positioned.range(..=last).rev().map(|(_, entry)| entry).filter(|e| wanted(e));
+        let mut above = self
+            .positioned
+            .range(..=last)
+            .rev()
+            .map(|(_, entry)| entry)
+            .filter(|entry| wanted(entry));
         entries.extend(above.by_ref().take(count.saturating_sub(entries.len())));
 
         let older = match self.above {

@@ -1,4 +1,5 @@
-//! Account and cluster administration: what a front end shows outside the conversations.
+//! The types through which a front end manages the user's account and administers the cluster. It sends an
+//! [`AccountAction`], and shows the results from [`AccountState`].
 
 use chatty_protocol::features::account::app_passwords::APP_PASSWORD_PREFIX;
 use chatty_protocol::features::account::devices::{Device, Whose};
@@ -14,7 +15,6 @@ use super::{
     EmailAction, EmailState, ExternalTerms, IdentitySummary, InvitationSummary, NewCredential,
     Presence, RestrictionKind, Role, RoomRestrictions, SecurityAction, SecurityState,
 };
-
 use crate::tr;
 
 /// A request about the user's account, or about the cluster.
@@ -315,10 +315,8 @@ pub struct ResetSummary {
 
 impl From<PasswordReset> for ResetSummary {
     fn from(reset: PasswordReset) -> Self {
-        Self {
-            by: reset.by.clone().unwrap_or_else(|| tr!("view-an-operator", "a server operator")),
-            at_ms: reset.at_ms,
-        }
+        let by = reset.by.unwrap_or_else(|| tr!("view-an-operator", "a server operator"));
+        Self { by, at_ms: reset.at_ms }
     }
 }
 
@@ -404,9 +402,10 @@ impl From<Place> for RoomSummary {
     }
 }
 
-/// The progress of a password change.
+/// How far the user has got in the dialogue of `/password`.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub(crate) enum PasswordChange {
+    /// No password has been entered yet.
     #[default]
     Nothing,
     /// The current password has been entered.

@@ -1,4 +1,6 @@
-//! The table of all commands, with their help texts.
+//! The table of all slash commands with their help texts, and the lookups in it.
+//!
+//! A row's usage text also defines its commands: `"/op NICK, /deop NICK"` makes `op` and `deop` known words.
 
 use chatty_protocol::event::Rank;
 
@@ -226,38 +228,58 @@ const UNSUPPORTED_HINTS: &[(&[&str], Hint)] = &[
     }),
 ];
 
+/// A hint is a function, so that it is translated when it is shown.
 type Hint = fn() -> String;
 
-/// Each command's word without the slash, its usage, and its row.
-fn forms() -> impl Iterator<Item = (&'static str, &'static str, &'static Command)> {
+/// One way to use one command. A row lists one or more.
+struct Form {
+    /// The command without its slash, such as `op`.
+    word: &'static str,
+    /// The command with its slash and its arguments, such as `/op NICK`.
+    usage: &'static str,
+    row: &'static Command,
+}
+
+impl Form {
+    fn is_available_to(&self, rank: Rank) -> bool {
+        match self.row.group {
+            OPS if FOUNDER_ONLY.contains(&self.word) => rank == Rank::Founder,
+            OPS => rank >= Rank::Op,
+            _ => true,
+        }
+    }
+}
+
+/// The forms of all commands, in help order.
+fn forms() -> impl Iterator<Item = Form> {
     COMMANDS.iter().flat_map(|row| {
         row.usage.split(", ").filter_map(move |usage| {
             let word = usage.split(' ').next()?.strip_prefix('/')?;
-            (!word.starts_with('/')).then_some((word, usage, row))
+            // `//text` has a row for the help, but is no command.
+            (!word.starts_with('/')).then_some(Form { word, usage, row })
         })
     })
 }
 
 /// Every accepted word, with the command that it stands for.
 pub(super) fn all_words() -> impl Iterator<Item = (&'static str, &'static str)> {
-    let also = COMMANDS.iter().flat_map(|row| row.also.iter().copied());
-    forms().map(|(word, ..)| (word, word)).chain(also)
+    let aliases = COMMANDS.iter().flat_map(|row| row.also.iter().copied());
+    forms().map(|form| (form.word, form.word)).chain(aliases)
 }
 
 /// The commands with their slash, for completion. Moderation commands are included only if this
 /// rank can use them.
 pub fn commands(rank: Rank) -> impl Iterator<Item = &'static str> {
-    let may = move |word: &str, group: &str| match group {
-        OPS if FOUNDER_ONLY.contains(&word) => rank == Rank::Founder,
-        OPS => rank >= Rank::Op,
-        _ => true,
-    };
-    let forms = forms().filter(move |(word, _, row)| may(word, row.group));
+    let available = forms().filter(move |form| form.is_available_to(rank));
 
-    // A command with two forms has two adjacent rows.
-    let mut last = "";
-    let forms = forms.filter(move |&(word, ..)| std::mem::replace(&mut last, word) != word);
-    forms.filter_map(|(_, usage, _)| usage.split(' ').next())
+    // A command with two forms has two adjacent rows, and should be listed once.
+    let mut previous = "";
+    let distinct = available.filter(move |form| {
+        let is_repeated = form.word == previous;
+        previous = form.word;
+        !is_repeated
+    });
+    distinct.filter_map(|form| form.usage.split(' ').next())
 }
 
 /// The command that a word stands for, ignoring case.
@@ -269,31 +291,35 @@ pub(super) fn canonical_command(typed: &str) -> Option<&'static str> {
 /// The rows of the command that this word stands for.
 pub(crate) fn rows_of(typed: &str) -> Vec<&'static Command> {
     let Some(command) = canonical_command(typed) else { return Vec::new() };
-    forms().filter(|(word, ..)| *word == command).map(|(.., row)| row).collect()
+    forms().filter(|form| form.word == command).map(|form| form.row).collect()
 }
 
+/// The usage of a command's first form, or an empty text if there is no such command.
 pub(super) fn usage(command: &str) -> &'static str {
-    forms().find(|(word, ..)| *word == command).map_or("", |(_, usage, _)| usage)
+    forms().find(|form| form.word == command).map_or("", |form| form.usage)
 }
 
 /// Whether this command's first argument is a room name.
 pub(crate) fn takes_room(typed: &str) -> bool {
-    let next = canonical_command(typed).and_then(|command| usage(command).split(' ').nth(1));
-    next.is_some_and(|next| next.contains("ROOM"))
+    let Some(command) = canonical_command(typed) else { return false };
+    let first_argument = usage(command).split(' ').nth(1);
+    first_argument.is_some_and(|argument| argument.contains("ROOM"))
 }
 
 /// The error message for an unknown command.
 pub(crate) fn unknown_command(typed: &str) -> String {
-    let is_meant = |words: &[&str]| words.iter().any(|word| word.eq_ignore_ascii_case(typed));
-    let instead = UNSUPPORTED_HINTS.iter().find(|(words, _)| is_meant(words));
+    let unsupported = UNSUPPORTED_HINTS
+        .iter()
+        .find(|(words, _)| words.iter().any(|word| word.eq_ignore_ascii_case(typed)));
     let near = nearest(typed, all_words().map(|(word, _)| word)).and_then(canonical_command);
     let typed = truncated(typed);
-    match (instead, near) {
-        (Some((_, how)), _) => tr!(
+
+    match (unsupported, near) {
+        (Some((_, hint)), _) => tr!(
             "view-unknown-command-hint",
             "Unknown command /{typed}. {hint}.",
             typed,
-            hint = how()
+            hint = hint()
         ),
         (None, Some(near)) => tr!(
             "view-unknown-command-near",
@@ -308,6 +334,7 @@ pub(crate) fn unknown_command(typed: &str) -> String {
 /// The maximum number of typed characters that an error message repeats.
 const ECHO_CHARS_MAX: usize = 30;
 
+/// Shortens something that the user typed, for use in an error message.
 pub(super) fn truncated(typed: &str) -> String {
     match typed.char_indices().nth(ECHO_CHARS_MAX) {
         Some((end, _)) => format!("{}…", &typed[..end]),
