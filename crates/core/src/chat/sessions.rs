@@ -59,13 +59,16 @@ use request::rate_limit::{RateLimits, TokenBucket};
 use request::uncommitted::Uncommitted;
 use rooms::legacy_ids::RoomAddressing;
 
-/// One attached client.
+/// The account of a session that has not attached. It belongs to nobody.
+const NO_ACCOUNT: AccountId = AccountId::new(0);
+
+/// The state of one connected client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Session {
     phase: Phase,
     account: AccountId,
     client: ClientInfo,
-    /// Whether it follows its account.
+    /// Whether the client follows its account, and so receives its conversation list and the account's updates.
     follows: bool,
     rooms: SmallMap<RoomId, OpenRoom>,
     requests: RequestState,
@@ -73,11 +76,12 @@ pub(crate) struct Session {
     causal: CausalPast,
     /// When it attached.
     attached_at: Time,
-    /// The nickname that it was last sent.
+    /// The nickname that the client was last told it has.
     nick: String,
-    /// Its unsettled nickname claim.
+    /// The session's claim to a nickname, until it is known whether another account claimed the name first.
     claim: Option<NickClaim>,
     credentials: Credentials,
+    /// Present if the client connects through a gateway, such as IRC.
     gateway: Option<Box<GatewaySession>>,
 }
 
@@ -96,7 +100,7 @@ struct ClientInfo {
     change_status: bool,
     /// Whether it is notified when this server is cut off.
     majority: bool,
-    /// Whether it is sent the codes of English texts.
+    /// Whether it is sent the codes with which it can translate English texts.
     text_codes: bool,
     /// Whether it has no human reader, so that what it receives still counts as unread.
     unattended: bool,
@@ -138,7 +142,9 @@ pub(crate) struct Sessions {
     recent: RecentCaches,
     followers: Followers,
     pub(crate) subscriptions: Subscriptions,
+    /// The pending acknowledgements of messages.
     acks: PendingAcks,
+    /// The pending acknowledgements of changes.
     change_acks: PendingAcks,
     missing_changes: MissingChanges,
     pub(super) uncommitted: Uncommitted,
@@ -150,7 +156,10 @@ pub(crate) struct Sessions {
 impl Sessions {
     pub(crate) fn new(config: &Config, loaded: &LoadedState, now: Now) -> Self {
         let durable: Vector = loaded.logs.iter().map(|log| (log.log, log.upto)).collect();
-        let mids_floor = if durable.is_empty() {
+
+        // The cache of recent message IDs starts empty, so it must not vouch for any ID that could be on the disk. Such
+        // an ID may come from a clock that is ahead of this one.
+        let mids_floor_ms = if durable.is_empty() {
             0
         } else {
             now.wall_ms.saturating_add(config.timing.max_skew_ms).saturating_add(1)
@@ -162,7 +171,7 @@ impl Sessions {
             inbox_bytes: 0,
             traffic: TrafficCounters::default(),
             reads: PendingReads::new(),
-            recent: RecentCaches::new(&config.limits, durable, mids_floor),
+            recent: RecentCaches::new(&config.limits, durable, mids_floor_ms),
             followers: Followers::default(),
             subscriptions: Subscriptions::default(),
             acks: PendingAcks::default(),
@@ -213,50 +222,53 @@ impl Sessions {
         self.index.accounts()
     }
 
-    /// Up to `max` sessions that can move to another server unnoticed: attached long enough, idle,
-    /// and not exempt. The longest idle come first.
+    /// Up to `max` sessions that can move to another server unnoticed, with their accounts. They have been attached for
+    /// at least `attached_min`, are idle, and their accounts are not exempt. The longest idle come first.
     pub(crate) fn movable(
         &self,
         now: Time,
-        settled: Duration,
-        left_alone: impl Fn(AccountId) -> bool,
+        attached_min: Duration,
+        is_exempt: impl Fn(AccountId) -> bool,
         max: usize,
     ) -> Vec<(SessionId, AccountId)> {
-        let is_idle = |(id, session): &(&SessionId, &Session)| {
-            session.is_live()
+        let mut movable = Vec::new();
+        for (&id, session) in &self.all {
+            let is_movable = session.is_live()
                 && !session.is_api()
                 && !session.is_gateway()
-                && now.since(session.attached_at) >= settled
+                && now.since(session.attached_at) >= attached_min
                 && session.is_idle(now)
-                && !self.acks.has(**id)
-                && !left_alone(session.account)
-        };
-        let mut idle: Vec<(Time, SessionId, AccountId)> = (self.all.iter().filter(is_idle))
-            .map(|(id, session)| (session.requests.last, *id, session.account))
-            .collect();
-        idle.sort_unstable();
-        idle.into_iter().take(max).map(|(_, id, account)| (id, account)).collect()
+                && !self.acks.has(id)
+                && !is_exempt(session.account);
+            if is_movable {
+                movable.push((id, session));
+            }
+        }
+
+        movable.sort_unstable_by_key(|(id, session)| (session.requests.last, *id));
+        movable.into_iter().take(max).map(|(id, session)| (id, session.account)).collect()
     }
 
+    /// The earliest time at which a timer of the sessions is due.
     pub(crate) fn next_deadline(&self) -> Option<Time> {
-        let attaching =
+        let attach_deadlines =
             self.schedule.blocked.iter().filter_map(|id| match &self.all.get(id)?.phase {
                 Phase::Attaching(attaching) => attaching.deadline(),
                 _ => None,
             });
-        let parts = [
+        let other_deadlines = [
             self.acks.next_deadline(),
             self.change_acks.next_deadline(),
             self.missing_changes.next_deadline(),
             self.followers.next_deadline(),
             self.schedule.next_deadline(),
         ];
-        attaching.chain(parts.into_iter().flatten()).min()
+        attach_deadlines.chain(other_deadlines.into_iter().flatten()).min()
     }
 
     /// A session's account, or an ID that belongs to nobody if it has none.
     pub(crate) fn account(&self, id: SessionId) -> AccountId {
-        self.all.get(&id).map_or(AccountId::new(0), |session| session.account)
+        self.all.get(&id).map_or(NO_ACCOUNT, |session| session.account)
     }
 
     pub(crate) fn has_open(&self, id: SessionId, room: RoomId) -> bool {
@@ -264,23 +276,27 @@ impl Sessions {
     }
 
     /// Opens a room in a session or replaces its state. Returns whether it was newly opened.
-    fn open(&mut self, id: SessionId, room: RoomId, view: OpenRoom) -> bool {
+    fn open(&mut self, id: SessionId, room: RoomId, open_room: OpenRoom) -> bool {
         let Some(session) = self.all.get_mut(&id) else { return false };
         self.index.open(room, id);
-        session.rooms.insert(room, view).is_none()
+        session.rooms.insert(room, open_room).is_none()
     }
 
-    /// The presence entries of all sessions: their accounts and open rooms.
+    /// The presence entries of all sessions, except those of the HTTP API. A session has one entry without a room for
+    /// being attached, and one for each room that it has open.
     pub(crate) fn presence_entries(
         &self,
     ) -> impl Iterator<Item = (AccountId, Option<RoomId>)> + '_ {
-        let attached = self.index.all().filter(|(_, id)| !self.is_api(*id));
-        let attached = attached.map(|(account, _)| (account, None));
-        let open =
+        let attached = self
+            .index
+            .all()
+            .filter(|(_, id)| !self.is_api(*id))
+            .map(|(account, _)| (account, None));
+        let in_rooms =
             self.all.values().filter(|session| !session.is_api()).flat_map(|session| {
                 session.rooms.keys().map(|room| (session.account, Some(*room)))
             });
-        attached.chain(open)
+        attached.chain(in_rooms)
     }
 
     /// Drops a session's pending requests and responses, and marks it as closing.
@@ -293,11 +309,12 @@ impl Sessions {
         }
     }
 
+    /// Closes a room in a session. Returns the room's state there, or `None` if it was not open.
     fn close(&mut self, id: SessionId, room: RoomId) -> Option<OpenRoom> {
-        let view = self.all.get_mut(&id)?.rooms.remove(&room)?;
+        let open_room = self.all.get_mut(&id)?.rooms.remove(&room)?;
         self.subscriptions.unwatch(id, room);
         self.index.close(room, id);
-        Some(view)
+        Some(open_room)
     }
 
     pub(crate) fn assert_invariants(&self, limits: &Limits) {
@@ -306,21 +323,22 @@ impl Sessions {
         for (id, session) in &self.all {
             session.pending.assert_invariants(limits);
             for room in session.rooms.keys() {
-                let there = self.index.rooms.get(room).is_some_and(|ids| ids.contains(id));
-                assert!(there, "a room knows who has it open");
+                let is_indexed = self.index.rooms.get(room).is_some_and(|ids| ids.contains(id));
+                assert!(is_indexed, "a room knows who has it open");
             }
         }
 
-        let (answers, entry_bytes) = self.unsent_bytes();
-        assert!(answers <= limits.answers_bytes, "answers of all clients over their bound");
+        let (answer_bytes, entry_bytes) = self.unsent_bytes();
+        assert!(answer_bytes <= limits.answers_bytes, "answers of all clients over their bound");
         assert!(entry_bytes <= limits.lines_bytes as u64, "lines of all clients over their bound");
+
         self.index.assert_invariants();
         self.acks.assert_invariants();
         self.change_acks.assert_invariants();
         self.followers.assert_invariants();
 
-        let follows = self.all.iter().filter(|(_, session)| session.follows);
-        assert!(follows.map(|(id, _)| *id).eq(self.following()), "every follower is tracked");
+        let followers = self.all.iter().filter(|(_, session)| session.follows);
+        assert!(followers.map(|(id, _)| *id).eq(self.following()), "every follower is tracked");
         self.recent.assert_invariants();
         self.subscriptions.assert_invariants(&self.index.rooms);
         self.rates.login_throttle.assert_invariants();
@@ -331,7 +349,7 @@ impl Session {
     fn new(rate: TokenBucket, now: Time) -> Self {
         Self {
             phase: Phase::New,
-            account: AccountId::new(0),
+            account: NO_ACCOUNT,
             client: ClientInfo {
                 admission: ClientAdmission::default(),
                 addressing: RoomAddressing::Ids,

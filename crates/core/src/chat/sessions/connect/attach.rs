@@ -1,8 +1,12 @@
-//! Attaching and reattaching.
+//! Attaching: the first request of a session, with which a new or returning client identifies itself.
 //!
-//! An attach goes through stages. The server fetches what the client saw elsewhere (or reports it
-//! stale after a timeout), writes the requested name, sends the welcome, and delivers what the
-//! client missed. Then the session is live. Requests sent in the meantime wait.
+//! The server first admits the client, as a newcomer or by its token. The attach then goes through each [`Stage`]:
+//!
+//! 1. The server fetches what the client saw at other servers. After a timeout it goes on, and reports the rest as stale.
+//! 2. It writes the requested nickname, and waits to learn whether another account claimed it first.
+//! 3. It sends the welcome (`welcome.rs`), and delivers what the client missed (`catch_up.rs`).
+//!
+//! Then the session is live. Requests sent in the meantime wait.
 
 use std::sync::Arc;
 
@@ -25,9 +29,11 @@ use crate::types::event::{Body, Nick};
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Hlc, Now, Time};
 use crate::types::token::Token;
+use crate::types::translatable::Text;
 use crate::types::vector::Vector;
 use crate::wire::session::{
-    Attach, Direct, ErrorReason, ROOMS_OPEN_MAX, ServerState, validate_nick, validate_room,
+    ANNOTATIONS_SINCE, Attach, CHANGE_STATUS_SINCE, Direct, ErrorReason, MAJORITY_SINCE,
+    ROOMS_OPEN_MAX, ServerState, TEXT_CODES_SINCE, validate_nick, validate_room,
 };
 
 /// An attach in progress.
@@ -60,18 +66,25 @@ pub(crate) enum NickIntent {
 /// The maximum number of unknown logs in a cursor, from server runs that began while this one was
 /// disconnected. Further ones are ignored, and the client receives those messages again.
 const UNKNOWN_LOGS_MAX: usize = 1024;
+/// How long a client should wait before it tries a full server again.
+const SERVER_FULL_RETRY_MS: u32 = 1000;
+/// The number in a generated nickname, such as `guest-123`, is below this.
+const GUEST_NUMBERS: u64 = 1_000_000;
 
+/// What an attach is waiting for.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Stage {
     /// Waiting, until this deadline, for the events that the client saw elsewhere.
     Fetching(Time),
     /// Waiting for its name to be durable and confirmed as unique.
     Naming,
-    /// Reading what it missed up to a vector. Recent entries from this position on follow.
+    /// Reading what the client missed, up to the vector. The number is the position in the cache of recent entries from
+    /// which delivery continues afterwards.
     Reading(u64, Arc<Vector>),
 }
 
 impl Attaching {
+    /// When the attach stops waiting for the events that the client saw elsewhere, if it is waiting for them.
     pub(crate) fn deadline(&self) -> Option<Time> {
         match self.stage {
             Stage::Fetching(until) => Some(until),
@@ -90,8 +103,30 @@ pub(super) struct Admitted {
     pub(super) need: Vector,
 }
 
-/// Whether a returning client asks for a name that its account no longer wants. It repeats the last name it knew. Its
-/// cursor tells whether it has seen the account's newest name, which another device may have taken.
+impl Admitted {
+    /// A newcomer, whose account has no credentials and has written nothing yet.
+    fn newcomer(account: AccountId, need: Vector) -> Self {
+        Self { account, credential: Credential::default(), seen: Hlc::default(), need }
+    }
+}
+
+/// A nickname that an attach is about to write.
+struct NickChange {
+    account: AccountId,
+    account_origin: AccountOrigin,
+    /// See [`Admitted::seen`].
+    seen: Hlc,
+    nick: String,
+    /// Whether no other account holds the new nickname, as far as this server knows.
+    is_free: bool,
+    /// The nickname that the account requested before, if any.
+    previous: Option<String>,
+    /// Whether the previous nickname was released because the guest was away for too long.
+    was_freed: bool,
+}
+
+/// Whether a returning client asks for a name that its account no longer wants. A client repeats the last name that it
+/// knew, but another device may have changed the name since. The client's cursor tells whether it has seen that change.
 fn has_outdated_nick(state: &ReplicatedState, account: AccountId, attach: &Attach) -> bool {
     let (Some(requested), Some((key, wanted))) = (&attach.nick, state.nick_request(account)) else {
         return false;
@@ -99,68 +134,136 @@ fn has_outdated_nick(state: &ReplicatedState, account: AccountId, attach: &Attac
     requested != wanted && !attach.cursor.is_empty() && !attach.cursor.covers(key.event())
 }
 
+/// The nickname that an attach should write, or `None` if the account keeps its `current` one. `was_freed` says whether
+/// the current one was released, in which case it has to be written again.
+fn nick_to_write(
+    node: &mut Node,
+    requested: Option<&str>,
+    current: Option<&str>,
+    was_freed: bool,
+) -> Option<String> {
+    match (requested, current) {
+        // A user named like a mention of the whole room would keep that mention from reaching anyone else.
+        (Some(requested), None) if is_room_mention(requested) => Some(format!("{requested}_")),
+        (Some(requested), None) => Some(requested.to_string()),
+        (None, None) => Some(format!("guest-{}", node.rng.below(GUEST_NUMBERS))),
+        (_, Some(current)) => {
+            let nick = requested.unwrap_or(current);
+            (was_freed || nick != current).then(|| nick.to_string())
+        }
+    }
+}
+
+/// Checks the nickname and the rooms that an attach names.
+fn validate_attach(attach: &Attach) -> Result<(), Text> {
+    if attach.rooms.len() > ROOMS_OPEN_MAX {
+        return Err(text!(
+            "limit-session-rooms",
+            "a session can have at most {max} rooms open",
+            max = ROOMS_OPEN_MAX
+        ));
+    }
+
+    if let Some(nick) = &attach.nick {
+        validate_nick(nick)?;
+    }
+
+    // A suffix can make a room's name longer than users are allowed to type. The client is not
+    // authenticated yet, so the result must not depend on which rooms exist.
+    for opened in &attach.rooms {
+        let has_valid_base =
+            opened.room.rsplit_once('~').is_some_and(|(base, _suffix)| validate_room(base).is_ok());
+        if !has_valid_base {
+            validate_room(&opened.room)?;
+        }
+    }
+    Ok(())
+}
+
+/// A client's vector, with at most [`UNKNOWN_LOGS_MAX`] of the logs that this server does not know.
+fn limit_unknown_logs(node: &Node, vector: &Vector) -> Vector {
+    let mut unknown_logs = 0;
+    vector
+        .iter()
+        .filter(|(log, _)| {
+            if node.broadcast.knows(*log) {
+                return true;
+            }
+            unknown_logs += 1;
+            unknown_logs <= UNKNOWN_LOGS_MAX
+        })
+        .collect()
+}
+
 impl Chat {
     /// Handles a session's first request.
     pub(crate) fn attach(&mut self, node: &mut Node, now: Now, id: SessionId, mut attach: Attach) {
         if let Some(session) = self.sessions.all.get_mut(&id) {
             session.client.addressing = RoomAddressing::of(attach.minor);
-            session.client.message_updates =
-                attach.minor >= crate::wire::session::ANNOTATIONS_SINCE;
-            session.client.change_status =
-                attach.minor >= crate::wire::session::CHANGE_STATUS_SINCE;
-            session.client.majority = attach.minor >= crate::wire::session::MAJORITY_SINCE;
-            session.client.text_codes = attach.minor >= crate::wire::session::TEXT_CODES_SINCE;
-            session.gateway.take_if(|_| has_api_token(&attach));
+            session.client.message_updates = attach.minor >= ANNOTATIONS_SINCE;
+            session.client.change_status = attach.minor >= CHANGE_STATUS_SINCE;
+            session.client.majority = attach.minor >= MAJORITY_SINCE;
+            session.client.text_codes = attach.minor >= TEXT_CODES_SINCE;
+            if has_api_token(&attach) {
+                session.gateway = None;
+            }
         }
 
         if let Err(rejection) = self.check_admission(node, now, id, &attach) {
-            return self.reject_session(node, id, rejection);
+            self.reject_session(node, id, rejection);
+            return;
         }
 
-        let account_origin =
-            if attach.token.is_empty() { AccountOrigin::Created } else { AccountOrigin::Existing };
         match self.admit(node, now, id, &mut attach) {
-            Ok(Admitted { account, credential, seen, need }) => {
-                let is_api = credential.api_token.is_some();
-                attach.token = Vec::new();
-                let need = need.without_imports();
-                let until = now.time + node.config.timing.attach_wait;
-                let Some(session) = self.sessions.all.get_mut(&id) else { return };
-                session.account = account;
-                session.credentials.current = credential;
-                session.client.unattended |= is_api;
-
-                let from = session.client.admission.from;
-                session.attached_at = now.time;
-                session.causal.seen = seen;
-                session.client.direct = attach.direct == Direct::Take;
-
-                let name = NickIntent::Wanted;
-                let stage = Stage::Fetching(until);
-                session.phase = Phase::Attaching(Box::new(Attaching {
-                    attach,
-                    account_origin,
-                    name,
-                    need,
-                    stage,
-                }));
-                self.sessions.index.attach(account, id);
-                self.sessions.schedule.blocked.insert(id);
-
-                if !is_api {
-                    self.presence.enter(account, None);
-                    self.record_address(now, id);
-                }
-
-                if credential.login.is_some() && !is_api {
-                    self.record_login(now, account, None, from);
-                }
-                self.advance(node, now, id);
-            }
+            Ok(admitted) => self.start_attaching(node, now, id, attach, admitted),
             Err(rejection) => self.reject_session(node, id, rejection),
         }
     }
 
+    /// Gives a session the account of its admitted client, and starts the first stage.
+    fn start_attaching(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        mut attach: Attach,
+        admitted: Admitted,
+    ) {
+        let Admitted { account, credential, seen, need } = admitted;
+        let is_api = credential.api_token.is_some();
+        let account_origin =
+            if attach.token.is_empty() { AccountOrigin::Created } else { AccountOrigin::Existing };
+        attach.token = Vec::new();
+
+        let Some(session) = self.sessions.all.get_mut(&id) else { return };
+        let address = session.client.admission.from;
+        session.account = account;
+        session.credentials.current = credential;
+        session.attached_at = now.time;
+        session.causal.seen = seen;
+        session.client.unattended |= is_api;
+        session.client.direct = attach.direct == Direct::Take;
+        session.phase = Phase::Attaching(Box::new(Attaching {
+            attach,
+            account_origin,
+            name: NickIntent::Wanted,
+            need: need.without_imports(),
+            stage: Stage::Fetching(now.time + node.config.timing.attach_wait),
+        }));
+        self.sessions.index.attach(account, id);
+        self.sessions.schedule.blocked.insert(id);
+
+        if !is_api {
+            self.presence.enter(account, None);
+            self.record_address(now, id);
+            if credential.login.is_some() {
+                self.record_login(now, account, None, address);
+            }
+        }
+        self.advance(node, now, id);
+    }
+
+    /// Validates an attach, limits the untrusted values in it, and finds or creates the client's account.
     fn admit(
         &mut self,
         node: &mut Node,
@@ -170,103 +273,89 @@ impl Chat {
     ) -> Result<Admitted, RequestRejection> {
         Self::check_ready(node, SESSION)?;
         if self.sessions.len() > node.config.limits.sessions {
-            return Err(busy(
-                SESSION,
-                text!("server-full", "this server has too many clients"),
-                1000,
-            ));
+            let reason = text!("server-full", "this server has too many clients");
+            return Err(busy(SESSION, reason, SERVER_FULL_RETRY_MS));
         }
+        validate_attach(attach).map_err(|reason| refusal(SESSION, ErrorReason::Invalid, reason))?;
 
-        if attach.rooms.len() > ROOMS_OPEN_MAX {
-            let reason = text!(
-                "limit-session-rooms",
-                "a session can have at most {max} rooms open",
-                max = ROOMS_OPEN_MAX
-            );
-            return Err(refusal(SESSION, ErrorReason::Invalid, reason));
-        }
-
-        let invalid = |reason| refusal(SESSION, ErrorReason::Invalid, reason);
-        attach.nick.as_deref().map_or(Ok(()), validate_nick).map_err(invalid)?;
-
-        // A suffix can make a room's name longer than users are allowed to type. The client is not
-        // authenticated yet, so the result must not depend on which rooms exist.
-        let check = |name: &str| match name.rsplit_once('~') {
-            Some((base, _suffix)) if validate_room(base).is_ok() => Ok(()),
-            _ => validate_room(name),
-        };
-        attach.rooms.iter().try_for_each(|r| check(&r.room)).map_err(invalid)?;
-
-        let horizon = now.wall_ms.saturating_add(node.clock.lead_max_ms());
+        // The client echoes timestamps from another server. That server's clock may be ahead, but by no more than this
+        // server's clock would follow.
+        let latest_ms = now.wall_ms.saturating_add(node.clock.lead_max_ms());
         for opened in &mut attach.rooms {
-            // The client echoes a timestamp from a clock that may be ahead by as much as is followed.
-            opened.since = opened.since.min(Hlc::at_ms(horizon));
+            opened.since = opened.since.min(Hlc::at_ms(latest_ms));
         }
+        attach.cursor = limit_unknown_logs(node, &attach.cursor);
 
-        attach.cursor = self.bounded(node, std::mem::take(&mut attach.cursor));
         if attach.token.is_empty() {
-            Self::check_writable(node, SESSION)?;
-            let is_external = self.is_external_newcomer(id);
-            if self.sessions.all.get(&id).is_some_and(Session::is_gateway) {
-                if is_external {
-                    return Err(refusal(
-                        SESSION,
-                        ErrorReason::BadLink,
-                        "open this invitation in a browser, or with `chatty accept`",
-                    ));
-                }
+            self.admit_without_token(node, now, id, attach)
+        } else if has_api_token(attach) {
+            self.admit_api_client(node, now, attach)
+        } else {
+            self.admit_with_session_token(node, now, attach)
+        }
+    }
 
-                let nick = attach.nick.as_deref();
-                let account = GatewayContext::new(self, node, now).admit_visitor(id, nick)?;
-                let seen = Hlc::default();
-                let need = Vector::new();
-                return Ok(Admitted { account, credential: Credential::default(), seen, need });
+    /// Chooses the account ID of a newcomer. They become a visitor if they connect through a gateway, and otherwise a
+    /// guest or an external member.
+    fn admit_without_token(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        attach: &Attach,
+    ) -> Result<Admitted, RequestRejection> {
+        Self::check_writable(node, SESSION)?;
+        let is_external = self.is_external_newcomer(id);
+
+        if self.sessions.all.get(&id).is_some_and(Session::is_gateway) {
+            if is_external {
+                let reason = "open this invitation in a browser, or with `chatty accept`";
+                return Err(refusal(SESSION, ErrorReason::BadLink, reason));
             }
-
-            if self.state.accounts() >= node.config.limits.accounts {
-                let reason = text!(
-                    "limit-accounts",
-                    "this cluster has reached its account limit; log in with an existing account"
-                );
-                return Err(refusal(SESSION, ErrorReason::Full, reason));
-            }
-
-            let guests = &mut self.sessions.rates.guests;
-            let too_fast = |ms| {
-                busy(
-                    SESSION,
-                    text!("newcomers-busy", "too many new guests are joining at once"),
-                    ms,
-                )
-            };
-            guests.take(now.time, 1).map_err(too_fast)?;
-
-            let new_id = if is_external { AccountId::of_external } else { AccountId::of_guest };
-            let account = new_id(now.wall_ms, node.rng.bits128());
-            let seen = Hlc::default();
-            let need = attach.cursor.clone();
-            return Ok(Admitted { account, credential: Credential::default(), seen, need });
+            let nick = attach.nick.as_deref();
+            let account = GatewayContext::new(self, node, now).admit_visitor(id, nick)?;
+            return Ok(Admitted::newcomer(account, Vector::new()));
         }
 
-        if has_api_token(attach) {
-            return self.admit_api_client(node, now, attach);
+        if self.state.accounts() >= node.config.limits.accounts {
+            let reason = text!(
+                "limit-accounts",
+                "this cluster has reached its account limit; log in with an existing account"
+            );
+            return Err(refusal(SESSION, ErrorReason::Full, reason));
         }
 
+        if let Err(retry_ms) = self.sessions.rates.guests.take(now.time, 1) {
+            let reason = text!("newcomers-busy", "too many new guests are joining at once");
+            return Err(busy(SESSION, reason, retry_ms));
+        }
+
+        let new_id = if is_external { AccountId::of_external } else { AccountId::of_guest };
+        let account = new_id(now.wall_ms, node.rng.bits128());
+        Ok(Admitted::newcomer(account, attach.cursor.clone()))
+    }
+
+    /// Authenticates a returning client by the token that an earlier session gave it.
+    fn admit_with_session_token(
+        &self,
+        node: &Node,
+        now: Now,
+        attach: &Attach,
+    ) -> Result<Admitted, RequestRejection> {
         let config = &node.config;
         let Some(token) = Token::open(&attach.token, &config.token_key, config.me.cluster) else {
             return Err(refusal(SESSION, ErrorReason::BadToken, Cause::ForeignToken.text()));
         };
 
-        let account = token.account;
-        let seen = token.hlc;
-        let credential = Credential::of_token(&token, &attach.token);
+        let presented = Credential::of_token(&token, &attach.token);
         let now_ms = node.clock.client_time_ms(now);
         let credential = self
-            .admit_credential(node, now_ms, account, credential)
+            .admit_credential(node, now_ms, token.account, presented)
             .map_err(|(code, reason)| refusal(SESSION, code, reason))?;
-        let mut need = self.bounded(node, token.vector);
+
+        let mut need = limit_unknown_logs(node, &token.vector);
         need.join(&attach.cursor);
-        Ok(Admitted { account, credential, seen, need })
+        Ok(Admitted { account: token.account, credential, seen: token.hlc, need })
     }
 
     /// Checks that this server accepts clients.
@@ -288,126 +377,138 @@ impl Chat {
         Err(refusal(request, ErrorReason::NotReady, reason))
     }
 
-    /// Limits the number of unknown logs in a client's cursor.
-    fn bounded(&self, node: &Node, cursor: Vector) -> Vector {
-        let mut unknown = 0;
-        let mut fits = |log| {
-            unknown += usize::from(!node.broadcast.knows(log));
-            node.broadcast.knows(log) || unknown <= UNKNOWN_LOGS_MAX
-        };
-        cursor.iter().filter(|(log, _)| fits(*log)).collect()
-    }
-
     /// Advances an attach as far as currently possible.
     pub(crate) fn advance(&mut self, node: &mut Node, now: Now, id: SessionId) {
         let Some(session) = self.sessions.all.get(&id) else { return };
         let Phase::Attaching(attaching) = &session.phase else { return };
         match &attaching.stage {
             Stage::Fetching(until) => {
-                let durable = node.broadcast.durable();
-                let here = durable.covers_all(&attaching.need);
-                if here || *until <= now.time || node.is_fully_synced() {
+                let has_everything = node.broadcast.durable().covers_all(&attaching.need);
+                let has_timed_out = *until <= now.time;
+                // A fully synced server has nothing left to wait for, whatever the client claims to have seen.
+                if has_everything || has_timed_out || node.is_fully_synced() {
                     self.name_session(node, now, id);
                 }
             }
             Stage::Naming => {
                 let durable = node.broadcast.durable().upto(node.own_log());
-                if !session.has_settled(node, durable) {
-                    return;
+                if session.has_settled(node, durable) {
+                    self.finish_naming(node, now, id);
                 }
-
-                let Some(claim) = self.sessions.take_claim(id) else {
-                    return match GatewayContext::new(self, node, now).introduce(id) {
-                        Ok(Progress::Done) => self.welcome(node, now, id),
-                        Ok(Progress::Waiting) => {}
-                        Err((code, reason)) => {
-                            self.reject_session(node, id, refusal(SESSION, code, reason))
-                        }
-                    };
-                };
-
-                // A client that loses the claim is welcomed with its previous name, or with a
-                // suffix.
-                let _ = self.resolve_claim(node, now, id, claim);
-                self.advance(node, now, id);
             }
             Stage::Reading(..) => {}
         }
     }
 
-    /// Writes the requested nickname if it differs from the account's.
+    /// Continues an attach whose writes have settled: resolves its claim to a nickname, and then welcomes the client.
+    fn finish_naming(&mut self, node: &mut Node, now: Now, id: SessionId) {
+        if let Some(claim) = self.sessions.take_claim(id) {
+            // A client that loses the claim is welcomed with its previous name, or with a suffix.
+            let _ = self.resolve_claim(node, now, id, claim);
+            self.advance(node, now, id);
+            return;
+        }
+
+        // A gateway's user is first made known on the linked servers. Other sessions are done at once.
+        let introduction = GatewayContext::new(self, node, now).introduce(id);
+        match introduction {
+            Ok(Progress::Done) => self.welcome(node, now, id),
+            Ok(Progress::Waiting) => {}
+            Err((code, reason)) => self.reject_session(node, id, refusal(SESSION, code, reason)),
+        }
+    }
+
+    /// Starts the naming stage, and writes the requested nickname if it differs from the account's.
     fn name_session(&mut self, node: &mut Node, now: Now, id: SessionId) {
         if let Err(rejection) = self.redeem_presented(node, now, id) {
-            return self.reject_session(node, id, rejection);
+            self.reject_session(node, id, rejection);
+            return;
         }
+
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
         let Phase::Attaching(attaching) = &mut session.phase else { return };
         let account_origin = attaching.account_origin;
         attaching.stage = Stage::Naming;
         if account_origin == AccountOrigin::Created && session.gateway.is_some() {
             // A visitor's name is not written.
-            return self.advance(node, now, id);
+            self.advance(node, now, id);
+            return;
         }
 
         let account = session.account;
         let seen = session.causal.seen;
-        let held = self.state.wanted_nick(account).map(str::to_string);
-        let is_freed = self.state.is_freed(account);
         if has_outdated_nick(&self.state, account, &attaching.attach) {
             attaching.name = NickIntent::Outdated;
             attaching.attach.nick = None;
         }
 
-        let wanted = match &attaching.attach.nick {
-            Some(nick) if held.is_none() && is_room_mention(nick) => Some(format!("{nick}_")),
-            Some(nick) => Some(nick.clone()),
-            None if held.is_none() => Some(format!("guest-{}", node.rng.below(1_000_000))),
-            // Reclaim a released name.
-            None => held.clone().filter(|_| is_freed),
-        };
-        let wanted = wanted.filter(|nick| is_freed || held.as_ref() != Some(nick));
+        let previous = self.state.wanted_nick(account).map(str::to_string);
+        let was_freed = self.state.is_freed(account);
+        let requested = attaching.attach.nick.as_deref();
+        let wanted = nick_to_write(node, requested, previous.as_deref(), was_freed);
         let is_free =
             wanted.as_ref().is_some_and(|nick| self.require_free_nick(node, account, nick).is_ok());
 
         // An account that has a name keeps it if the new one is taken. One without a name needs
         // one, even with a suffix.
-        if let Some(nick) = wanted.filter(|_| is_free || held.is_none()) {
-            // When writes are refused, an existing account attaches with its current name.
-            if let Err(rejection) = Self::check_writable(node, SESSION) {
-                match account_origin {
-                    AccountOrigin::Created => self.reject_session(node, id, rejection),
-                    AccountOrigin::Existing => self.advance(node, now, id),
-                }
+        if let Some(nick) = wanted
+            && (is_free || previous.is_none())
+        {
+            let change =
+                NickChange { account, account_origin, seen, nick, is_free, previous, was_freed };
+            if let Err(rejection) = self.write_attach_nick(node, now, id, change) {
+                self.reject_session(node, id, rejection);
                 return;
-            }
-
-            // Charge as for a nickname change, or reattaching would allow free writes.
-            let paid = account_origin == AccountOrigin::Created
-                || self.sessions.pay(now, id, SESSION, cost::WRITE).is_ok();
-            let seen = self.min_timestamp(node, now, seen, RegisterKey::Nick(account));
-            let Some(seen) = seen.ok().filter(|_| paid) else {
-                return self.advance(node, now, id);
-            };
-
-            let before = self.state.nick(account).unwrap_or_default();
-            let mid = Mid::at(now.wall_ms, node.rng.bits128());
-            let body = Body::Nick(Nick { nick: nick.clone(), before });
-
-            // A name is short: it always fits.
-            if let Ok(key) = node.append(now, seen, (RoomId::new(0), account, mid), &body) {
-                self.sessions.await_own(id, key);
-                if is_free {
-                    let claim = NickClaim { name: nick, event: key.event(), before: held };
-                    self.claim(node, now, id, claim);
-                }
-            }
-
-            if account_origin == AccountOrigin::Created || is_freed {
-                self.start_guest_expiry(node, now, account);
             }
         } else {
             self.record_visit(node, now, account);
         }
         self.advance(node, now, id);
+    }
+
+    /// Writes an attach's nickname and claims it. If that is not possible now, an existing account attaches with its
+    /// current name.
+    ///
+    /// # Errors
+    /// The account is new, and this server refuses writes.
+    fn write_attach_nick(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        change: NickChange,
+    ) -> Result<(), RequestRejection> {
+        let NickChange { account, account_origin, seen, nick, is_free, previous, was_freed } =
+            change;
+        let is_new_account = account_origin == AccountOrigin::Created;
+        if let Err(rejection) = Self::check_writable(node, SESSION) {
+            return if is_new_account { Err(rejection) } else { Ok(()) };
+        }
+
+        // Charge as for a nickname change, or reattaching would allow free writes.
+        if !is_new_account && self.sessions.pay(now, id, SESSION, cost::WRITE).is_err() {
+            return Ok(());
+        }
+        let Ok(after) = self.min_timestamp(node, now, seen, RegisterKey::Nick(account)) else {
+            return Ok(());
+        };
+
+        let before = self.state.nick(account).unwrap_or_default();
+        let mid = Mid::at(now.wall_ms, node.rng.bits128());
+        let body = Body::Nick(Nick { nick: nick.clone(), before });
+
+        // A name is short, so its event always fits.
+        if let Ok(key) = node.append(now, after, (RoomId::new(0), account, mid), &body) {
+            self.sessions.await_own(id, key);
+            if is_free {
+                let claim = NickClaim { name: nick, event: key.event(), before: previous };
+                self.claim(node, now, id, claim);
+            }
+        }
+
+        if is_new_account || was_freed {
+            self.start_guest_expiry(node, now, account);
+        }
+        Ok(())
     }
 }

@@ -1,4 +1,8 @@
-//! The welcome that completes an attach, and reopening the client's rooms.
+//! The welcome that completes an attach.
+//!
+//! A returning client lists the rooms that it had open. The server reopens those that the user can still read, and the
+//! welcome reports why the others are closed. It also carries a new token, and names the events that the client has seen
+//! but this server lacks. After the welcome, `catch_up.rs` delivers what the client missed.
 
 use std::sync::Arc;
 
@@ -14,13 +18,31 @@ use crate::chat::sessions::request::refuse::SESSION;
 use crate::chat::sessions::{OpenRoom, Phase, Session, restrictions};
 use crate::node::Node;
 use crate::store::register::Membership;
-use crate::types::id::{Origin, RoomId, SessionId};
+use crate::types::id::{AccountId, Origin, RoomId, SessionId};
 use crate::types::time::{Hlc, Key, Now};
+use crate::types::vector::Vector;
 use crate::wire::session::{
     CLIENT_MINOR, ClosedWhy, Item, Opened, OpenedRoom, REMOVALS_SINCE, RoomClosed, Welcome,
 };
 
+/// For each log in which this server lacks events that the client has seen, the log's origin and the number of those
+/// events.
+fn stale_logs(node: &Node, durable: &Vector, need: &Vector) -> Vec<(Origin, u64)> {
+    let mut stale = Vec::new();
+    for (log, upto) in need.iter() {
+        let missing = upto.saturating_sub(durable.upto(log));
+        if missing > 0 {
+            stale.push((log.origin, missing));
+        } else if node.broadcast.is_forked(log) {
+            // The local events under these IDs may belong to the other branch of the fork.
+            stale.push((log.origin, 1));
+        }
+    }
+    stale
+}
+
 impl Chat {
+    /// Reopens an attaching session's rooms, sends its welcome, and starts to read what it missed.
     pub(crate) fn welcome(&mut self, node: &mut Node, now: Now, id: SessionId) {
         let position = self.sessions.recent.entries.end();
         let durable = node.broadcast.durable().clone();
@@ -29,42 +51,25 @@ impl Chat {
         let Phase::Attaching(attaching) = &mut session.phase else { return };
         attaching.stage = Stage::Reading(position, shown);
 
-        let Attaching { attach, name, need, .. } = (**attaching).clone();
+        let Attaching { attach, name: nick_intent, need, .. } = (**attaching).clone();
         let account = session.account;
         let token = session.token(node, node.broadcast.not_everywhere());
+
         let (rooms, closed) = self.reopen_rooms(node, now, id, &attach.rooms);
         for room in &rooms {
-            let view = OpenRoom { name: room.name.clone(), since: room.since, newest: Key::MIN };
-            self.enter_room(id, room.id, view);
+            let open_room =
+                OpenRoom { name: room.name.clone(), since: room.since, newest: Key::MIN };
+            self.enter_room(id, room.id, open_room);
         }
-        let nick = self.nick_of(account);
 
-        // If a log is forked, the local events under these IDs may belong to the other branch.
-        let doubted = |log| u64::from(node.broadcast.is_forked(log));
-        let lacks = |log, upto: u64| upto.saturating_sub(durable.upto(log)).max(doubted(log));
-        let stale: Vec<(Origin, u64)> = need
-            .iter()
-            .map(|(log, upto)| (log.origin, lacks(log, upto)))
-            .filter(|(_, missing)| *missing > 0)
-            .collect();
+        let nick = self.nick_of(account);
+        let stale = stale_logs(node, &durable, &need);
         let lacked = need.iter().filter(|(log, upto)| durable.upto(*log) < *upto).collect();
         let clock_ms = node.clock.client_time_ms(now);
         self.start_stream(clock_ms, id);
 
-        for RoomClosed { room, name, why: cause } in &closed {
-            if let ClosedWhy::Kicked { reason, .. } = cause
-                && let Err(denied) = self.check_access(clock_ms, account, *room, Permission::Watch)
-                && let (_, text) = denied.to_refusal(name, Permission::Watch)
-                && text == reason.as_str()
-                && let Some(code) = self.text_code(id, &text)
-            {
-                self.deliver_answer(node, vec![id], code);
-            }
-            if attach.minor >= REMOVALS_SINCE
-                && let Err(denied) = self.check_access(clock_ms, account, *room, Permission::Join)
-            {
-                self.send_update(node, vec![id], &removed_because(*room, &denied));
-            }
+        for closed_room in &closed {
+            self.explain_closed_room(node, clock_ms, id, account, attach.minor, closed_room);
         }
 
         let welcome = Welcome {
@@ -90,21 +95,78 @@ impl Chat {
             session.causal.token_vector = Arc::default();
         }
 
+        self.deliver_welcome(node, id, welcome, nick_intent);
+        GatewayContext::new(self, node, now).welcomed(id);
+        self.read_missed(node, now, id, account, &attach, position);
+    }
+
+    /// Sends the details about a closed room that the welcome has no fields for. `minor` is the client's version.
+    fn explain_closed_room(
+        &mut self,
+        node: &mut Node,
+        now_ms: u64,
+        id: SessionId,
+        account: AccountId,
+        minor: u16,
+        closed: &RoomClosed,
+    ) {
+        // If the reason is the server's own refusal and not a moderator's words, the client can translate it.
+        if let ClosedWhy::Kicked { reason, .. } = &closed.why
+            && let Err(denied) = self.check_access(now_ms, account, closed.room, Permission::Watch)
+        {
+            let (_, text) = denied.to_refusal(&closed.name, Permission::Watch);
+            if text == reason.as_str()
+                && let Some(code) = self.text_code(id, &text)
+            {
+                self.deliver_answer(node, vec![id], code);
+            }
+        }
+
+        // The client also learns if the user can't join the room again.
+        if minor >= REMOVALS_SINCE
+            && let Err(denied) = self.check_access(now_ms, account, closed.room, Permission::Join)
+        {
+            self.send_update(node, vec![id], &removed_because(closed.room, &denied));
+        }
+    }
+
+    /// Delivers the welcome, together with the updates that must precede or follow it.
+    fn deliver_welcome(
+        &mut self,
+        node: &mut Node,
+        id: SessionId,
+        welcome: Welcome,
+        nick_intent: NickIntent,
+    ) {
+        let account = welcome.account;
+        let cut_off =
+            if self.sessions.knows_majority(id) { self.announced.cut_off_status() } else { None };
+
         // A client sends its messages as soon as it is welcomed, unless it knows that it should look elsewhere first.
-        let cut_off = self.announced.cut_off_status().filter(|_| self.sessions.knows_majority(id));
-        if let Some(status) =
-            cut_off.as_ref().filter(|_| !self.sessions.is_gateway(id) && !self.sessions.is_api(id))
+        if let Some(status) = &cut_off
+            && !self.sessions.is_gateway(id)
+            && !self.sessions.is_api(id)
         {
             self.send_update(node, vec![id], status);
         }
 
         self.deliver_answer(node, vec![id], Item::Welcome(welcome));
-        if name == NickIntent::Outdated {
-            // Otherwise the client would send the old name to the next server too.
+        if nick_intent == NickIntent::Outdated {
+            // Without being told its new name, the client would send the old one to the next server too.
             let named = self.named(SESSION, account);
             self.deliver_answer(node, vec![id], named);
         }
+        self.send_listeners_and_sites(node, id);
 
+        restrictions::hand_over_to_author(self, node, id);
+        if let Some(status) = &cut_off {
+            restrictions::hand_over_before_moving(self, node, &[id]);
+            self.send_update(node, vec![id], status);
+        }
+    }
+
+    /// Tells a client the servers' TCP addresses and their sites, if it can decode updates.
+    fn send_listeners_and_sites(&mut self, node: &mut Node, id: SessionId) {
         if self.sessions.all.get(&id).is_some_and(Session::supports_updates)
             && let Some(listeners) = self.listeners.client_update(node.members())
         {
@@ -116,14 +178,6 @@ impl Chat {
         {
             self.send_update(node, vec![id], &sites);
         }
-
-        restrictions::hand_over_to_author(self, node, id);
-        if let Some(status) = &cut_off {
-            restrictions::hand_over_before_moving(self, node, &[id]);
-            self.send_update(node, vec![id], status);
-        }
-        GatewayContext::new(self, node, now).welcomed(id);
-        self.read_missed(node, now, id, account, &attach, position);
     }
 
     /// Splits the rooms that a client claims to have open into those reopened here and those
@@ -136,9 +190,10 @@ impl Chat {
         opened: &[Opened],
     ) -> (Vec<OpenedRoom>, Vec<RoomClosed>) {
         let account = self.sessions.account(id);
-        let last = node.clock.last();
+        let latest_timestamp = node.clock.last();
         let now_ms = node.clock.client_time_ms(now);
-        let mut rooms = Vec::new();
+
+        let mut rooms: Vec<OpenedRoom> = Vec::new();
         let mut closed = Vec::new();
         for Opened { room: name, since } in opened {
             if let Some(room) = self.state.deleted_since(name, *since)
@@ -150,16 +205,18 @@ impl Chat {
                 continue;
             }
 
-            let open = self.resolve_open_room(node, id, name, *since, opened);
-            let Ok(room) = open else { continue };
-            if rooms.iter().any(|open: &OpenedRoom| open.id == room) {
-                continue; // another spelling of a room already listed
+            let Ok(room) = self.resolve_open_room(node, id, name, *since, opened) else { continue };
+            // The client may list one room under several spellings.
+            if rooms.iter().any(|reopened| reopened.id == room) {
+                continue;
             }
 
             let reason = match self.state.membership(room, account) {
-                // The user left, and their server died before telling them. A timestamp that the
-                // clock has not reached says nothing about when.
-                Some((key, Membership::Left)) if *since < key.hlc && key.hlc <= last => {
+                // The user left, and their server died before telling this client. A timestamp that this server's
+                // clock has not reached is ignored, because it says nothing about when they left.
+                Some((key, Membership::Left))
+                    if *since < key.hlc && key.hlc <= latest_timestamp =>
+                {
                     Some(ClosedWhy::Left)
                 }
                 // A removed user must rejoin first, whatever time the client claims.
@@ -178,15 +235,17 @@ impl Chat {
     }
 
     /// Opens a room in a session, and makes its account present there.
-    pub(crate) fn enter_room(&mut self, id: SessionId, room: RoomId, view: OpenRoom) {
+    pub(crate) fn enter_room(&mut self, id: SessionId, room: RoomId, open_room: OpenRoom) {
         let Some(account) = self.sessions.all.get(&id).map(|session| session.account) else {
             return;
         };
-        if self.sessions.open(id, room, view) && !self.sessions.is_api(id) {
+        if self.sessions.open(id, room, open_room) && !self.sessions.is_api(id) {
             self.presence.enter(account, Some(room));
         }
     }
 
+    /// Describes an open room to a session. The room is reported under the session's alias for it, or else its current
+    /// name, or else `name`.
     pub(crate) fn opened_room(
         &self,
         id: SessionId,
@@ -194,10 +253,10 @@ impl Chat {
         name: &str,
         since: Hlc,
     ) -> OpenedRoom {
-        let reported = self.sessions.all.get(&id).and_then(|session| session.alias_name(room));
+        let alias = self.sessions.all.get(&id).and_then(|session| session.alias_name(room));
         OpenedRoom {
             id: room,
-            name: reported.or_else(|| self.state.name(room)).unwrap_or(name).to_string(),
+            name: alias.or_else(|| self.state.name(room)).unwrap_or(name).to_string(),
             since,
             topic: self.state.topic(room).to_string(),
         }
