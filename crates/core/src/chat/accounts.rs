@@ -5,6 +5,10 @@
 //! [generation](Generation) of the credentials under which it was issued. A new password therefore
 //! invalidates all older tokens on each server as soon as it arrives, and no list of tokens is
 //! needed.
+//!
+//! A token also names its device, so a single device can be revoked. A device gets its access from a login, or from
+//! another device that approves it. App passwords and certificates are stored as devices too, and the device that
+//! added one is called its source. [`DeviceOrigin`] records these links, along which a revocation spreads.
 
 pub(crate) mod cache;
 pub(crate) mod nicknames;
@@ -76,15 +80,16 @@ pub(crate) struct StoredDevice {
 /// The devices through which a device got its access. It follows the [`StoredDevice`] in its register.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub(crate) struct DeviceOrigin {
-    /// Those that added a certificate or an app password. Revoking any of them revokes it.
+    /// For a certificate or an app password, the devices that added it. Revoking any of them revokes this device too.
     pub(crate) sources: BTreeSet<DeviceId>,
-    /// Those that approved it or one of the others. It is revoked if one of them already was at the time, or is an app
-    /// password or a certificate, which a server of 0.3.0 accepted while it lacked that record.
+    /// The devices that approved this device, or one through which it got its access. This device counts as revoked
+    /// if an approver was already revoked at the time, or is an app password or a certificate. A server of 0.3.0
+    /// accepted such an approval while it lacked the approver's record.
     pub(crate) approvers: BTreeSet<DeviceId>,
 }
 
 impl DeviceOrigin {
-    /// What a new device takes over from the one that adds it.
+    /// The origin that a new device inherits from the device `from`, which adds it. Revoked approvers are left out.
     pub(crate) fn inherited(state: &ReplicatedState, account: AccountId, from: DeviceId) -> Self {
         let mut origin = state.device_origin(account, from);
         origin.approvers.retain(|approver| state.revoked_at(account, *approver).is_none());
@@ -116,11 +121,14 @@ impl DeviceAccess {
 impl ReplicatedState {
     /// An account's password, or `None` for a guest and if single sign-on has replaced it.
     pub(crate) fn password(&self, account: AccountId) -> Option<Password<'_>> {
-        self.stored_password(account).filter(|password| {
-            let predates_link = password.set_at < self.credential_changes(account).link.since;
-            (!predates_link || self.link_keeps_password(account))
-                && !self.is_provider_managed(account)
-        })
+        let password = self.stored_password(account)?;
+
+        let predates_link = password.set_at < self.credential_changes(account).link.since;
+        let is_replaced_by_link = predates_link && !self.link_keeps_password(account);
+        if is_replaced_by_link || self.is_provider_managed(account) {
+            return None;
+        }
+        Some(password)
     }
 
     /// The last password that was set, which may no longer work.
@@ -130,7 +138,7 @@ impl ReplicatedState {
         Some(Password { event, set_at: key.hlc, hash })
     }
 
-    /// A device's state and the time of its last change.
+    /// The time of a device's last change, and its state. The state includes revocations through its origin.
     pub(crate) fn device(
         &self,
         account: AccountId,
@@ -138,81 +146,105 @@ impl ReplicatedState {
     ) -> Option<(Hlc, StoredDevice)> {
         let Written { value: (mut stored, sources, approvers), key, .. } =
             self.written(registers::device(account, device))?;
-        let sources = self.all_sources(account, sources.or_default());
-        let approvers = approvers.or_default();
-        let revoked_at = |other| self.revoked_at(account, other);
-        if sources.into_iter().find_map(revoked_at).is_some()
-            || (approvers.into_iter().filter_map(revoked_at).any(|at| at < key.hlc)
-                && !bug!(RevokedDeviceApproves))
-            || self
-                .approvers(account, device)
-                .into_iter()
-                .any(|approver| self.is_app(account, approver))
-        {
+
+        let origin =
+            DeviceOrigin { sources: sources.or_default(), approvers: approvers.or_default() };
+        if self.is_revoked_through_origin(account, device, origin, key.hlc) {
             stored.access = DeviceAccess::TakenBack;
         }
         Some((key.hlc, stored))
     }
 
-    /// Adds the sources of these sources, which the server that wrote a record may not have known.
+    /// Whether a device counts as revoked because of the devices from which it got its access. `written_at` is when
+    /// its record was written.
+    fn is_revoked_through_origin(
+        &self,
+        account: AccountId,
+        device: DeviceId,
+        origin: DeviceOrigin,
+        written_at: Hlc,
+    ) -> bool {
+        let sources = self.all_sources(account, origin.sources);
+        if sources.iter().any(|source| self.revoked_at(account, *source).is_some()) {
+            return true;
+        }
+
+        let had_revoked_approver = origin
+            .approvers
+            .iter()
+            .filter_map(|approver| self.revoked_at(account, *approver))
+            .any(|revoked_at| revoked_at < written_at);
+        if had_revoked_approver && !bug!(RevokedDeviceApproves) {
+            return true;
+        }
+
+        // App passwords and certificates can't approve devices, but a server of 0.3.0 may have let one do so.
+        self.approvers(account, device).iter().any(|approver| self.is_app(account, *approver))
+    }
+
+    /// Extends `sources` with their own sources, and so on. The server that wrote a device's record may not have known
+    /// all of them.
     fn all_sources(
         &self,
         account: AccountId,
         mut sources: BTreeSet<DeviceId>,
     ) -> BTreeSet<DeviceId> {
-        let mut next: Vec<_> = sources.iter().copied().collect();
-        while let Some(source) = next.pop() {
-            next.extend(
-                self.device_origin(account, source)
-                    .sources
-                    .into_iter()
-                    .filter(|earlier| sources.insert(*earlier)),
-            );
+        let mut pending: Vec<_> = sources.iter().copied().collect();
+        while let Some(source) = pending.pop() {
+            for earlier in self.device_origin(account, source).sources {
+                if sources.insert(earlier) {
+                    pending.push(earlier);
+                }
+            }
         }
         sources
     }
 
     /// Whether a device is an app password or a certificate.
     fn is_app(&self, account: AccountId, device: DeviceId) -> bool {
-        self.get(registers::device(account, device)).is_some_and(|(stored, sources, _)| {
-            // Servers before 0.4.0 drop the sources when they revoke a device.
-            let has_app_name = [APP_PASSWORD_PREFIX, DEVICE_PREFIX]
-                .iter()
-                .any(|prefix| stored.name.starts_with(prefix));
-            !sources.or_default().is_empty()
-                || (stored.access == DeviceAccess::TakenBack && has_app_name)
-        })
+        let Some((stored, sources, _)) = self.get(registers::device(account, device)) else {
+            return false;
+        };
+        if !sources.or_default().is_empty() {
+            return true;
+        }
+
+        // Servers before 0.4.0 drop the sources when they revoke a device, so only its name is left to tell.
+        let has_app_name =
+            stored.name.starts_with(APP_PASSWORD_PREFIX) || stored.name.starts_with(DEVICE_PREFIX);
+        stored.access == DeviceAccess::TakenBack && has_app_name
     }
 
-    /// All devices whose approval a device depends on.
+    /// All devices whose approval a device depends on, directly or through other devices.
     fn approvers(&self, account: AccountId, device: DeviceId) -> BTreeSet<DeviceId> {
         let mut approvers = BTreeSet::new();
         let mut visited = BTreeSet::new();
-        let mut next = vec![device];
-        while let Some(device) = next.pop() {
-            let origin = self.device_origin(account, device);
-            next.extend(
-                origin.approvers.union(&origin.sources).filter(|earlier| visited.insert(**earlier)),
-            );
+        let mut pending = vec![device];
+        while let Some(current) = pending.pop() {
+            let origin = self.device_origin(account, current);
+            for earlier in origin.approvers.union(&origin.sources) {
+                if visited.insert(*earlier) {
+                    pending.push(*earlier);
+                }
+            }
             approvers.extend(origin.approvers);
         }
         approvers
     }
 
-    /// What a device can do, if this server has its record and those of the devices that approved it.
+    /// What a device can do. It is `Unknown` while this server lacks the record of the device, or of one that approved it.
     pub(crate) fn device_scope(&self, account: AccountId, device: DeviceId) -> DeviceScope {
-        let approvers = self
+        if self.is_app(account, device) {
+            return DeviceScope::App;
+        }
+
+        let has_all_records = self
             .approvers(account, device)
             .into_iter()
-            .filter(|approver| *approver != GUEST_DEVICE);
-        let mut chain = approvers.chain([device]);
-        if self.is_app(account, device) {
-            DeviceScope::App
-        } else if chain.all(|link| self.has(registers::device(account, link))) {
-            DeviceScope::Full
-        } else {
-            DeviceScope::Unknown
-        }
+            .filter(|approver| *approver != GUEST_DEVICE)
+            .chain([device])
+            .all(|id| self.has(registers::device(account, id)));
+        if has_all_records { DeviceScope::Full } else { DeviceScope::Unknown }
     }
 
     /// Whether the chat was restored from a backup after this Unix millisecond.
@@ -220,7 +252,7 @@ impl ReplicatedState {
         Some(ms) < self.restored_ms
     }
 
-    /// When a device itself was revoked.
+    /// When a device itself was revoked. This ignores revocations through its origin.
     fn revoked_at(&self, account: AccountId, device: DeviceId) -> Option<Hlc> {
         let Written { value: (stored, ..), key, .. } =
             self.written(registers::device(account, device))?;
@@ -233,6 +265,7 @@ impl ReplicatedState {
         devices.filter_map(|id| self.revoked_at(account, id)).max().unwrap_or_default().ms()
     }
 
+    /// The origin that is stored with a device. It is empty if this server has no record of the device.
     pub(crate) fn device_origin(&self, account: AccountId, device: DeviceId) -> DeviceOrigin {
         let Some((_, sources, approvers)) = self.get(registers::device(account, device)) else {
             return DeviceOrigin::default();
@@ -248,11 +281,11 @@ impl ReplicatedState {
 
     /// A guest's last visit, if their name can expire.
     pub(crate) fn last_used(&self, account: AccountId) -> Option<Hlc> {
-        let name = registers::guest_usage(account).raw();
-        self.winner(&name).map(|key| key.hlc)
+        let register = registers::guest_usage(account).raw();
+        self.winner(&register).map(|key| key.hlc)
     }
 
-    /// The devices that can connect without the password.
+    /// The devices that can connect without the password, each with the time of its last change.
     pub(crate) fn devices(&self, account: AccountId) -> Vec<(DeviceId, Hlc, StoredDevice)> {
         let ids = self.subjects(DEVICE, RoomId::own(account)).map(DeviceId::new);
         ids.filter_map(|id| {
@@ -261,7 +294,7 @@ impl ReplicatedState {
         .collect()
     }
 
-    /// Like [`Self::device`], if it can connect without the password.
+    /// Like [`Self::device`], but `None` unless the device can connect without the password.
     pub(crate) fn active_device(
         &self,
         account: AccountId,
@@ -275,8 +308,8 @@ impl ReplicatedState {
         })
     }
 
-    /// The ID for a device of this name at a password login. It stays the same until revoked. For
-    /// `None`, see [`device_name_exhausted`].
+    /// The ID that a device of this name gets at a password login. It stays the same until the device is revoked.
+    /// Returns `None` if all IDs for the name were revoked: see [`device_name_exhausted`].
     pub(crate) fn device_named(&self, account: AccountId, name: &str) -> Option<DeviceId> {
         let is_open = |id: &DeviceId| {
             self.device(account, *id).is_none_or(|(_, device)| device.access == DeviceAccess::Open)
@@ -297,14 +330,8 @@ impl ReplicatedState {
             return Ok(());
         }
 
-        // Such a password was lost, and so was whatever may have revoked the token.
-        let is_lost = |given: &LoginClaims| {
-            self.is_restored_since(given.set_at.ms())
-                && self.generation(account).is_none_or(|known: Generation| {
-                    known.id != given.password && known.since < given.set_at
-                })
-        };
-        if given.is_some_and(is_lost) {
+        // If the password was lost, so was whatever may have revoked the token.
+        if given.is_some_and(|given| self.is_password_lost_in_restore(account, given)) {
             return Err(text!(
                 "password-not-in-backup",
                 "the chat was restored from a backup that lacks this password; log in \
@@ -312,19 +339,16 @@ impl ReplicatedState {
             ));
         }
 
-        // A guest has no generation, nor has an account whose password has not reached this server yet. Another server
-        // may know newer credentials.
+        // A guest has no generation, nor has an account whose password has not reached this server yet.
         if let Some(generation) = self.generation(account)
-            && given.is_none_or(|given| {
-                given.password != generation.id && given.set_at <= generation.since
-            })
+            && given.is_none_or(|given| is_superseded(given, generation))
         {
             return Err(self.outdated_login(account, given));
         }
 
-        let device =
-            given.and_then(|given| self.device(account, given.device)).map(|(_, device)| device);
-        let is_revoked = device.is_some_and(|device| device.access == DeviceAccess::TakenBack);
+        let is_revoked = given
+            .and_then(|given| self.device(account, given.device))
+            .is_some_and(|(_, device)| device.access == DeviceAccess::TakenBack);
         if is_revoked && !bug!(DeviceStays) {
             if self.password(account).is_none() {
                 return Err(text!("device-revoked", "this device was logged out; log in again"));
@@ -337,18 +361,26 @@ impl ReplicatedState {
         Ok(())
     }
 
-    /// Says which change has ended a token.
+    /// Whether a token names credentials that were set before the chat was restored, but that the backup lacked.
+    fn is_password_lost_in_restore(&self, account: AccountId, given: &LoginClaims) -> bool {
+        self.is_restored_since(given.set_at.ms())
+            && self
+                .generation(account)
+                .is_none_or(|known| known.id != given.password && known.since < given.set_at)
+    }
+
+    /// The error for a token of an older generation. It says which of the account's credentials has changed.
     fn outdated_login(&self, account: AccountId, given: Option<&LoginClaims>) -> Text {
         let changes = self.credential_changes(account);
-        let since = given.map(|given| given.set_at).unwrap_or_default();
-        if self.password(account).is_none() || changes.link.since > since {
+        let token_since = given.map(|given| given.set_at).unwrap_or_default();
+        if self.password(account).is_none() || changes.link.since > token_since {
             text!(
                 "provider-link-changed",
                 "this account's single sign-on was changed; log in again"
             )
         } else if given.is_none() {
             text!("password-now-required", "this account has a password now; log in with it")
-        } else if changes.factor != Generation::default() && changes.password.since <= since {
+        } else if changes.factor != Generation::default() && changes.password.since <= token_since {
             text!("second-factor-changed", "this account's second factor was changed; log in again")
         } else {
             text!(
@@ -359,7 +391,13 @@ impl ReplicatedState {
     }
 }
 
-/// The `nth` device of that name.
+/// Whether `current` has replaced the credentials that a token names. A token with newer credentials is not
+/// superseded, because another server may know of a change that has not arrived here yet.
+fn is_superseded(given: &LoginClaims, current: Generation) -> bool {
+    given.password != current.id && given.set_at <= current.since
+}
+
+/// The ID of the `nth` device with this name.
 fn device_id(name: &str, nth: usize) -> DeviceId {
     let mut hasher = blake3::Hasher::new();
     hasher.update(&(nth as u64).to_be_bytes());

@@ -1,12 +1,12 @@
 //! Deleting an account, with or without its messages.
 //!
 //! A deletion is one event, so no crash can leave half of it. `state/deleted_accounts.rs` and
-//! `store/deleted_accounts.rs` derive its effects. If its messages go too, each imported identity that
-//! it holds is first erased in the same way.
+//! `store/deleted_accounts.rs` derive its effects. Deleting an account together with its messages is called erasing it.
+//! In that case, each imported identity that the account holds is erased first, in the same way.
 //!
 //! The account's sessions end as each server receives the event, with [`DELETED`] or
-//! [`DELETED_WITH_MESSAGES`] as the reason. For a user who deletes their own account, that is the
-//! response. A retry at another server gets the same one, from the attach if not from the request.
+//! [`DELETED_WITH_MESSAGES`] as the reason. For a user who deletes their own account, that reason is the
+//! response. A retry at another server gets the same reason, either when it attaches or when it sends the request.
 
 pub use chatty_protocol::features::account::delete::{
     DELETED, DELETED_WITH_MESSAGES, DeleteAccount, is_deletion,
@@ -40,29 +40,34 @@ impl FeatureHandler for DeleteAccount {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let state = context.state();
-        let is_unerased = |id: &AccountId| self.messages && !state.is_account_erased(*id);
-        let identities: Vec<_> = state.identities_of(self.account).filter(is_unerased).collect();
-        if !state.is_account_deleted(self.account) {
-            if !check_deletable(*self, context)? {
+        let needs_erasure = |id: &AccountId| self.messages && !state.is_account_erased(*id);
+        let identities: Vec<_> = state.identities_of(self.account).filter(needs_erasure).collect();
+
+        if state.is_account_deleted(self.account) {
+            // The owner can repeat a deletion to erase the messages too. Otherwise nothing is left to do.
+            if !needs_erasure(&self.account) && identities.is_empty() {
+                context.done();
                 return Ok(());
             }
-        } else if !is_unerased(&self.account) && identities.is_empty() {
-            context.done();
+        } else if !check_deletable(*self, context)? {
             return Ok(());
         }
 
-        // Otherwise the first identity would be recorded instead.
+        // Without an explicit entry, the audit log would name the first identity instead of the account.
         let action =
             if self.messages { AuditAction::AccountErased } else { AuditAction::AccountDeleted };
         context.audit(Draft::new(action, context.account()).target(self.account));
+
         for identity in identities {
-            // Without the change's ID, so that a retry is not taken for complete.
+            // These writes don't carry the change's ID, or a retry would take the whole deletion for complete.
             let by = Author::without_session(context.account());
             context.change_as(by, registers::account_erasure(identity), &())?;
         }
 
-        // Other heirs are derived. Skipping a suspended one needs a write, because a suspension ends.
+        // Each server derives who inherits the account's rooms. Only an heir who skips a suspended member must be
+        // written, because a suspension ends.
         transfer_to_heirs(context, self.account, |skips_inactive| skips_inactive)?;
+
         let deletion =
             if self.messages { registers::account_erasure } else { registers::account_deletion };
         context.change(deletion(self.account), &())?;
@@ -87,10 +92,8 @@ fn check_deletable(
 ) -> Result<bool, Refusal> {
     let state = context.state();
     if !state.may_be_author(request.account) {
-        return Err((
-            ErrorReason::NoSuchPerson,
-            text!("no-such-account", "there is no such account"),
-        ));
+        let reason = text!("no-such-account", "there is no such account");
+        return Err((ErrorReason::NoSuchPerson, reason));
     }
 
     if owner(state) == Some(request.account) {
@@ -108,10 +111,16 @@ fn check_deletable(
         return Err((ErrorReason::Full, reason));
     }
 
-    // A server that has not heard of the current owner could still delete their account, and
-    // ownership would then return to a former owner.
-    let grant = granted_by(state).filter(|_| owners(state).contains(&request.account));
-    let Some(grant) = grant.map(|key| key.event()) else { return Ok(true) };
+    if owners(state).contains(&request.account) {
+        return check_former_owner_deletable(context);
+    }
+    Ok(true)
+}
+
+/// Checks that every server knows the current owner. A server that doesn't could still delete the current owner's
+/// account, and ownership would then return to a former owner. The result is as for [`check_deletable`].
+fn check_former_owner_deletable(context: &mut RequestContext<'_>) -> Result<bool, Refusal> {
+    let Some(grant) = granted_by(context.state()).map(|key| key.event()) else { return Ok(true) };
     if context.is_everywhere(grant) {
         return Ok(context.has_heard_peers(grant));
     }
@@ -121,10 +130,8 @@ fn check_deletable(
         "a former owner's account can only be deleted once every server knows the new \
                owner; try again when all servers are connected"
     );
-    Err((
-        if context.is_linked_to_all() { ErrorReason::Busy } else { ErrorReason::Forbidden },
-        reason,
-    ))
+    let code = if context.is_linked_to_all() { ErrorReason::Busy } else { ErrorReason::Forbidden };
+    Err((code, reason))
 }
 
 /// Ends the account's sessions, and removes it from everyone's lists.
@@ -136,6 +143,7 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
         context.hide_messages_of(account);
     }
 
+    // A deleted account's grant of ownership no longer counts, so the cluster may have another owner now.
     if owners(context.state()).contains(&account) {
         owner::changed(context);
         context.changed_for_all_devices();

@@ -1,4 +1,8 @@
 //! Push notifications: an account's subscriptions, and the rooms in which every message notifies it.
+//!
+//! Each subscription is a register in the account's own room, under a subkey that starts out as a hash of the
+//! subscription's endpoint. Registers are never removed, so an ended subscription holds `None`, and its subkey can be
+//! reused for another endpoint. `chat/notifications/push` decides who is notified of what.
 
 use std::collections::BTreeSet;
 
@@ -36,14 +40,17 @@ impl StoredSubscription {
     }
 }
 
-/// An account's subscription registers, with their subkeys.
+/// The subkey and value of each of an account's subscription registers. The value is `None` if the subscription has
+/// ended, or was made before the cluster's keys were replaced.
 fn stored_subscriptions(
     state: &ReplicatedState,
     account: AccountId,
 ) -> impl Iterator<Item = (u128, Option<StoredSubscription>)> {
     state.subjects(PUSH_SUBSCRIPTION, RoomId::own(account)).map(move |subkey| {
-        let key = registers::push_subscription(account, subkey);
-        (subkey, state.get(key).flatten().filter(|_| !state.predates_keys(key)))
+        let register = registers::push_subscription(account, subkey);
+        let stored =
+            if state.predates_keys(register) { None } else { state.get(register).flatten() };
+        (subkey, stored)
     })
 }
 
@@ -67,9 +74,10 @@ pub(crate) fn end_subscription(
     account: AccountId,
     id: SubscriptionId,
 ) {
-    let found =
+    let active =
         subscriptions(&chat.state, account).find(|(_, subscription)| subscription.id() == id);
-    let Some((_, Subscription { endpoint, .. })) = found else { return };
+    let Some((_, Subscription { endpoint, .. })) = active else { return };
+
     for subkey in subkeys_of(&chat.state, account, &endpoint) {
         let by = Author::without_session(account);
         let register = registers::push_subscription(account, subkey);
@@ -80,9 +88,13 @@ pub(crate) fn end_subscription(
 
 /// The subkeys of the registers that hold an endpoint. Concurrent writes can leave more than one.
 fn subkeys_of(state: &ReplicatedState, account: AccountId, endpoint: &str) -> Vec<u128> {
-    let holds = |stored: StoredSubscription| stored.subscription.endpoint == endpoint;
-    let all = stored_subscriptions(state, account);
-    all.filter_map(|(subkey, stored)| stored.is_some_and(holds).then_some(subkey)).collect()
+    let mut subkeys = Vec::new();
+    for (subkey, stored) in stored_subscriptions(state, account) {
+        if stored.is_some_and(|stored| stored.subscription.endpoint == endpoint) {
+            subkeys.push(subkey);
+        }
+    }
+    subkeys
 }
 
 /// The subkey for a new endpoint. Registers are never removed, so at the limit it reuses one that
@@ -93,19 +105,18 @@ fn free_subkey(state: &ReplicatedState, account: AccountId, endpoint: &str) -> u
         return fresh;
     }
 
-    let browsers = stored_subscriptions(state, account);
-    let reused = browsers
-        .filter(|(subkey, _)| *subkey != u128::from(super::ntfy::SUBKEY))
-        .min_by_key(|(subkey, stored)| {
-            let register = registers::push_subscription(account, *subkey).raw();
-            (
-                stored.as_ref().is_some_and(|subscription| subscription.is_active(state, account)),
-                state.winner(&register),
-            )
-        });
+    // The account's ntfy subscription has a fixed subkey, which browsers must not take.
+    let browsers = stored_subscriptions(state, account)
+        .filter(|(subkey, _)| *subkey != u128::from(super::ntfy::SUBKEY));
+    let reused = browsers.min_by_key(|(subkey, stored)| {
+        let is_active = stored.as_ref().is_some_and(|stored| stored.is_active(state, account));
+        let last_write = state.winner(&registers::push_subscription(account, *subkey).raw());
+        (is_active, last_write)
+    });
     reused.map_or(fresh, |(subkey, _)| subkey)
 }
 
+/// The refusal on a server that has no push settings.
 pub(super) fn turned_off() -> Refusal {
     (
         ErrorReason::Forbidden,
@@ -154,11 +165,11 @@ impl FeatureHandler for SubscribePush {
             login: context.login(),
         });
 
-        if stored_subscriptions(state, account).all(|(_, stored)| stored != new)
-            || !context.is_caught_up()
-        {
-            let held = subkeys_of(state, account, endpoint).pop();
-            let subkey = held.unwrap_or_else(|| free_subkey(state, account, endpoint));
+        // A server that is behind can't tell whether the write is redundant.
+        let is_stored = stored_subscriptions(state, account).any(|(_, stored)| stored == new);
+        if !is_stored || !context.is_caught_up() {
+            let existing = subkeys_of(state, account, endpoint).pop();
+            let subkey = existing.unwrap_or_else(|| free_subkey(state, account, endpoint));
             context.change(registers::push_subscription(account, subkey), &new)?;
         }
         context.done();
@@ -178,7 +189,8 @@ impl FeatureHandler for UnsubscribePush {
         let account = context.account();
         let mut subkeys = subkeys_of(context.state(), account, &self.endpoint);
 
-        // The subscription may still be on its way to this server.
+        // The subscription may still be on its way to this server, so end the register that it would be written to.
+        // At the limit, that register could hold another subscription.
         let is_below_limit =
             stored_subscriptions(context.state(), account).count() < SUBSCRIPTIONS_MAX;
         if subkeys.is_empty() && is_below_limit && !context.is_caught_up() {
@@ -186,10 +198,8 @@ impl FeatureHandler for UnsubscribePush {
         }
 
         for subkey in subkeys {
-            context.change(
-                registers::push_subscription(account, subkey),
-                &None::<StoredSubscription>,
-            )?;
+            let register = registers::push_subscription(account, subkey);
+            context.change(register, &None::<StoredSubscription>)?;
         }
         context.done();
         Ok(())
@@ -205,14 +215,18 @@ impl FeatureHandler for TestPush {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.pushes().settings.as_ref().ok_or_else(turned_off)?;
-        let found = subscriptions(context.state(), context.account())
-            .find(|(_, subscription)| subscription.endpoint == self.0);
+        if context.pushes().settings.is_none() {
+            return Err(turned_off());
+        }
+
+        let endpoint = &self.0;
+        let active = subscriptions(context.state(), context.account())
+            .find(|(_, subscription)| subscription.endpoint == *endpoint);
         let reason = text!(
             "push-not-subscribed",
             "this browser is not subscribed; turn notifications off and on"
         );
-        let (_, subscription) = found.ok_or((ErrorReason::Unknown, reason))?;
+        let (_, subscription) = active.ok_or((ErrorReason::Unknown, reason))?;
         send_test(context, subscription)
     }
 }
@@ -255,10 +269,10 @@ impl FeatureHandler for SetNotifyAll {
     const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let is_on = self.to == Switch::On;
-
         let register = registers::notify_all(context.account(), self.room);
         let was_on = notifies_all(context.state(), context.account(), self.room);
+        let is_on = self.to == Switch::On;
+
         if was_on != is_on || !context.is_caught_up() {
             let full = text!(
                 "limit-notify-all",
@@ -280,37 +294,45 @@ pub(crate) fn notify_all_by_default(
     room: RoomId,
 ) -> Result<(), Refusal> {
     let state = context.state();
-    let own = RoomId::own(account);
+    let register = registers::notify_all(account, room);
     if state.is_visitor(account)
-        || state.has(registers::notify_all(account, room))
-        || state.features(NOTIFY_ALL, own).count() >= NOTIFY_ALL_MAX
+        || state.has(register)
+        || state.features(NOTIFY_ALL, RoomId::own(account)).count() >= NOTIFY_ALL_MAX
     {
         return Ok(());
     }
-    context.write_own_of(account, registers::notify_all(account, room), &Switch::On)
+    context.write_own_of(account, register, &Switch::On)
 }
 
-/// Messages in a group conversation notify as direct messages do.
+/// Whether every message in a room notifies a member who has made no choice. That is so in group conversations,
+/// including imported ones, whose messages notify as direct messages do.
 pub(crate) fn notifies_all_by_default(state: &ReplicatedState, room: RoomId) -> bool {
     room.is_conversation() || is_marked(state, room)
 }
 
 /// Whether an account is notified of every message in a room.
 pub(crate) fn notifies_all(state: &ReplicatedState, account: AccountId, room: RoomId) -> bool {
-    let chosen = state.get_or(registers::notify_all(account, room), Switch::Off);
-    chosen.map_or_else(|| notifies_all_by_default(state, room), |switch| switch == Switch::On)
+    match state.get_or(registers::notify_all(account, room), Switch::Off) {
+        Some(chosen) => chosen == Switch::On,
+        None => notifies_all_by_default(state, room),
+    }
 }
 
+/// The update that lists the rooms in which every message notifies an account. Returns `None` if the account has made
+/// no choice, and is in no room that notifies by default.
 pub(crate) fn notify_all_rooms(
     state: &ReplicatedState,
     account: AccountId,
 ) -> Option<NotifyAllRooms> {
     let chosen = state.features(NOTIFY_ALL, RoomId::own(account));
-    let mut all: BTreeSet<_> = chosen.map(|(room, ..)| RoomId::new(room)).collect();
-    let imported = state.memberships(account).filter(|room| notifies_all_by_default(state, *room));
-    all.extend(imported.take(NOTIFY_ALL_MAX));
-    all.first()?;
-    Some(NotifyAllRooms::new(
-        all.into_iter().filter(|room| notifies_all(state, account, *room)).collect(),
-    ))
+    let mut candidates: BTreeSet<_> = chosen.map(|(room, ..)| RoomId::new(room)).collect();
+    let by_default =
+        state.memberships(account).filter(|room| notifies_all_by_default(state, *room));
+    candidates.extend(by_default.take(NOTIFY_ALL_MAX));
+    if candidates.is_empty() {
+        return None;
+    }
+
+    let rooms = candidates.into_iter().filter(|room| notifies_all(state, account, *room));
+    Some(NotifyAllRooms::new(rooms.collect()))
 }

@@ -62,12 +62,13 @@ const RESETS_MAX: usize = 1000;
 const REPORTED_MAX: usize = 20;
 /// The longest secret: 33 bytes and a name, at eight characters for five bytes.
 const SECRET_CHARS_MAX: usize = 464;
-/// The key derivation contexts of a secret's stored hash, and of the id of one attempt to use it.
-const DIGESTS: &str = "chatty 1 password reset links";
-const ATTEMPTS: &str = "chatty 1 password reset attempts";
+/// The key derivation context of a secret's stored hash.
+const DIGEST_CONTEXT: &str = "chatty 1 password reset links";
+/// The key derivation context of the ID of one attempt to use a link.
+const ATTEMPT_CONTEXT: &str = "chatty 1 password reset attempts";
 
 impl StoredLink {
-    /// Prepares a link for an account, from 16 random bytes.
+    /// Prepares a link for an account, from 16 random bytes. `by` is the owner who makes it, or `None` for an operator.
     pub(crate) fn new(
         state: &ReplicatedState,
         key: &TokenKey,
@@ -77,46 +78,10 @@ impl StoredLink {
         random: &[u8],
     ) -> Result<Self, Refusal> {
         let Some(nick) = state.nick(account) else {
-            return Err((
-                ErrorReason::NoSuchPerson,
-                text!("reset-no-such-account", "There is no such account."),
-            ));
+            let reason = text!("reset-no-such-account", "There is no such account.");
+            return Err((ErrorReason::NoSuchPerson, reason));
         };
-
-        state.require_account(account)?;
-        if !state.account_kind(account).can(Ability::LogIn) {
-            return Err(not_a_person());
-        }
-
-        if state.is_provider_managed(account) {
-            let reason = text!(
-                "reset-user-linked",
-                "{nick} uses single sign-on. To give them a password, unlink their account first.",
-                nick
-            );
-            return Err((ErrorReason::Forbidden, reason));
-        }
-
-        if suspension(state, now_ms, account).is_some() {
-            return Err((
-                ErrorReason::Forbidden,
-                text!(
-                    "reset-user-suspended",
-                    "{nick} is suspended. End the suspension first.",
-                    nick
-                ),
-            ));
-        }
-
-        if state.features(RESET_CLAIM, RoomId::own(account)).count() >= RESETS_MAX {
-            let reason = text!(
-                "limit-resets",
-                "{nick} has reached the limit of {max} password resets.",
-                nick,
-                max = RESETS_MAX
-            );
-            return Err((ErrorReason::Full, reason));
-        }
+        check_resettable(state, now_ms, account, &nick)?;
 
         let name = state.registered_name(account).map_or(nick, str::to_owned);
         let target = ResetTarget { name, account };
@@ -126,7 +91,7 @@ impl StoredLink {
             expires_ms: now_ms.saturating_add(VALID_MS),
             replaces: state.password(account).map(|password| password.event),
             by,
-            owners: owners(state),
+            owners: owner_count(state),
         })
     }
 
@@ -134,6 +99,7 @@ impl StoredLink {
         self.expires_ms == REVOKED
     }
 
+    /// An account's newest link, even if it has ended.
     fn of(state: &ReplicatedState, account: AccountId) -> Option<Self> {
         state.get(registers::reset_link(account)).map(|(link, _)| link)
     }
@@ -151,6 +117,7 @@ impl StoredLink {
         ResetLinkFields { name: target.name, links, secret, expires_ms: self.expires_ms }.build()
     }
 
+    /// Checks that this link, which must be the newest one of `account`, has not ended and can be used now.
     fn check(
         &self,
         state: &ReplicatedState,
@@ -168,66 +135,111 @@ impl StoredLink {
             return Err(provider::password_refused());
         }
 
-        let current = state.password(account).map(|password| password.event);
-        if current != self.replaces && !bug!(ResetLinkReused) {
-            return Err(ended(text!(
+        let current_password = state.password(account).map(|password| password.event);
+        if current_password != self.replaces && !bug!(ResetLinkReused) {
+            return Err(link_ended(text!(
                 "reset-link-outdated",
                 "This password reset link was already used, or the password has changed since it was made."
             )));
         }
 
-        let made_ms = state.written_ms(registers::reset_link(account));
-        if self.is_revoked()
-            || made_ms < state.credential_changes(account).factor.since.ms()
-            || state.predates_keys(registers::reset_link(account))
-        {
-            return Err(ended(text!(
+        let register = registers::reset_link(account);
+        let factor_changed_ms = state.credential_changes(account).factor.since.ms();
+        let predates_factor = state.written_ms(register) < factor_changed_ms;
+        if self.is_revoked() || predates_factor || state.predates_keys(register) {
+            return Err(link_ended(text!(
                 "reset-link-revoked",
                 "This password reset link was revoked."
             )));
         }
 
         if self.expires_ms <= now_ms {
-            return Err(ended(text!(
+            return Err(link_ended(text!(
                 "reset-link-expired",
                 "This password reset link has expired."
             )));
         }
 
-        if self.by.is_some() && self.owners != owners(state) {
-            return Err(ended(text!(
+        if self.by.is_some() && self.owners != owner_count(state) {
+            return Err(link_ended(text!(
                 "reset-link-former-owner",
                 "This password reset link was made before the chat changed owner."
             )));
         }
 
-        if is_maker_logged_out(state, account) == Some(true) {
-            return Err(ended(text!(
+        if is_maker_logged_out(state, account) {
+            return Err(link_ended(text!(
                 "reset-link-logged-out",
                 "This password reset link was made on a device that has been logged out."
             )));
         }
 
-        suspension(state, now_ms, account)
-            .map_or(Ok(()), |reason| Err((ErrorReason::Forbidden, reason)))
+        match suspension(state, now_ms, account) {
+            Some(reason) => Err((ErrorReason::Forbidden, reason)),
+            None => Ok(()),
+        }
     }
 }
 
-/// Checks the owner's login that is stored after a link. Links of operators and of 0.2.0 have none.
-fn is_maker_logged_out(state: &ReplicatedState, account: AccountId) -> Option<bool> {
-    let (link, login) = state.get(registers::reset_link(account))?;
-    Some(state.accepts_token(link.by?, login.or_default().as_ref()).is_err())
+/// Checks that a reset link can be made for an account.
+fn check_resettable(
+    state: &ReplicatedState,
+    now_ms: u64,
+    account: AccountId,
+    nick: &str,
+) -> Result<(), Refusal> {
+    state.require_account(account)?;
+    if !state.account_kind(account).can(Ability::LogIn) {
+        return Err(not_a_person());
+    }
+
+    if state.is_provider_managed(account) {
+        let reason = text!(
+            "reset-user-linked",
+            "{nick} uses single sign-on. To give them a password, unlink their account first.",
+            nick
+        );
+        return Err((ErrorReason::Forbidden, reason));
+    }
+
+    if suspension(state, now_ms, account).is_some() {
+        let reason =
+            text!("reset-user-suspended", "{nick} is suspended. End the suspension first.", nick);
+        return Err((ErrorReason::Forbidden, reason));
+    }
+
+    if state.features(RESET_CLAIM, RoomId::own(account)).count() >= RESETS_MAX {
+        let reason = text!(
+            "limit-resets",
+            "{nick} has reached the limit of {max} password resets.",
+            nick,
+            max = RESETS_MAX
+        );
+        return Err((ErrorReason::Full, reason));
+    }
+    Ok(())
 }
 
-fn owners(state: &ReplicatedState) -> usize {
+/// Whether the login with which the owner made an account's link has ended. That login is stored after the link.
+/// Links of operators and of 0.2.0 have none.
+fn is_maker_logged_out(state: &ReplicatedState, account: AccountId) -> bool {
+    let Some((link, login)) = state.get(registers::reset_link(account)) else { return false };
+    let Some(maker) = link.by else { return false };
+    state.accepts_token(maker, login.or_default().as_ref()).is_err()
+}
+
+/// How many times the cluster has been given an owner.
+fn owner_count(state: &ReplicatedState) -> usize {
     state.features(registers::OWNER, RoomId::cluster()).count()
 }
 
+/// The keyed hash that is stored in place of a secret.
 fn digest(key: &TokenKey, secret: &Secret) -> u128 {
-    key.sign(DIGESTS, &secret.bytes().unwrap_or_default())
+    key.sign(DIGEST_CONTEXT, &secret.bytes().unwrap_or_default())
 }
 
-fn ended(problem: Text) -> Refusal {
+/// The refusal for a link that no longer works because of `problem`.
+fn link_ended(problem: Text) -> Refusal {
     (
         ErrorReason::BadLink,
         text!("reset-link-ended", "{problem} Ask the owner for a new one.", problem),
@@ -239,18 +251,18 @@ fn random_part(context: &RequestContext<'_>) -> Vec<u8> {
     context.new_secret().bytes().unwrap_or_default()
 }
 
+/// Responds with the link that this request made. `stored` is the account's newest link, which on a retry may be
+/// another one.
 fn answer_with_link(
     request: MakeResetLink,
     context: &mut RequestContext<'_>,
-    link: StoredLink,
+    stored: StoredLink,
 ) -> Result<(), Refusal> {
-    let stored = link.digest;
-    let link = link.reveal(request.account, &random_part(context), &context.link_bases());
-    if digest(context.token_key(), &link.secret) != stored {
-        return Err((
-            ErrorReason::Conflict,
-            text!("reset-link-replaced", "A newer reset link has replaced this one."),
-        ));
+    let stored_digest = stored.digest;
+    let link = stored.reveal(request.account, &random_part(context), &context.link_bases());
+    if digest(context.token_key(), &link.secret) != stored_digest {
+        let reason = text!("reset-link-replaced", "A newer reset link has replaced this one.");
+        return Err((ErrorReason::Conflict, reason));
     }
 
     context.answer(link.to_item());
@@ -281,9 +293,12 @@ impl FeatureHandler for MakeResetLink {
         let random = random_part(context);
         let link =
             StoredLink::new(context.state(), key, context.clock_ms(), self.account, by, &random)?;
+
         let value = (link, Trailing::of(context.login()));
         context.change(registers::reset_link(self.account), &value)?;
-        answer_with_link(*self, context, value.0)
+
+        let (link, _) = value;
+        answer_with_link(*self, context, link)
     }
 
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
@@ -297,10 +312,10 @@ impl FeatureHandler for MakeResetLink {
 /// Identifies this attempt across retries. It also names the new password in tokens.
 fn attempt_id(request: &ResetPassword, context: &RequestContext<'_>) -> Mid {
     let bytes = crate::types::to_bytes(&(context.change_id(), &request.secret, &request.device));
-    Mid::new(context.token_key().sign(ATTEMPTS, &bytes))
+    Mid::new(context.token_key().sign(ATTEMPT_CONTEXT, &bytes))
 }
 
-/// Returns the link if it can still be used.
+/// The link that the request's secret belongs to, if it can still be used.
 fn valid_link(
     request: &ResetPassword,
     context: &RequestContext<'_>,
@@ -316,6 +331,8 @@ fn valid_link(
 
     let digest = digest(context.token_key(), &request.secret);
     let link = StoredLink::of(context.state(), account).filter(|link| link.digest == digest);
+
+    // An emailed link is not stored, so any unknown secret may be one.
     if link.is_none() && email::is_enabled(context.state()) {
         let reason = text!(
             "mail-reset-ended",
@@ -325,7 +342,7 @@ fn valid_link(
     }
 
     let link = link.ok_or_else(|| {
-        ended(text!(
+        link_ended(text!(
             "reset-link-unknown",
             "This password reset link is unknown, or a newer link has replaced it."
         ))
@@ -334,14 +351,21 @@ fn valid_link(
     Ok(link)
 }
 
+/// Verifies a secret from "Forgot my password" by deriving it again, and returns a link that stands for it.
 fn emailed_link(context: &RequestContext<'_>, secret: &Secret) -> Option<StoredLink> {
-    let state = context.state();
     let key = context.token_key();
     let target = ResetTarget::of(secret)?;
-    let valid =
-        forgot::reset_secret(state, key, context.clock_ms(), &target, forgot::minute_of(secret)?)?;
-    (digest(key, &valid) == digest(key, secret)).then(|| StoredLink {
-        digest: digest(key, secret),
+    let minute = forgot::minute_of(secret)?;
+    let expected = forgot::reset_secret(context.state(), key, context.clock_ms(), &target, minute)?;
+
+    let given_digest = digest(key, secret);
+    if digest(key, &expected) != given_digest {
+        return None;
+    }
+
+    // `reset_secret` has checked that the link still works, so only `digest` and `by` matter from here on.
+    Some(StoredLink {
+        digest: given_digest,
         name: target.name,
         expires_ms: u64::MAX,
         replaces: None,
@@ -350,7 +374,8 @@ fn emailed_link(context: &RequestContext<'_>, secret: &Secret) -> Option<StoredL
     })
 }
 
-/// Writes the record first, so that no server has the new password without it.
+/// Writes the new password and everything that goes with it. The record of the reset comes first, so that no server
+/// has the new password without the record.
 fn write_reset(
     request: &ResetPassword,
     context: &mut RequestContext<'_>,
@@ -359,71 +384,91 @@ fn write_reset(
     hash: &str,
 ) -> Result<(), Refusal> {
     let state = context.state();
-    let password = attempt_id(request, context);
-    let id = state.device_named(account, &request.device);
-    let id = id.ok_or_else(|| (ErrorReason::Forbidden, device_name_exhausted()))?;
+    let password_id = attempt_id(request, context);
+    let Some(device_id) = state.device_named(account, &request.device) else {
+        return Err((ErrorReason::Forbidden, device_name_exhausted()));
+    };
+    let guest_name = name_to_register(state, account);
 
-    // A guest's name is registered too, or it would be freed after a month away.
-    let name = state.wanted_nick(account).filter(|_| !state.has_registered(account));
-    let name = name.filter(|name| state.is_free_for(account, name)).map(str::to_owned);
-    let mut changes = state.credential_changes(account);
+    // Only an emailed link, whose maker is the account itself, keeps the second factor.
     let has_factor = state.has_second_factor(account);
     let keeps_factor = has_factor && link.by == Some(account);
-    let removal = (has_factor && !keeps_factor).then(|| Mid::new(password.bits().rotate_left(1)));
-    changes.password.id = password;
-    changes.factor.id = removal.unwrap_or(changes.factor.id);
+    let removes_factor = has_factor && !keeps_factor;
+    // A generation's ID is the XOR of the credentials' IDs, so equal ones would cancel out.
+    let factor_removal_id = Mid::new(password_id.bits().rotate_left(1));
+
+    // The device is stored with the generation that the account will have after these writes.
+    let mut credentials = state.credential_changes(account);
+    credentials.password.id = password_id;
+    if removes_factor {
+        credentials.factor.id = factor_removal_id;
+    }
+
     context.require_writable(registers::password(account).raw())?;
-    context.write_own_of(account, registers::reset_record(account, password), &link.by)?;
-    if let Some(name) = name {
+    context.write_own_of(account, registers::reset_record(account, password_id), &link.by)?;
+    if let Some(name) = guest_name {
         context.write_own_of(account, registers::registered_name(account), &name.as_str())?;
     }
 
-    let device = StoredDevice {
-        name: request.device.clone(),
-        password: changes.generation().id,
-        access: DeviceAccess::Open,
-    };
+    // If the second factor stays, the device has to log in with a code instead.
     if !keeps_factor {
+        let device = StoredDevice {
+            name: request.device.clone(),
+            password: credentials.generation().id,
+            access: DeviceAccess::Open,
+        };
         let value = (device, Trailing::ABSENT, Trailing::ABSENT);
-        context.write_own_of(account, registers::device(account, id), &value)?;
+        context.write_own_of(account, registers::device(account, device_id), &value)?;
     }
-    context.write_own_of(account, registers::password(account), &(password, hash))?;
+    context.write_own_of(account, registers::password(account), &(password_id, hash))?;
 
-    // After the password, so that the old one never works alone.
-    if let Some(id) = removal {
-        context.write_own_of(account, registers::second_factor(account), &(id, None))?;
+    // The factor is removed after the password is replaced, so that the old password never works alone.
+    if removes_factor {
+        let value = (factor_removal_id, None);
+        context.write_own_of(account, registers::second_factor(account), &value)?;
     }
     Ok(())
 }
 
-/// The credentials of this device, once this attempt's password is the account's.
+/// A guest's name, unless another account holds it. A reset registers it, or it would be freed after a month away.
+fn name_to_register(state: &ReplicatedState, account: AccountId) -> Option<String> {
+    if state.has_registered(account) {
+        return None;
+    }
+    state.wanted_nick(account).filter(|name| state.is_free_for(account, name)).map(str::to_owned)
+}
+
+/// The claims for the requesting device's token, if this attempt has already set the account's password. `None` means
+/// that the request must go on to use the link.
 fn completed_login(
     request: &ResetPassword,
     context: &RequestContext<'_>,
     account: AccountId,
 ) -> Result<Option<LoginClaims>, Refusal> {
     let state = context.state();
-    if state.password(account).is_none_or(|set| set.event != attempt_id(request, context)) {
+    let attempt = attempt_id(request, context);
+    if state.password(account).is_none_or(|password| password.event != attempt) {
         return Ok(None);
     }
 
     // An emailed link keeps the second factor, and a repeated reset must not bypass one that was set up since.
     if state.has_second_factor(account) {
-        let maker = state.get(registers::reset_record(account, attempt_id(request, context)));
+        let maker = state.get(registers::reset_record(account, attempt)).flatten();
+        let was_emailed = maker == Some(account);
+        if !was_emailed {
+            return Ok(None);
+        }
+
         let reason = text!(
             "reset-needs-code",
             "Your password was changed. Log in with it and a code from your authenticator app."
         );
-        return if maker.flatten() == Some(account) {
-            Err((ErrorReason::CodeRequired, reason))
-        } else {
-            Ok(None)
-        };
+        return Err((ErrorReason::CodeRequired, reason));
     }
 
     let mut devices = state.devices(account).into_iter();
-    let found = devices.find(|(.., device)| device.name == request.device);
-    Ok(found.and_then(|(device, ..)| state.claims_of(account, device)))
+    let own_device = devices.find(|(.., device)| device.name == request.device);
+    Ok(own_device.and_then(|(id, ..)| state.claims_of(account, id)))
 }
 
 impl FeatureHandler for ResetPassword {
@@ -450,8 +495,9 @@ impl FeatureHandler for ResetPassword {
             .check_new_with(context.limits().password_chars)
             .map_err(|reason| (ErrorReason::Invalid, reason))?;
         check_device(&self.device)?;
-        if let Some(given) = completed_login(self, context, account)? {
-            context.answer_logged_in(account, given, DeviceScope::Full);
+
+        if let Some(claims) = completed_login(self, context, account)? {
+            context.answer_logged_in(account, claims, DeviceScope::Full);
             return Ok(());
         }
 
@@ -461,39 +507,16 @@ impl FeatureHandler for ResetPassword {
         }
 
         let link = valid_link(self, context, account)?;
-        let attempt = attempt_id(self, context);
-        let Some((claim, winner)) = claim(context.state(), account, &link) else {
-            context.write_own_of(
-                account,
-                registers::reset_claim(account, link.digest),
-                &attempt,
-            )?;
-            context.rerun_when_settled();
-            return Ok(());
-        };
+        let Some(claim) = win_claim(self, context, account, &link)? else { return Ok(()) };
 
-        if winner != attempt && !bug!(ResetLinkReused) {
-            return Err(ended(text!(
-                "reset-link-used",
-                "This password reset link was already used."
-            )));
-        }
-        if !context.has_heard_peers(claim) {
-            return Ok(());
-        }
+        let hashing = context.check_password(PasswordWork::Hash(self.password.clone()))?;
+        let PasswordCheck::NewHash(hash) = hashing else { return Ok(()) };
 
-        let PasswordCheck::NewHash(hash) =
-            context.check_password(PasswordWork::Hash(self.password.clone()))?
-        else {
-            return Ok(());
-        };
-
-        // A server that was cut off a moment ago still counts its links.
+        // The quorum check is not enough: a server that was cut off a moment ago still counts its peers as linked.
         if !context.is_replicated(claim) && !bug!(ResetWithoutQuorum) {
-            return Err((
-                ErrorReason::Busy,
-                text!("reset-pending", "the reset has not reached a majority of servers yet"),
-            ));
+            let reason =
+                text!("reset-pending", "the reset has not reached a majority of servers yet");
+            return Err((ErrorReason::Busy, reason));
         }
 
         write_reset(self, context, account, &link, &hash)?;
@@ -502,36 +525,61 @@ impl FeatureHandler for ResetPassword {
     }
 }
 
-/// The earliest claim of a link: its event, and the attempt that wrote it.
-fn claim(state: &ReplicatedState, account: AccountId, link: &StoredLink) -> Option<(EventId, Mid)> {
-    state
-        .written(registers::reset_claim(account, link.digest))
-        .map(|claim| (claim.key.event(), claim.value))
+/// Claims the link for this attempt. Returns the claim's event once the linked servers have shown no earlier claim.
+/// `None` means that the request runs again.
+fn win_claim(
+    request: &ResetPassword,
+    context: &mut RequestContext<'_>,
+    account: AccountId,
+    link: &StoredLink,
+) -> Result<Option<EventId>, Refusal> {
+    let attempt = attempt_id(request, context);
+    let register = registers::reset_claim(account, link.digest);
+    let Some(Written { value: winner, key, .. }) = context.state().written(register) else {
+        context.write_own_of(account, register, &attempt)?;
+        context.rerun_when_settled();
+        return Ok(None);
+    };
+
+    if winner != attempt && !bug!(ResetLinkReused) {
+        let problem = text!("reset-link-used", "This password reset link was already used.");
+        return Err(link_ended(problem));
+    }
+
+    let claim = key.event();
+    if context.has_heard_peers(claim) { Ok(Some(claim)) } else { Ok(None) }
 }
 
-/// All resets of an account, newest first.
-fn history(state: &ReplicatedState, account: AccountId) -> Vec<(Hlc, PasswordReset)> {
-    let records = state.subjects(RESET_RECORD, RoomId::own(account)).filter_map(|password| {
-        let Written { value: by, key, .. } =
-            state.written(registers::reset_record(account, Mid::new(password)))?;
-        let at = key.hlc;
-        let sender = state.cluster_setting(EMAIL_FROM).filter(|_| by == Some(account));
-        let by = by.map(|author| {
-            sender.or_else(|| state.nick(author)).unwrap_or_else(|| author.to_string())
-        });
-        Some((at, PasswordReset::new(by, at.ms())))
-    });
-    let mut records: Vec<_> = records.collect();
-    records.sort_by_key(|(at, _)| std::cmp::Reverse(*at));
-    records
+/// All resets of an account with their times, newest first.
+fn reset_history(state: &ReplicatedState, account: AccountId) -> Vec<(Hlc, PasswordReset)> {
+    let mut resets = Vec::new();
+    for password_id in state.subjects(RESET_RECORD, RoomId::own(account)) {
+        let register = registers::reset_record(account, Mid::new(password_id));
+        let Some(Written { value: maker, key, .. }) = state.written(register) else { continue };
+        let by = maker.map(|maker| maker_name(state, account, maker));
+        resets.push((key.hlc, PasswordReset::new(by, key.hlc.ms())));
+    }
+
+    resets.sort_by_key(|(at, _)| std::cmp::Reverse(*at));
+    resets
 }
 
-/// Returns `None` if the account's password was never reset.
+/// The name to report for the maker of an account's link. For an emailed link, that is the chat's sender address.
+fn maker_name(state: &ReplicatedState, account: AccountId, maker: AccountId) -> String {
+    if maker == account
+        && let Some(sender) = state.cluster_setting(EMAIL_FROM)
+    {
+        return sender;
+    }
+    state.nick(maker).unwrap_or_else(|| maker.to_string())
+}
+
+/// The latest resets, for the account's device list. Returns `None` if its password was never reset.
 pub(crate) fn password_resets(
     state: &ReplicatedState,
     account: AccountId,
 ) -> Option<PasswordResets> {
-    let latest = history(state, account).into_iter().take(REPORTED_MAX);
+    let latest = reset_history(state, account).into_iter().take(REPORTED_MAX);
     let resets: Vec<PasswordReset> = latest.map(|(_, reset)| reset).collect();
     (!resets.is_empty()).then_some(PasswordResets::new(resets))
 }
@@ -544,8 +592,8 @@ pub(crate) fn logout_reason(
     given: Option<&LoginClaims>,
     otherwise: Text,
 ) -> Text {
-    let mut resets = history(state, account).into_iter();
-    match resets.rfind(|(at, _)| given.is_none_or(|given| given.set_at < *at)) {
+    let mut oldest_first = reset_history(state, account).into_iter().rev();
+    match oldest_first.find(|(at, _)| given.is_none_or(|given| given.set_at < *at)) {
         Some((_, reset)) => text!(
             "password-reset-log-in",
             "{notice} Log in with the new password. If you did not ask for this, someone else may have \
