@@ -14,6 +14,7 @@
 //! - `preview.rs`: what a link shows before it is used
 //! - `personal.rs`, `claim.rs`: invitations that carry an imported identity
 //! - `email.rs`: mailing them
+//! - `uses.rs`: counting their uses
 
 pub(crate) mod uses;
 pub(crate) mod claim;
@@ -82,9 +83,9 @@ impl Invitation {
         StoredInvitation::find(state, id).map(|stored| stored.terms).ok_or_else(|| unknown(away))
     }
 
-    /// Checks that another user can redeem it after `uses` uses.
+    /// Checks that the invitation has not expired, and that `uses` is still below its limit of users.
     pub(crate) fn check(&self, now_ms: u64, uses: usize) -> Result<(), Refusal> {
-        let is_full = usize::try_from(self.people).is_ok_and(|users| uses >= users);
+        let is_full = usize::try_from(self.people).is_ok_and(|uses_max| uses >= uses_max);
         let reason = if self.until_ms <= now_ms {
             text!("invitation-expired", "this invitation has expired; ask for a new one")
         } else if is_full && !bug!(InvitationsUncounted) {
@@ -113,6 +114,7 @@ fn used_up() -> Text {
     text!("invitation-used-up", "this invitation has been used up; ask for a new one")
 }
 
+/// The refusal for an invitation that this server lacks. The unreachable servers in `away` may know it.
 fn unknown(away: &[ServerName]) -> Refusal {
     let reason = if away.is_empty() {
         text!(
@@ -132,15 +134,18 @@ fn unknown(away: &[ServerName]) -> Refusal {
 
 /// The ID under which the invitation with this secret is stored.
 pub(crate) fn id(secret: &Secret, key: &TokenKey) -> Result<u128, Refusal> {
-    let bytes = secret.bytes().filter(|bytes| bytes.len() == SECRET_BYTES);
-    bytes.map(|bytes| key.sign(SECRET_HASH_CONTEXT, &bytes)).ok_or_else(|| unknown(&[]))
+    match secret.bytes() {
+        Some(bytes) if bytes.len() == SECRET_BYTES => Ok(key.sign(SECRET_HASH_CONTEXT, &bytes)),
+        _ => Err(unknown(&[])),
+    }
 }
 
-/// The inverse of `use_key`.
+/// Recovers an invitation's ID from `about`, the subkey of the `invitation_use` register that `account` wrote.
 pub(crate) const fn invitation_of_use(about: u128, account: AccountId) -> u128 {
     about ^ account.bits()
 }
 
+/// Checks that a new invitation's number of users and its expiry are in range.
 fn check_terms(request: &Invite, now_ms: u64) -> Result<(), Refusal> {
     let reason = if !(1..=PEOPLE_MAX).contains(&request.people) {
         text!("invitation-people-range", "an invitation is for 1 to {max} people", max = PEOPLE_MAX)
@@ -161,17 +166,50 @@ fn check_terms(request: &Invite, now_ms: u64) -> Result<(), Refusal> {
     Err((ErrorReason::Invalid, reason))
 }
 
+/// Checks that the requester can invite users to the cluster, or to the room that the request names.
 pub(crate) fn authorize_invitation(
     request: &Invite,
     context: &mut RequestContext<'_>,
 ) -> Result<(), Refusal> {
     let Some(room) = request.room else { return context.require_rank(ChatRank::Inviter) };
     context.authorize(room, Permission::LetIn)?;
-    // Inviting through a role in the chat is administration.
+
+    // A user without a role in the room has the permission through their role in the chat, which is administration.
     if has_room_role(context.state(), room, context.account(), Rank::Op) {
         return Ok(());
     }
     context.require_rank(ChatRank::Administrator)
+}
+
+/// How many invitations count towards the limits. Those are the active ones, and recent ones that have ended.
+#[derive(Default)]
+struct InvitationCounts {
+    /// The invitations of all accounts.
+    total: usize,
+    /// The requester's invitations.
+    own: usize,
+    /// The requester's invitations that have neither expired nor been revoked.
+    own_active: usize,
+}
+
+impl InvitationCounts {
+    fn of(state: &ReplicatedState, now_ms: u64, requester: AccountId) -> Self {
+        let mut counts = Self::default();
+        for stored in StoredInvitation::all(state) {
+            let is_active = stored.terms.until_ms > now_ms && !stored.is_revoked(state);
+            let age_ms = now_ms.saturating_sub(stored.created.hlc.ms());
+            if !is_active && age_ms >= super::capacity::RECENT_MS {
+                continue;
+            }
+
+            counts.total += 1;
+            if stored.creator == requester {
+                counts.own += 1;
+                counts.own_active += usize::from(is_active);
+            }
+        }
+        counts
+    }
 }
 
 /// Checks that the limits allow another invitation.
@@ -179,40 +217,21 @@ fn check_capacity(
     context: &RequestContext<'_>,
     audience: InvitationAudience,
 ) -> Result<(), Refusal> {
-    let mut all = 0;
-    let mut own = 0;
-    let mut good = 0;
-    for stored in StoredInvitation::all(context.state()) {
-        let is_active =
-            stored.terms.until_ms > context.clock_ms() && !stored.is_revoked(context.state());
-        if !is_active
-            && context.clock_ms().saturating_sub(stored.created.hlc.ms())
-                >= super::capacity::RECENT_MS
-        {
-            continue;
-        }
-
-        all += 1;
-        if stored.creator == context.account() {
-            own += 1;
-            good += usize::from(is_active);
-        }
-    }
-
-    let reason = if good >= ACTIVE_PER_ACCOUNT_MAX {
+    let counts = InvitationCounts::of(context.state(), context.clock_ms(), context.account());
+    let reason = if counts.own_active >= ACTIVE_PER_ACCOUNT_MAX {
         text!(
             "limit-active-invitations",
             "you have reached the limit of {max} active invitations; wait for one to \
              expire, or use one for several people",
             max = ACTIVE_PER_ACCOUNT_MAX
         )
-    } else if own >= STORED_PER_ACCOUNT_MAX {
+    } else if counts.own >= STORED_PER_ACCOUNT_MAX {
         text!(
             "limit-invitations",
             "you have reached the limit of {max} invitations; ask someone else to create this one",
             max = STORED_PER_ACCOUNT_MAX
         )
-    } else if audience == InvitationAudience::Accounts && all >= ROOM_INVITATIONS_MAX {
+    } else if audience == InvitationAudience::Accounts && counts.total >= ROOM_INVITATIONS_MAX {
         text!(
             "limit-room-invitations",
             "the limit of {max} room invitations has been reached; people can still join by room name",
@@ -243,23 +262,29 @@ impl FeatureHandler for Invite {
     }
 }
 
-/// Creates an invitation, after what `prepare` writes for its ID.
+/// Creates an invitation and responds with its links. `prepare` is called with the invitation's ID first, so that the
+/// caller can write registers that must precede it.
 pub(crate) fn create(
     request: &Invite,
     context: &mut RequestContext<'_>,
     prepare: impl FnOnce(&mut RequestContext<'_>, u128) -> Result<(), Refusal>,
 ) -> Result<(), Refusal> {
     check_terms(request, context.clock_ms())?;
-    let invites_all = context.chat_rank() >= ChatRank::Inviter;
-    let audience =
-        if invites_all { InvitationAudience::Anybody } else { InvitationAudience::Accounts };
+    let can_invite_newcomers = context.chat_rank() >= ChatRank::Inviter;
+    let audience = if can_invite_newcomers {
+        InvitationAudience::Anybody
+    } else {
+        InvitationAudience::Accounts
+    };
+
+    // Checking the limits scans all invitations.
     if !list::pay_scan(context) {
         return Ok(());
     }
-
     check_capacity(context, audience)?;
-    let Invite { room, until_ms, people: users } = *request;
-    let terms = Invitation { room, until_ms, people: users, lets_in: audience };
+
+    let Invite { room, until_ms, people } = *request;
+    let terms = Invitation { room, until_ms, people, lets_in: audience };
     let id = id(&context.new_secret(), context.token_key())?;
     prepare(context, id)?;
     context.change(registers::invitation(id), &(terms, Trailing::of(context.login())))?;
@@ -279,21 +304,24 @@ pub(crate) fn create(
 
 /// Whether an invitation's newcomers become external members.
 pub(crate) fn admits_external(state: &ReplicatedState, id: u128) -> bool {
-    let identity =
-        StoredInvitation::find(state, id).and_then(|stored| Some(stored.invitee?.identity.bits()));
-    identity.into_iter().chain([id]).any(|id| state.has(registers::admits_external(id)))
+    // For a personal invitation, the mark can also be on the imported identity that it carries.
+    let invitee = StoredInvitation::find(state, id).and_then(|stored| stored.invitee);
+    invitee.is_some_and(|invitee| state.has(registers::admits_external(invitee.identity.bits())))
+        || state.has(registers::admits_external(id))
 }
 
+/// Responds with the links of the invitation that this request created, and with its details if `stored` is known.
 fn answer_with_links(context: &mut RequestContext<'_>, stored: Option<StoredInvitation>) {
     let validator = Validator::new(context.state(), context.clock_ms());
     let info = stored.map(|stored| invitation_info(context, &validator, &stored));
+
     let secret = context.new_secret();
     let links = context.links(LinkPurpose::Join, &secret);
     let local_link =
         context.local_link(LinkPurpose::Join, &secret).filter(|link| !links.contains(link));
-    context.answer(Item::Fact(
-        CreatedInvitationFields { secret, links, info, local_link }.build().to_raw(),
-    ));
+
+    let created = CreatedInvitationFields { secret, links, info, local_link }.build();
+    context.answer(Item::Fact(created.to_raw()));
     context.done();
 }
 
@@ -318,28 +346,28 @@ fn was_kicked_since(state: &ReplicatedState, id: u128, room: RoomId, account: Ac
 
 /// Checks that no ban prevents the requester from using this invitation to the room.
 fn check_not_banned(context: &RequestContext<'_>, id: u128, room: RoomId) -> Result<(), Refusal> {
-    let made_ms = created_at(context.state(), id).map_or(0, |made| made.hlc.ms());
-    let (code, reason) = if context.is_banned(room, context.account()) {
-        (
-            ErrorReason::Banned,
-            text!(
-                "invitation-banned",
-                "you are banned from the room this link is for; ask a moderator to lift the ban"
-            ),
-        )
-    } else if context.address_banned_since(room).is_some_and(|since_ms| since_ms >= made_ms)
-        && !was_admitted(context.state(), room, context.account())
-    {
+    let account = context.account();
+    if context.is_banned(room, account) {
+        let reason = text!(
+            "invitation-banned",
+            "you are banned from the room this link is for; ask a moderator to lift the ban"
+        );
+        return Err((ErrorReason::Banned, reason));
+    }
+
+    // A ban of the address applies only to links that already existed at the time.
+    let created_ms = created_at(context.state(), id).map_or(0, |created| created.hlc.ms());
+    let predates_address_ban =
+        context.address_banned_since(room).is_some_and(|since_ms| since_ms >= created_ms);
+    if predates_address_ban && !was_admitted(context.state(), room, account) {
         let reason = text!(
             "invitation-address-banned",
             "someone at your IP address was banned from this link's room; new accounts \
                       from that address must wait a day, unless a moderator adds them"
         );
-        (ErrorReason::AddressBanned, reason)
-    } else {
-        return Ok(());
-    };
-    Err((code, reason))
+        return Err((ErrorReason::AddressBanned, reason));
+    }
+    Ok(())
 }
 
 impl FeatureHandler for UseInvitation {
@@ -363,45 +391,42 @@ impl FeatureHandler for UseInvitation {
         let id = id(&self.secret, context.token_key())?;
         let account = context.account();
         let invitation = Invitation::find(context.state(), id, &context.unreachable())?;
-        let is_first = !context.invitations().has_used(id, account);
-        if is_first {
+        let is_first_use = !context.invitations().has_used(id, account);
+        if is_first_use {
             invitation.check(context.clock_ms(), context.invitations().uses(id))?;
         }
+        let room_name = invitation.room.map(|room| context.name_of(room)).transpose()?;
 
-        let room = match invitation.room {
-            Some(room) => Some((room, context.name_of(room)?)),
-            None => None,
-        };
-        let is_new_there = |room| was_never_admitted(context.state(), room, account);
-        let is_for_user = is_first || invitation.room.is_some_and(is_new_there);
-        if is_for_user {
+        // Using a link again grants nothing, unless it has only admitted the user to the cluster so far.
+        let grants_access = is_first_use
+            || invitation
+                .room
+                .is_some_and(|room| was_never_admitted(context.state(), room, account));
+        if grants_access {
             Validator::new(context.state(), context.clock_ms())
                 .check(id, InvitationAudience::Accounts)?;
         }
 
-        if let Some((room, _)) = room {
+        if let Some(room) = invitation.room {
             check_not_banned(context, id, room)?;
-            let state = context.state();
-            if is_for_user && !was_kicked_since(state, id, room, account) {
+            if grants_access && !was_kicked_since(context.state(), id, room, account) {
                 admit_user(context, room, account)?;
             } else {
-                // A kicked user does not learn the room's new name.
+                // Authorizing by ID keeps a kicked user from learning the room's new name.
                 context.authorize(room, Permission::Join)?;
             }
         }
 
-        // Written last, because the server may crash in between.
-        if is_first {
+        // The use is written after the admission, because the server may crash in between.
+        if is_first_use {
             context.change(registers::invitation_use(id, account), &())?;
             context.record_invitation_use(id);
         }
 
-        let Some((_, name)) = room else {
-            context.done();
-            return Ok(());
-        };
-
-        context.open(name);
+        match room_name {
+            Some(name) => context.open(name),
+            None => context.done(),
+        }
         Ok(())
     }
 
@@ -411,7 +436,7 @@ impl FeatureHandler for UseInvitation {
     }
 }
 
-/// Counts the use on every server, for later checks.
+/// Counts a committed use of an invitation on this server, which later checks of its limit rely on.
 pub(super) fn used(context: &mut CommitContext<'_>) {
     if !bug!(UsesCountedApart) {
         context.record_invitation_use(invitation_of_use(context.change.about, context.event.actor));

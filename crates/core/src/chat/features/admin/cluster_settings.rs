@@ -1,4 +1,7 @@
-//! Cluster settings. Each is a register in which the last write wins.
+//! Listing and changing the settings that apply to the whole cluster. Each is a register in which the last write wins.
+//!
+//! A change that shortens retention erases data. Unless the request is marked as confirmed, such a change is not
+//! written, and the response is a warning about what it would erase.
 
 use chatty_protocol::features::admin::cluster_settings::SettingInfoFields;
 pub use chatty_protocol::features::admin::cluster_settings::{
@@ -16,14 +19,17 @@ use crate::node::Node;
 use crate::node::setting_table::{
     ALL, AUDIT_DAYS, FILE_SIZE, GUESTS, REQUIRE_SECOND_FACTOR, Setting, SettingValues,
 };
+use crate::node::settings::ClusterSettings;
 use crate::store::Query;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::setting_kind::Kind;
 use crate::wire::session::ErrorReason;
 
+/// Applies a committed setting, and informs the features and clients that depend on it.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.apply_settings();
+
     let is_changed =
         |setting| context.change.about == registers::cluster_setting(setting).key.about;
     if is_changed(GUESTS) || is_changed(FILE_SIZE) {
@@ -35,10 +41,13 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     email::setting_changed(context);
 }
 
-/// Puts the registers into effect.
+/// Puts the stored settings into effect on this server, if they have changed.
 pub(crate) fn apply(chat: &mut Chat, node: &mut Node) {
     let mut stored = SettingValues::default();
-    ALL.iter().for_each(|setting| stored.set(*setting, chat.state.cluster_setting(*setting)));
+    for setting in ALL {
+        stored.set(*setting, chat.state.cluster_setting(*setting));
+    }
+
     if stored != node.settings.stored && !bug!(SettingsIgnored) {
         node.apply_settings(stored);
         chat.emails.resume();
@@ -58,12 +67,11 @@ pub(crate) fn erasure_query(
     stored.set(setting, value);
     let old = node.default_retention();
     let new = stored.retention(node.configured_retention());
-    let is_shorter = |new: u64, old: u64| new != 0 && (old == 0 || new < old);
     if !is_shorter(new.age_ms, old.age_ms) && !is_shorter(new.messages, old.messages) {
         return None;
     }
 
-    let excess = |count: u64, limit: u64| if limit == 0 { 0 } else { count.saturating_sub(limit) };
+    // Only rooms without a retention of their own follow the default.
     let rooms = chat
         .state
         .sums()
@@ -74,6 +82,16 @@ pub(crate) fn erasure_query(
     })
 }
 
+/// Whether a new retention limit is stricter than the old one. A limit of 0 means unlimited.
+const fn is_shorter(new: u64, old: u64) -> bool {
+    new != 0 && (old == 0 || new < old)
+}
+
+/// By how much an amount exceeds a retention limit. A limit of 0 means unlimited.
+const fn excess(amount: u64, limit: u64) -> u64 {
+    if limit == 0 { 0 } else { amount.saturating_sub(limit) }
+}
+
 impl FeatureHandler for ListClusterSettings {
     const ACCESS: Access<Self> =
         Access::new(Scopes::FULL, Needs::Rank(ChatRank::Administrator), Audit::None);
@@ -81,34 +99,39 @@ impl FeatureHandler for ListClusterSettings {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let values = context.settings();
-        let describe = |setting: &Setting| {
-            let note = values.guests_note.as_deref().filter(|_| *setting == GUESTS);
-            Some(
-                SettingInfoFields {
-                    key: setting.key.into(),
-                    label: setting.label?.into(),
-                    description: [&[setting.description], note.as_slice()].concat().join(" "),
-                    is_switch: setting.kind == Kind::Switch,
-                    value: values.stored.get(*setting).map(Into::into),
-                    default: values.configured.get(*setting).unwrap_or_default().into(),
-                }
-                .build(),
-            )
-        };
-
-        let list = ClusterSettingList::new(ALL.iter().filter_map(describe).collect());
+        let settings = ALL.iter().filter_map(|setting| describe(*setting, values));
+        let list = ClusterSettingList::new(settings.collect());
         context.respond::<Self>(&list);
         Ok(())
     }
+}
+
+/// A setting's entry in the list. Returns `None` if it has no label, which means that only operators can see it.
+fn describe(setting: Setting, values: &ClusterSettings) -> Option<SettingInfo> {
+    let label = setting.label?;
+    let description = match &values.guests_note {
+        Some(note) if setting == GUESTS => format!("{} {note}", setting.description),
+        _ => setting.description.to_owned(),
+    };
+
+    let fields = SettingInfoFields {
+        key: setting.key.into(),
+        label: label.into(),
+        description,
+        is_switch: setting.kind == Kind::Switch,
+        value: values.stored.get(setting).map(Into::into),
+        default: values.configured.get(setting).unwrap_or_default().into(),
+    };
+    Some(fields.build())
 }
 
 fn authorize_setting(
     request: &SetClusterSetting,
     context: &mut RequestContext<'_>,
 ) -> Result<(), Refusal> {
-    let is_owners =
+    let is_owner_only =
         Setting::named(&request.key).is_ok_and(|setting| Setting::is_owner_only(setting.key));
-    context.require_rank(if is_owners { ChatRank::Owner } else { ChatRank::Administrator })
+    context.require_rank(if is_owner_only { ChatRank::Owner } else { ChatRank::Administrator })
 }
 
 impl FeatureHandler for SetClusterSetting {
@@ -130,64 +153,81 @@ impl FeatureHandler for SetClusterSetting {
         let setting =
             Setting::named(&self.key).map_err(|reason| (ErrorReason::Invalid, reason.into()))?;
         let Some(label) = setting.label else {
-            return Err((
-                ErrorReason::Forbidden,
-                text!(
-                    "setting-operator-only",
-                    "only an operator can set {key}, with `chatty-server config`",
-                    key = setting.key
-                ),
-            ));
+            let reason = text!(
+                "setting-operator-only",
+                "only an operator can set {key}, with `chatty-server config`",
+                key = setting.key
+            );
+            return Err((ErrorReason::Forbidden, reason));
         };
 
-        let invalid = |value: &str| {
-            let label = Setting::label_text(setting.key, label);
-            let expected = setting.kind.expected();
-            (
-                ErrorReason::Invalid,
-                text!(
-                    "setting-invalid",
-                    "{label}: {value:?} is not valid; use {expected}",
-                    label,
-                    value,
-                    expected
-                ),
-            )
-        };
-        let value = self
-            .value
-            .as_deref()
-            .map(|typed| setting.parse(typed).map_err(|_| invalid(typed)))
-            .transpose()?;
-        super::external::check_setting(context.state(), setting, value.as_deref())?;
-        if setting == REQUIRE_SECOND_FACTOR
-            && value.as_deref() == Some("yes")
-            && context.state().password(context.account()).is_some()
-            && !context.state().has_second_factor(context.account())
-        {
-            let reason = text!("own-second-factor-first", "set up your own second factor first");
-            return Err((ErrorReason::Forbidden, reason));
-        }
-        if !self.is_confirmed
-            && setting == AUDIT_DAYS
-            && let Some(warning) =
-                super::audit::erasure_warning(context.settings(), value.as_deref())
-        {
-            if let Some(code) = context.text_code(&warning) {
-                context.answer(code);
+        let value = match self.value.as_deref() {
+            Some(typed) => {
+                Some(setting.parse(typed).map_err(|_| invalid_value(setting, label, typed))?)
             }
-            context.answer(ErasureWarning::new(warning.into()).to_item());
-            context.done();
+            None => None,
+        };
+        super::external::check_setting(context.state(), setting, value.as_deref())?;
+        if setting == REQUIRE_SECOND_FACTOR && value.as_deref() == Some("yes") {
+            require_own_second_factor(context)?;
+        }
+
+        if !self.is_confirmed && warn_of_erasure(context, setting, value.as_deref()) {
             return Ok(());
         }
-        if !self.is_confirmed
-            && let Some(query) = context.erasure_query(setting, value.clone())
-        {
-            context.count_expiring(query);
-            return Ok(());
-        }
+
         context.change(registers::cluster_setting(setting), &value.as_deref())?;
         context.done();
         Ok(())
     }
+}
+
+/// The refusal for a value that a setting can't parse.
+fn invalid_value(setting: Setting, label: &str, value: &str) -> Refusal {
+    let label = Setting::label_text(setting.key, label);
+    let expected = setting.kind.expected();
+    let reason = text!(
+        "setting-invalid",
+        "{label}: {value:?} is not valid; use {expected}",
+        label,
+        value,
+        expected
+    );
+    (ErrorReason::Invalid, reason)
+}
+
+/// Checks that the requester would meet the requirement of a second factor themselves, if they have a password.
+fn require_own_second_factor(context: &RequestContext<'_>) -> Result<(), Refusal> {
+    let state = context.state();
+    let account = context.account();
+    if state.password(account).is_some() && !state.has_second_factor(account) {
+        let reason = text!("own-second-factor-first", "set up your own second factor first");
+        return Err((ErrorReason::Forbidden, reason));
+    }
+    Ok(())
+}
+
+/// Responds with a warning if the new value shortens the retention of audit entries or of messages. Returns whether it
+/// does, in which case the value must not be written.
+fn warn_of_erasure(
+    context: &mut RequestContext<'_>,
+    setting: Setting,
+    value: Option<&str>,
+) -> bool {
+    if setting == AUDIT_DAYS
+        && let Some(warning) = super::audit::erasure_warning(context.settings(), value)
+    {
+        if let Some(code) = context.text_code(&warning) {
+            context.answer(code);
+        }
+        context.answer(ErasureWarning::new(warning.into()).to_item());
+        context.done();
+        return true;
+    }
+
+    if let Some(query) = context.erasure_query(setting, value.map(str::to_owned)) {
+        context.count_expiring(query);
+        return true;
+    }
+    false
 }

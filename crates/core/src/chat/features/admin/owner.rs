@@ -33,7 +33,7 @@ pub const FIRST_OWNER_NUMBER: u64 = u64::MAX;
 
 /// The maximum number of owners that a cluster can ever have. All of them stay stored.
 const OWNERS_STORED_MAX: usize = 2000;
-/// How many of those can result from transfers. The rest is reserved for links, so that operators
+/// The number of stored owners at which transfers stop. The rest is reserved for links, so that operators
 /// can always recover the cluster.
 const TRANSFERS_MAX: usize = 1000;
 /// The context string for the keyed hash that identifies a redeemed link.
@@ -51,12 +51,15 @@ impl RequestContext<'_> {
     /// Transfers the cluster to another user.
     pub(crate) fn transfer_cluster(&mut self, account: AccountId) -> Result<(), Refusal> {
         self.check_owner_limit(TRANSFERS_MAX)?;
-        let before = newest(self.state()).map_or(0, |(_, grant)| grant.since_ms);
-        let since_ms = self.clock_ms().max(before.saturating_add(1));
-        let about = account.bits() ^ u128::from(since_ms);
-        self.change(registers::ownership(about), &Grant { since_ms, account })
+
+        // The newest grant wins, so this one must be newer even if this server's clock is behind.
+        let previous_ms = newest(self.state()).map_or(0, |(_, grant)| grant.since_ms);
+        let since_ms = self.clock_ms().max(previous_ms.saturating_add(1));
+        let grant_id = account.bits() ^ u128::from(since_ms);
+        self.change(registers::ownership(grant_id), &Grant { since_ms, account })
     }
 
+    /// Checks that the cluster has had fewer than `max` owners.
     fn check_owner_limit(&self, max: usize) -> Result<(), Refusal> {
         if self.state().features(OWNER, RoomId::cluster()).count() < max {
             return Ok(());
@@ -103,9 +106,13 @@ impl FeatureHandler for ClaimOwnership {
         }
 
         context.check_owner_limit(OWNERS_STORED_MAX)?;
-        let about = context.token_key().sign(REDEEMED_HASH_CONTEXT, &bytes);
+
+        // Everyone who redeems this link writes the same register, in which the first write wins.
+        let grant_id = context.token_key().sign(REDEEMED_HASH_CONTEXT, &bytes);
         let grant = Grant { since_ms: pass.made_ms, account: context.account() };
-        context.change(registers::ownership(about), &grant)?;
+        context.change(registers::ownership(grant_id), &grant)?;
+
+        // The client's retry learns who has won.
         Err(not_replicated_yet())
     }
 
@@ -114,7 +121,8 @@ impl FeatureHandler for ClaimOwnership {
     }
 }
 
-/// Whether this link or another one was redeemed in a way that ends it.
+/// Whether a link has ended because it or a newer link was redeemed, or the cluster was transferred since. A link
+/// for the first owner ends as soon as there is any owner.
 pub(crate) fn is_redeemed(state: &ReplicatedState, pass: OwnerPass) -> bool {
     let is_spare = pass.number == FIRST_OWNER_NUMBER && owner(state).is_some();
     is_spare || newest(state).is_some_and(|(_, grant)| grant.since_ms >= pass.made_ms)
@@ -149,7 +157,7 @@ pub(crate) fn check_unredeemed(
 
 /// Confirms that the requester owns the cluster, or says who does.
 fn answer_claim(context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-    let Some((about, grant)) = newest(context.state()) else { return Err(not_replicated_yet()) };
+    let Some((grant_id, grant)) = newest(context.state()) else { return Err(not_replicated_yet()) };
     if grant.account != context.account() {
         let owner = context.nick_of(grant.account);
         let reason = text!(
@@ -159,7 +167,9 @@ fn answer_claim(context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         );
         return Err((ErrorReason::Forbidden, reason));
     }
-    if !context.is_settled(&registers::ownership(about).raw()) {
+
+    // Until the grant is settled, an earlier redemption could still arrive from another server.
+    if !context.is_settled(&registers::ownership(grant_id).raw()) {
         return Err(not_replicated_yet());
     }
 
@@ -167,7 +177,7 @@ fn answer_claim(context: &mut RequestContext<'_>) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// The client retries with the same change ID until the grant is settled.
+/// The temporary refusal that makes the client retry, with the same change ID, until the grant is settled.
 fn not_replicated_yet() -> Refusal {
     (
         ErrorReason::Busy,
@@ -183,6 +193,7 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
         // Only the owner is exempt from suspension and expiry.
         context.review_sessions(account);
     }
+
     for room in context.open_rooms() {
         if is_restricted(context.state(), room) {
             let reason = fixed_texts::CLOSED_NOT_OWNER;

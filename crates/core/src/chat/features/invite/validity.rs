@@ -1,4 +1,7 @@
 //! Whether an invitation was revoked, or has ended because its creator lost the permission to invite.
+//!
+//! [`StoredInvitation`] reads an invitation's register and detects revocations. [`Validator`] also checks the creator,
+//! who must have had the permission without interruption, so that an invitation that has ended never revives.
 
 use super::used_up;
 use crate::bugs::bug;
@@ -23,6 +26,7 @@ pub(crate) struct StoredInvitation {
     pub(super) id: u128,
     pub(crate) terms: Invitation,
     pub(crate) creator: AccountId,
+    /// The key of the event that created it.
     pub(super) created: Key,
     /// The creator's login. Invitations of guests and of 0.2.0 have none.
     pub(super) login: Option<LoginClaims>,
@@ -31,6 +35,7 @@ pub(crate) struct StoredInvitation {
 }
 
 impl StoredInvitation {
+    /// Finds an ordinary or a personal invitation by its ID.
     pub(crate) fn find(state: &ReplicatedState, id: u128) -> Option<Self> {
         if let Some(Written { value: (terms, login), by, key }) =
             state.written(registers::invitation(id))
@@ -63,6 +68,7 @@ impl StoredInvitation {
         stored.filter_map(|(id, ..)| Self::find(state, id))
     }
 
+    /// Whether the login with which the invitation was created is no longer accepted.
     fn is_login_ended(&self, state: &ReplicatedState) -> bool {
         self.login.is_some_and(|login| state.accepts_token(self.creator, Some(&login)).is_err())
     }
@@ -72,26 +78,35 @@ impl StoredInvitation {
         self.invitee.is_some_and(|invitee| state.identity_holder(invitee.identity).is_some())
     }
 
-    /// Whether it was revoked by itself, with all invitations of the chat, of its creator or to its room, or with
-    /// the login or keys that it came from.
+    /// Whether the invitation was revoked: individually, in bulk, or along with the keys or the login that it came from.
     pub(super) fn is_revoked(&self, state: &ReplicatedState) -> bool {
-        let cutoff = |scope| state.winner(&cutoff_register(scope));
-        let scopes = [RoomId::cluster().bits(), self.creator.bits()];
-        let mut scopes = scopes.into_iter().chain(self.terms.room.map(RoomId::bits));
-        let predates_keys = match self.invitee {
-            Some(_) => state.predates_keys(registers::personal_invitation(self.id)),
-            None => state.predates_keys(registers::invitation(self.id)),
-        };
         let is_revoked = state.has(registers::invitation_revocation(self.id))
-            || scopes.any(|scope| cutoff(scope) > Some(self.created))
-            || predates_keys
+            || self.is_revoked_in_bulk(state)
+            || self.predates_keys(state)
             || (self.is_login_ended(state) && !bug!(InvitationOutlivesLogin));
         is_revoked && !bug!(RevocationIgnored)
     }
+
+    /// Whether all invitations of the chat, of this one's creator, or to its room were revoked after it was created.
+    fn is_revoked_in_bulk(&self, state: &ReplicatedState) -> bool {
+        let has_later_cutoff =
+            |scope: u128| state.winner(&cutoff_register(scope)) > Some(self.created);
+        has_later_cutoff(RoomId::cluster().bits())
+            || has_later_cutoff(self.creator.bits())
+            || self.terms.room.is_some_and(|room| has_later_cutoff(room.bits()))
+    }
+
+    /// Whether the cluster's keys were replaced after the invitation was created.
+    fn predates_keys(&self, state: &ReplicatedState) -> bool {
+        match self.invitee {
+            Some(_) => state.predates_keys(registers::personal_invitation(self.id)),
+            None => state.predates_keys(registers::invitation(self.id)),
+        }
+    }
 }
 
-/// The register whose last write revokes all earlier invitations in a scope: the id of the cluster's room, of a
-/// creator, or of a room. It also covers invitations that the writing server had not received yet.
+/// The register whose last write revokes all earlier invitations in a scope. `scope` is the ID of the cluster's room, of
+/// a creator, or of a room. The write also covers invitations that the writing server had not received yet.
 pub(super) fn cutoff_register(scope: u128) -> RegisterKey {
     registers::invitation_cutoff(scope).raw()
 }
@@ -107,7 +122,7 @@ impl<'a> Validator<'a> {
         Self { state, now_ms }
     }
 
-    /// Checks that the invitation is not revoked and that its creator can still admit such people.
+    /// Checks that the invitation is not claimed or revoked, and that its creator can still admit the audience `whom`.
     pub(crate) fn check(&self, id: u128, whom: InvitationAudience) -> Result<(), Refusal> {
         let reason = match StoredInvitation::find(self.state, id) {
             Some(stored) if stored.is_claimed(self.state) => used_up(),
@@ -128,26 +143,36 @@ impl<'a> Validator<'a> {
             && self.is_authorized(stored, InvitationAudience::Anybody)
     }
 
-    /// Whether the creator can invite such people now, and could at all times since creating the invitation.
-    fn is_authorized(&self, stored: &StoredInvitation, whom: InvitationAudience) -> bool {
-        let rooms = self.state;
-        let now_ms = self.now_ms;
-        let creator = stored.creator;
-        let needs_inviter = stored.terms.room.is_none() || whom == InvitationAudience::Anybody;
-        let can_add_to =
-            |room| access::authorize(rooms, now_ms, creator, room, Permission::LetIn).is_ok();
-        let is_authorized_now = access::check_active(rooms, now_ms, creator, Scope::Login).is_ok()
-            && (!needs_inviter || ChatRank::of(rooms, creator) >= ChatRank::Inviter)
-            && stored.terms.room.is_none_or(can_add_to);
-        let history = Grantor::new(rooms, creator, stored.created);
-        let is_uninterrupted = || {
-            history.was_never_suspended()
-                && (!needs_inviter || history.stayed_inviter())
-                && stored.terms.room.is_none_or(|room| history.stayed_moderator(room))
-        };
+    /// Whether the creator can invite this audience now, and could at all times since creating the invitation.
+    fn is_authorized(&self, stored: &StoredInvitation, audience: InvitationAudience) -> bool {
+        // Being a room's moderator is enough only for inviting existing accounts to that room.
+        let needs_inviter = stored.terms.room.is_none() || audience == InvitationAudience::Anybody;
+        if !self.is_authorized_now(stored, needs_inviter) {
+            return false;
+        }
 
-        is_authorized_now
-            && stored.invitee.is_none_or(|invitee| history.was_owner && invitee.is_unchanged(rooms))
-            && (is_uninterrupted() || bug!(EndedLinksRevive))
+        // A personal invitation also ends when the owner or its imported identity changes.
+        let history = Grantor::new(self.state, stored.creator, stored.created);
+        if let Some(invitee) = stored.invitee
+            && !(history.was_owner && invitee.is_unchanged(self.state))
+        {
+            return false;
+        }
+
+        let was_always_authorized = history.was_never_suspended()
+            && (!needs_inviter || history.stayed_inviter())
+            && stored.terms.room.is_none_or(|room| history.stayed_moderator(room));
+        was_always_authorized || bug!(EndedLinksRevive)
+    }
+
+    /// Whether the creator is active, has the rank of an inviter if that is needed, and can add users to the room.
+    fn is_authorized_now(&self, stored: &StoredInvitation, needs_inviter: bool) -> bool {
+        let Self { state, now_ms } = *self;
+        let creator = stored.creator;
+        access::check_active(state, now_ms, creator, Scope::Login).is_ok()
+            && (!needs_inviter || ChatRank::of(state, creator) >= ChatRank::Inviter)
+            && stored.terms.room.is_none_or(|room| {
+                access::authorize(state, now_ms, creator, room, Permission::LetIn).is_ok()
+            })
     }
 }
