@@ -48,79 +48,47 @@ impl FeatureHandler for CreateGroup {
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let users = self.people.iter().filter_map(TextField::user);
-        self.name.as_deref().map(TextField::name).into_iter().chain(users).collect()
+        let name = self.name.as_deref().map(TextField::name);
+        name.into_iter().chain(users).collect()
     }
 
+    /// The first run writes the group. It runs again once the linked servers have the writes, and then opens the group.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let own = context.new_group_id();
-        let me = context.account();
-        let begun = context.state().name(own).map(str::to_owned);
-        if let Some(name) = &begun
-            && context.state().membership(own, me).is_some()
+        // Every run and retry of this request gets the same ID, so it finds what an earlier one has written.
+        let group_id = context.new_group_id();
+        let written_name = context.state().name(group_id).map(str::to_owned);
+        if let Some(name) = &written_name
+            && context.state().membership(group_id, context.account()).is_some()
         {
             // Everything is persisted. Another room may have claimed the name first.
             context.open(name.clone());
             return Ok(());
         }
-        if context.state().is_deleted(own) {
+        if context.state().is_deleted(group_id) {
             return Err(access::no_such_room_id());
         }
 
-        let mut users = Vec::new();
-        for whom in &self.people {
-            let account = context.resolve_user(whom)?;
-            if account != me && !users.contains(&account) {
-                users.push(account);
-            }
-        }
-
-        let is_private_room = self.name.is_some() && self.people.is_empty();
-        if (users.is_empty() && !is_private_room) || users.len() > GROUP_MAX {
-            let reason = text!(
-                "group-size",
-                "a group needs you and 1 to {max} other users",
-                max = GROUP_MAX
-            );
-            return Err((ErrorReason::Invalid, reason));
-        }
-
-        users.insert(0, me);
-        if let Some(name) = begun {
+        let users = resolve_members(self, context)?;
+        let is_name_generated = self.name.is_none();
+        if let Some(name) = written_name {
             // The creating server crashed before all writes were replicated.
-            create(context, own, &name, self.name.is_none(), &users)?;
+            create(context, group_id, &name, is_name_generated, &users)?;
             context.rerun_when_settled();
             return Ok(());
         }
 
-        let (room, name) = match &self.name {
+        let (named_room, name) = match &self.name {
             Some(name) => (context.room_of(name)?, name.clone()),
             None => free_name(context, &users)?,
         };
-        if group_exists(context, room, &users) {
+        if group_exists(context, named_room, &users) {
             context.open(name);
             return Ok(());
         }
+        check_creatable(context, named_room, &name, &users)?;
 
-        if !context.is_free(room) {
-            // The requester may not be allowed to know of that room, so reveal nothing more.
-            return Err((
-                ErrorReason::NameTaken,
-                text!(
-                    "group-name-unavailable",
-                    "{name} can't be created; choose another name",
-                    name
-                ),
-            ));
-        }
-
-        if let Some(account) =
-            users.iter().find(|account| **account != me && !context.can_add(**account))
-        {
-            return Err(unavailable(context, *account));
-        }
-
-        let room = if bug!(GroupsMeet) { room } else { own };
-        create(context, room, &name, self.name.is_none(), &users)?;
+        let room = if bug!(GroupsMeet) { named_room } else { group_id };
+        create(context, room, &name, is_name_generated, &users)?;
         context.rerun_when_settled();
         Ok(())
     }
@@ -130,6 +98,55 @@ impl FeatureHandler for CreateGroup {
     }
 }
 
+/// The members of the requested group, without duplicates. The requester comes first.
+fn resolve_members(
+    request: &CreateGroup,
+    context: &RequestContext<'_>,
+) -> Result<Vec<AccountId>, Refusal> {
+    let requester = context.account();
+    let mut users = Vec::new();
+    for user in &request.people {
+        let account = context.resolve_user(user)?;
+        if account != requester && !users.contains(&account) {
+            users.push(account);
+        }
+    }
+
+    // A named group may start with only its creator. That is how a private room is created.
+    let is_private_room = request.name.is_some() && request.people.is_empty();
+    if (users.is_empty() && !is_private_room) || users.len() > GROUP_MAX {
+        let reason =
+            text!("group-size", "a group needs you and 1 to {max} other users", max = GROUP_MAX);
+        return Err((ErrorReason::Invalid, reason));
+    }
+
+    users.insert(0, requester);
+    Ok(users)
+}
+
+/// Checks that `name`, which resolves to `named_room`, is free, and that the requester can add all the users.
+fn check_creatable(
+    context: &RequestContext<'_>,
+    named_room: RoomId,
+    name: &str,
+    users: &[AccountId],
+) -> Result<(), Refusal> {
+    if !context.is_free(named_room) {
+        // The requester may not be allowed to know of that room, so reveal nothing more.
+        let reason =
+            text!("group-name-unavailable", "{name} can't be created; choose another name", name);
+        return Err((ErrorReason::NameTaken, reason));
+    }
+
+    for &account in users {
+        if account != context.account() && !context.can_add(account) {
+            return Err(unavailable(context, account));
+        }
+    }
+    Ok(())
+}
+
+/// The refusal for a user whom the requester can't add to a group. It does not say why.
 pub(super) fn unavailable(context: &RequestContext<'_>, account: AccountId) -> Refusal {
     let reason = text!(
         "group-user-unavailable",
@@ -139,7 +156,8 @@ pub(super) fn unavailable(context: &RequestContext<'_>, account: AccountId) -> R
     (ErrorReason::Forbidden, reason)
 }
 
-/// The first name derived from the members that is unused or already belongs to this group.
+/// The first name derived from the members that is unused or already belongs to this group, and the room that it
+/// resolves to.
 fn free_name(
     context: &mut RequestContext<'_>,
     users: &[AccountId],
@@ -148,22 +166,23 @@ fn free_name(
     for nth in 1..=NAMES_MAX {
         let name = name_of(&nicks, nth);
         let room = context.room_of(&name)?;
-        let unreserved =
-            context.state().check_unreserved(context.account(), &name, Naming::Explicit);
-        if (context.is_free(room) && unreserved.is_ok()) || group_exists(context, room, users) {
+        let is_reserved =
+            context.state().check_unreserved(context.account(), &name, Naming::Explicit).is_err();
+        let is_unused = context.is_free(room) && !is_reserved;
+        if is_unused || group_exists(context, room, users) {
             return Ok((room, name));
         }
     }
 
-    Err((
-        ErrorReason::Conflict,
-        text!(
-            "group-needs-name",
-            "you already have many groups with these users; give this one a name"
-        ),
-    ))
+    let reason = text!(
+        "group-needs-name",
+        "you already have many groups with these users; give this one a name"
+    );
+    Err((ErrorReason::Conflict, reason))
 }
 
+/// The members by whom the clients of `account` name a group. The list is empty if the group has become an ordinary
+/// room. Returns `None` for a room that was never named by its members.
 pub(crate) fn group_members(
     state: &ReplicatedState,
     room: RoomId,
@@ -173,38 +192,41 @@ pub(crate) fn group_members(
         let others = state
             .get(registers::conversation_members(room))?
             .into_iter()
-            .filter(|member| *member != account);
-        return Some(GroupMembers::new(
-            room,
-            others.map(|other| (other, state.display_name(other))).collect(),
-        ));
+            .filter(|member| *member != account)
+            .map(|member| (member, state.display_name(member)));
+        return Some(GroupMembers::new(room, others.collect()));
     }
 
-    let is_unnamed = match imported_direct::is_marked(state, room) {
-        true => imported_direct::is_direct(state, room),
-        false => generated_name(state, room)? == state.name(room)?,
+    let is_unnamed = if imported_direct::is_marked(state, room) {
+        imported_direct::is_direct(state, room)
+    } else {
+        generated_name(state, room)? == state.name(room)?
     };
-    let is_group = is_unnamed
+    // A group has at most its creator and `GROUP_MAX` others.
+    let is_still_group = is_unnamed
         && RoomRules::of(state, room).door == Door::Invited
         && state.members(room).nth(GROUP_MAX + 1).is_none();
-    if !is_group {
+    if !is_still_group {
         return Some(GroupMembers::new(room, Vec::new()));
     }
 
-    let others = state.members(room).filter(|member| *member != account);
-    let others = others.filter_map(|other| Some((other, state.nick(other)?)));
-    let others = others.chain(imported_direct::absent_members(state, room));
-    Some(GroupMembers::new(room, others.take(GROUP_MAX).collect()))
+    let others = state
+        .members(room)
+        .filter(|member| *member != account)
+        .filter_map(|member| Some((member, state.nick(member)?)))
+        .chain(imported_direct::absent_members(state, room))
+        .take(GROUP_MAX);
+    Some(GroupMembers::new(room, others.collect()))
 }
 
-/// Whether a room is listed with its members.
+/// Whether a room's entry in the conversation list comes with [`GroupMembers`].
 pub(crate) fn is_named_by_members(state: &ReplicatedState, room: RoomId) -> bool {
     room.is_conversation()
         || generated_name(state, room).is_some()
         || imported_direct::is_marked(state, room)
 }
 
-/// The first name of a group that was created without one.
+/// The name that was generated for a group that was created without one. The group may have been renamed since.
 pub(crate) fn generated_name(state: &ReplicatedState, room: RoomId) -> Option<String> {
     state.get(registers::generated_name(room)).map(str::to_owned)
 }
@@ -212,21 +234,23 @@ pub(crate) fn generated_name(state: &ReplicatedState, room: RoomId) -> Option<St
 /// A name for the `nth` group of these users. A room name has one text direction, so nicknames in
 /// the opposite direction to earlier ones are omitted.
 pub(crate) fn name_of(nicks: &[String], nth: usize) -> String {
-    let end = if nth == 1 { String::new() } else { format!("-{nth}") };
-    let max = ROOM_CHARS_MAX - SUFFIX_CHARS - end.len();
+    let number = if nth == 1 { String::new() } else { format!("-{nth}") };
+    let chars_max = ROOM_CHARS_MAX - SUFFIX_CHARS - number.len();
+
     let mut name = String::new();
     for nick in nicks {
-        let before = if name.is_empty() { String::new() } else { format!("{name}-") };
-        let longer: String = before.chars().chain(nick.chars()).take(max).collect();
-        if check_direction(&format!("{longer}{end}")).is_ok() {
-            name = longer;
+        let prefix = if name.is_empty() { String::new() } else { format!("{name}-") };
+        let extended: String = prefix.chars().chain(nick.chars()).take(chars_max).collect();
+        if check_direction(&format!("{extended}{number}")).is_ok() {
+            name = extended;
         }
     }
+
     let name = if name.is_empty() { "group" } else { &name };
-    format!("{name}{end}")
+    format!("{name}{number}")
 }
 
-/// Whether the requester created a group of that name with exactly these members.
+/// Whether `room` is a private room that the requester founded, and has exactly these members.
 fn group_exists(context: &RequestContext<'_>, room: RoomId, users: &[AccountId]) -> bool {
     let state = context.state();
     let wanted: BTreeSet<AccountId> = users.iter().copied().collect();
@@ -235,6 +259,7 @@ fn group_exists(context: &RequestContext<'_>, room: RoomId, users: &[AccountId])
         && state.members(room).eq(wanted)
 }
 
+/// Writes the room, its join policy and its members. This also completes a group of which only a part was written.
 fn create(
     context: &mut RequestContext<'_>,
     room: RoomId,
@@ -247,13 +272,15 @@ fn create(
     // Its ID already makes it private, but older servers do not know that.
     policy::make_private(context, room)?;
 
-    // Until every server is upgraded, it becomes an ordinary private room.
+    // Until every server is upgraded, an unnamed group becomes an ordinary private room.
     if is_name_generated
         && generated_name(context.state(), room).is_none()
         && context.has_feature(GENERATED_NAME)
     {
-        // It is a direct message to several people.
-        users.iter().try_for_each(|account| notify_all_by_default(context, *account, room))?;
+        // An unnamed group is like a direct conversation with several people, so every message notifies them.
+        for account in users {
+            notify_all_by_default(context, *account, room)?;
+        }
         context.change(registers::generated_name(room), &name)?;
     }
 

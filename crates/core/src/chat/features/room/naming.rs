@@ -35,17 +35,24 @@ pub(crate) use crate::chat::state::rules::{is_name, name_subkey};
 /// The room that currently has this name.
 fn room_named(context: &RequestContext<'_>, name: &str) -> Option<RoomId> {
     let state = context.state();
-    let has_name = |room: &RoomId| state.name(*room).is_some_and(|now| fold(now) == fold(name));
-    state.find(name).filter(has_name)
+    let room = state.find(name)?;
+    // A renamed room is also found by its former names.
+    let current_name = state.name(room)?;
+    (fold(current_name) == fold(name)).then_some(room)
 }
 
 /// Checks that a room can take this name.
 fn check_new(context: &RequestContext<'_>, name: &str) -> Result<(), Refusal> {
-    // Someone else may be creating it right now.
+    // `is_free` catches a room of this name that someone else is creating right now.
     if room_named(context, name).is_some() || !context.is_free(context.state().next_id_for(name)) {
         return Err(name_taken(name));
     }
     context.check_name(name)
+}
+
+/// How many different names a room has been given by renaming.
+fn name_count(context: &RequestContext<'_>, room: RoomId) -> usize {
+    context.state().features(ROOM, room).filter(|(subkey, ..)| is_name(*subkey)).count()
 }
 
 fn name_taken(name: &str) -> Refusal {
@@ -68,28 +75,28 @@ impl FeatureHandler for RenameRoom {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let before = context.name_of(self.room)?;
+        let old_name = context.name_of(self.room)?;
         validate_room(&self.name).map_err(|error| (ErrorReason::Invalid, error))?;
         let name = composed(&self.name);
         if room_named(context, &name) != Some(self.room) {
             check_new(context, &name)?;
         }
 
-        if before != name || !context.is_caught_up() {
-            let about = name_subkey(&name);
-            let names = context.state().features(ROOM, self.room);
-            let count = names.filter(|(about, ..)| is_name(*about)).count();
-            if count >= NAMES_MAX && !context.state().has(registers::room_name(self.room, about)) {
+        // A server that is behind can't tell whether the write is redundant.
+        if old_name != name || !context.is_caught_up() {
+            let register = registers::room_name(self.room, name_subkey(&name));
+            let is_new_name = !context.state().has(register);
+            if is_new_name && name_count(context, self.room) >= NAMES_MAX {
                 let reason = text!(
                     "limit-room-names",
                     "{name} has reached the limit of {max} names; reuse \
                                    one of its earlier names",
-                    name = before,
+                    name = old_name,
                     max = NAMES_MAX
                 );
                 return Err((ErrorReason::Full, reason));
             }
-            context.change(registers::room_name(self.room, about), &name.as_str())?;
+            context.change(register, &name.as_str())?;
         }
         context.done();
         Ok(())
@@ -118,9 +125,9 @@ impl FeatureHandler for DeleteRoom {
 
         // Message IDs use the clock of any server, which may be this far ahead of ours.
         let ahead_ms = context.max_skew_ms().saturating_mul(2);
-        let ms = context.clock_ms().saturating_add(ahead_ms);
-        context.change(registers::room_deletion(self.room), &ms)?;
-        context.set_cutoff(self.room, ms)?;
+        let cutoff_ms = context.clock_ms().saturating_add(ahead_ms);
+        context.change(registers::room_deletion(self.room), &cutoff_ms)?;
+        context.set_cutoff(self.room, cutoff_ms)?;
         context.done();
         Ok(())
     }
@@ -132,21 +139,24 @@ fn check_all_linked(context: &RequestContext<'_>) -> Result<(), Refusal> {
         return Ok(());
     }
 
-    let away: Vec<String> = context.missing_servers().iter().map(ToString::to_string).collect();
-    let away = if away.is_empty() { "one of them".into() } else { away.join(", ") };
+    let missing: Vec<String> = context.missing_servers().iter().map(ToString::to_string).collect();
+    let servers = if missing.is_empty() { "one of them".into() } else { missing.join(", ") };
     let reason = text!(
         "delete-needs-all-servers",
         "deleting a room needs all servers, and {servers} cannot be reached; try again when it is back",
-        servers = away
+        servers
     );
     Err((ErrorReason::Forbidden, reason))
 }
 
 /// The refusal for the cluster's owner about a room that they see in their list but otherwise
-/// cannot access.
+/// cannot access. Returns `None` in every other case, where the ordinary refusal applies.
 fn refusal_for_owner(request: &DeleteRoom, context: &RequestContext<'_>) -> Option<Refusal> {
-    context.require_rank(ChatRank::Owner).ok()?;
-    context.authorize(request.room, Permission::Find).err()?;
+    let is_owner = context.require_rank(ChatRank::Owner).is_ok();
+    if !is_owner || context.authorize(request.room, Permission::Find).is_ok() {
+        return None;
+    }
+
     let name = context.name_of(request.room).ok()?;
     let reason = text!(
         "delete-has-members",
@@ -167,12 +177,13 @@ impl FeatureHandler for MakeRoom {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         validate_room(&self.name).map_err(|error| (ErrorReason::Invalid, error))?;
-        // This may be a retry after a failover.
-        let there = room_named(context, &self.name);
-        let is_mine = there
-            .filter(|room| context.authorize(*room, Permission::Find).is_ok())
-            .is_some_and(|room| context.state().rank(room, context.account()) == Rank::Founder);
-        if !is_mine {
+
+        // If the requester has founded a room of this name, this may be a retry after a failover.
+        let is_already_created = room_named(context, &self.name).is_some_and(|room| {
+            context.authorize(room, Permission::Find).is_ok()
+                && context.state().rank(room, context.account()) == Rank::Founder
+        });
+        if !is_already_created {
             check_new(context, &self.name)?;
             context.require_changes_enabled()?;
             let room = context.state().next_id_for(&self.name);
@@ -217,8 +228,8 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     close_if_deleted(context, by);
 }
 
-/// After a partition, a different user may turn out to be the founder. The previous one loses
-/// access to a private room that they had open without being a member.
+/// Applies a room's creation. If the room was created on both sides of a partition, a different user may turn out to be
+/// the founder. The previous one loses access to a private room that they had open without being a member.
 pub(crate) fn created(context: &mut CommitContext<'_, RoomCreate>) {
     let reason = fixed_texts::CLOSED_CREATED_TWICE;
     context.evict_unauthorized(context.event.room, String::new(), reason);
@@ -229,7 +240,8 @@ pub(crate) fn created(context: &mut CommitContext<'_, RoomCreate>) {
 fn close_if_deleted<What>(context: &mut CommitContext<'_, What>, by: String) {
     let state = context.state();
     let room = context.event.room;
-    if state.written_by(&RegisterKey::Room(room)).is_some() && state.is_deleted(room) {
+    let is_created = state.written_by(&RegisterKey::Room(room)).is_some();
+    if is_created && state.is_deleted(room) {
         context.close(by, DELETED_REASON);
     }
 }

@@ -1,7 +1,10 @@
 //! Editing, deleting and reacting to messages, in rooms and direct conversations.
 //!
-//! Each request writes one annotation. It is answered once the linked servers have it too, so
-//! that it survives the loss of this one.
+//! Each request writes an annotation, which is an event that refers to the message. The request is answered once the
+//! linked servers have the annotation too, so that it survives the loss of this server.
+//!
+//! A handler first looks up the message with [`find`]. If that needs a disk read, the handler returns without
+//! responding, and runs again when the read is done.
 
 pub use chatty_protocol::features::timeline::annotations::{
     ClearReaction, DeleteMessage, EMOJI_PER_USER_MAX, EditMessage, MessagesStale, REACTIONS_MAX,
@@ -28,16 +31,17 @@ use crate::types::message::{EMOJI_PER_MESSAGE_MAX, EditTrailer, MessageDetails, 
 use crate::types::poll::Poll;
 use crate::wire::session::{ErrorReason, validate_text};
 
+/// Checks that the requester wrote a message, and can still post in its conversation.
 pub(crate) fn authorize_edit(
     message: Identity,
     context: &mut RequestContext<'_>,
 ) -> Result<(), Refusal> {
-    context.authorize_conversation(message.room, Permission::Say).map_err(
-        // `CannotWrite` tells a client to give up on a message, which this is not.
-        |(code, reason)| {
-            (if code == ErrorReason::CannotWrite { ErrorReason::Forbidden } else { code }, reason)
-        },
-    )?;
+    if let Err((code, reason)) = context.authorize_conversation(message.room, Permission::Say) {
+        // `CannotWrite` tells a client to give up on sending a message, but this is only an edit.
+        let code = if code == ErrorReason::CannotWrite { ErrorReason::Forbidden } else { code };
+        return Err((code, reason));
+    }
+
     if context.state().is_author(context.account(), message.account) {
         return Ok(());
     }
@@ -63,6 +67,7 @@ impl FeatureHandler for EditMessage {
     }
 }
 
+/// Replaces a message's text, and responds. The caller must have checked [`authorize_edit`].
 pub(crate) fn edit(
     context: &mut RequestContext<'_>,
     message: Identity,
@@ -70,25 +75,28 @@ pub(crate) fn edit(
     trailer: EditTrailer,
 ) -> Result<(), Refusal> {
     let Some(details) = find(context, message)? else { return Ok(()) };
-    let before = context.found_text().to_owned();
-    let kind = details.extensions.mark().or_else(|| Poll::parse(&before).map(|_| Kind::Poll));
-    let text = &edited_text(kind.unwrap_or_default(), &before, text)?;
+    let old_text = context.found_text().to_owned();
+    // A poll may have no mark, and is then recognized by its text.
+    let kind = details.extensions.mark().or_else(|| Poll::parse(&old_text).map(|_| Kind::Poll));
+    let text = &edited_text(kind.unwrap_or_default(), &old_text, text)?;
 
-    // A file's caption may be empty.
+    // A file's caption may be empty, so it is validated together with the file's label.
     let labelled = details.file.map(|file| file.text_with(text));
     validate_text(labelled.as_deref().unwrap_or(text))
         .map_err(|reason| (ErrorReason::Invalid, reason))?;
+
     context.check_annotation(message.room)?;
-    previews::on_edit(context, message, &before, text)?;
+    previews::on_edit(context, message, &old_text, text)?;
     let salt = context.next_salt();
     context.annotate_with(message, AnnotationKind::Edit { text: text.to_owned(), salt }, trailer)
 }
 
 /// The text to store for an edit of a message of this kind.
-fn edited_text(kind: Kind, before: &str, text: &str) -> Result<String, Refusal> {
+fn edited_text(kind: Kind, old_text: &str, text: &str) -> Result<String, Refusal> {
     let reason = match (kind, Content::new(kind, text)) {
+        // Only the comment of a forwarded message can change. Its link stays the same.
         (_, Content::Forward { comment, .. }) => {
-            return Ok(forward_text(comment, forward_url(before)));
+            return Ok(forward_text(comment, forward_url(old_text)));
         }
         (Kind::Text | Kind::Forward(_), _) => return Ok(text.to_owned()),
         (Kind::Poll, _) => {
@@ -120,10 +128,9 @@ pub(crate) fn authorize_deletion(
     }
 
     context.authorize(room, Permission::DeleteMessages)?;
-    context.require_authority_over(
-        context.state().identity_holder(author).unwrap_or(author),
-        Some(room),
-    )
+    // An imported message belongs to the account that now holds its author's identity.
+    let author = context.state().identity_holder(author).unwrap_or(author);
+    context.require_authority_over(author, Some(room))
 }
 
 impl FeatureHandler for DeleteMessage {
@@ -137,21 +144,21 @@ impl FeatureHandler for DeleteMessage {
     const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let room = self.message.room;
-        let account = context.account();
-        let is_own = context.state().is_author(account, self.message.account);
-
         if context.lookup == MessageLookup::Deleted {
             context.done();
             return Ok(());
         }
         let Some(details) = find(context, self.message)? else { return Ok(()) };
+
+        let Identity { room, account: author, .. } = self.message;
         context.check_annotation(room)?;
-        if !is_own {
-            let author = self.message.account;
-            context
-                .audit(Draft::new(AuditAction::MessageDeleted, account).target(author).room(room));
+
+        let account = context.account();
+        if !context.state().is_author(account, author) {
+            let entry = Draft::new(AuditAction::MessageDeleted, account).target(author).room(room);
+            context.audit(entry);
         }
+
         pins::unpin_deleted(context, self.message)?;
         let root = details.reply.map(|reply| reply.root);
         context.annotate(self.message, AnnotationKind::Tombstone { root })
@@ -160,11 +167,11 @@ impl FeatureHandler for DeleteMessage {
 
 fn authorize_reaction(request: &React, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
     let room = request.message.room;
-    // A recipient who can read an urgent message can acknowledge it.
-    if request.add
-        && bare(&request.emoji) == ACKNOWLEDGEMENT
-        && context.authorize(room, Permission::Read).is_ok()
-    {
+
+    // A recipient who can read an urgent message can acknowledge it. The message has not been looked up yet, so the
+    // handler checks the permission again if it is not urgent.
+    let may_be_acknowledgement = request.add && without_selector(&request.emoji) == ACKNOWLEDGEMENT;
+    if may_be_acknowledgement && context.authorize(room, Permission::Read).is_ok() {
         return Ok(());
     }
     context.authorize_conversation(room, Permission::React)
@@ -189,81 +196,129 @@ impl FeatureHandler for React {
         check_reaction(&self.emoji).map_err(|error| (ErrorReason::Invalid, error.into()))?;
         let room = self.message.room;
         let account = context.account();
-        let is_check_mark = bare(&self.emoji) == ACKNOWLEDGEMENT;
-        let permitted = context.authorize_conversation(room, Permission::React);
+        // This refusal is held back, because acknowledging a message does not need the permission.
+        let permission = context.authorize_conversation(room, Permission::React);
 
         let Some(details) = find(context, self.message)? else { return Ok(()) };
-        if permitted.is_ok() {
+        if permission.is_ok() {
             super::polls::renew_closing(context, self.message, &details)?;
         }
-        let alert = details.extensions.alert().filter(|_| is_check_mark && !account.is_bot());
-        if let Some(alert) = alert {
+
+        // On an alert, or on a message that is urgent for the requester, a check mark is an acknowledgement.
+        let is_check_mark = without_selector(&self.emoji) == ACKNOWLEDGEMENT;
+        let is_urgent = details.attention.is_urgent_for(account);
+        if is_check_mark
+            && !account.is_bot()
+            && let Some(alert) = details.extensions.alert()
+        {
             // A member who was paged first can still acknowledge after a handover.
-            let was_paged = details.attention.is_urgent_for(account)
-                && context.state().is_member(room, account);
+            let was_paged = is_urgent && context.state().is_member(room, account);
             if self.add && !was_paged {
                 paging::authorize_acknowledgement(context, room, &alert.group)?;
             }
-
-            let reaction =
-                AnnotationKind::Reaction { emoji: ACKNOWLEDGEMENT.into(), added: self.add };
-            return context.annotate(self.message, reaction);
+            return write_acknowledgement(self, context);
         }
-        if is_check_mark && details.attention.is_urgent_for(account) {
-            if permitted.is_err() && !details.awaits_acknowledgement(account) {
+
+        if is_check_mark && is_urgent {
+            // A user who can't react writes nothing once the message is acknowledged.
+            if permission.is_err() && !details.awaits_acknowledgement(account) {
                 context.done();
                 return Ok(());
             }
-            let emoji = ACKNOWLEDGEMENT.into();
-            let added = self.add;
-            return context.annotate(self.message, AnnotationKind::Reaction { emoji, added });
+            return write_acknowledgement(self, context);
         }
-        permitted?;
-        let reactions = details.annotations.unwrap_or_default().reactions;
-        let same = reactions.iter().find(|reaction| reaction.emoji == self.emoji);
 
-        let same = same.or_else(|| {
-            reactions.iter().find(|reaction| bare(&reaction.emoji) == bare(&self.emoji))
-        });
-        if let Some(name) = custom_emoji_name(&self.emoji).filter(|_| self.add && same.is_none()) {
-            emoji_named(context.state(), name)?;
-        }
-        if self.add && same.is_none() && reactions.len() >= EMOJI_PER_MESSAGE_MAX {
-            let reason = text!(
-                "limit-reaction-emoji",
-                "this message has reached the limit of {max} different emoji; \
-                 use one of those",
-                max = EMOJI_PER_MESSAGE_MAX
-            );
-            return Err((ErrorReason::Full, reason));
-        }
-        let own = reactions.iter().filter(|reaction| reaction.includes(account)).count();
-        if self.add && same.is_none() && own >= EMOJI_PER_USER_MAX {
-            return Err((
-                ErrorReason::Full,
-                text!(
-                    "limit-own-reactions",
-                    "you have {count} reactions on this message; remove one first",
-                    count = own
-                ),
-            ));
-        }
-        if self.add && reactions.iter().map(Reaction::count).sum::<usize>() >= REACTIONS_MAX {
-            let reason = text!(
-                "limit-reactions",
-                "this message has reached the limit of {max} reactions",
-                max = REACTIONS_MAX
-            );
-            return Err((ErrorReason::Full, reason));
-        }
-        if let Some(reaction) = same {
-            withdraw_imported_reaction(context, self.message, reaction)?;
-        }
-        // It is written even if it changes nothing, because an earlier request may still arrive.
-        let emoji = same.map_or(&self.emoji, |same| &same.emoji).clone();
-        let added = self.add;
-        context.annotate(self.message, AnnotationKind::Reaction { emoji, added })
+        permission?;
+        let reactions = details.annotations.unwrap_or_default().reactions;
+        write_reaction(self, context, &reactions)
     }
+}
+
+/// Adds or removes the requester's acknowledgement. The limits on reactions do not apply to it.
+fn write_acknowledgement(request: &React, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    let reaction = AnnotationKind::Reaction { emoji: ACKNOWLEDGEMENT.into(), added: request.add };
+    context.annotate(request.message, reaction)
+}
+
+/// Adds or removes an ordinary reaction. `reactions` are those that the message already has.
+fn write_reaction(
+    request: &React,
+    context: &mut RequestContext<'_>,
+    reactions: &[Reaction],
+) -> Result<(), Refusal> {
+    let existing = find_reaction(reactions, &request.emoji);
+    if request.add {
+        if existing.is_none() {
+            check_new_emoji(context, reactions, &request.emoji)?;
+        }
+        check_reaction_total(reactions)?;
+    }
+
+    if let Some(reaction) = existing {
+        withdraw_imported_reaction(context, request.message, reaction)?;
+    }
+
+    // The annotation is written even if it changes nothing, because an earlier request may still arrive.
+    let emoji = existing.map_or(&request.emoji, |reaction| &reaction.emoji).clone();
+    context.annotate(request.message, AnnotationKind::Reaction { emoji, added: request.add })
+}
+
+/// The reaction with exactly this emoji, or else one that differs only in the variation selector.
+fn find_reaction<'a>(reactions: &'a [Reaction], emoji: &str) -> Option<&'a Reaction> {
+    let exact = reactions.iter().find(|reaction| reaction.emoji == emoji);
+    exact.or_else(|| {
+        reactions
+            .iter()
+            .find(|reaction| without_selector(&reaction.emoji) == without_selector(emoji))
+    })
+}
+
+/// Checks that the requester can add an emoji that the message does not have yet.
+fn check_new_emoji(
+    context: &RequestContext<'_>,
+    reactions: &[Reaction],
+    emoji: &str,
+) -> Result<(), Refusal> {
+    // A custom emoji must exist.
+    if let Some(name) = custom_emoji_name(emoji) {
+        emoji_named(context.state(), name)?;
+    }
+
+    if reactions.len() >= EMOJI_PER_MESSAGE_MAX {
+        let reason = text!(
+            "limit-reaction-emoji",
+            "this message has reached the limit of {max} different emoji; \
+                 use one of those",
+            max = EMOJI_PER_MESSAGE_MAX
+        );
+        return Err((ErrorReason::Full, reason));
+    }
+
+    let account = context.account();
+    let count = reactions.iter().filter(|reaction| reaction.includes(account)).count();
+    if count >= EMOJI_PER_USER_MAX {
+        let reason = text!(
+            "limit-own-reactions",
+            "you have {count} reactions on this message; remove one first",
+            count
+        );
+        return Err((ErrorReason::Full, reason));
+    }
+    Ok(())
+}
+
+/// Checks that a message can take one more reaction, counting those of all users with all emoji.
+fn check_reaction_total(reactions: &[Reaction]) -> Result<(), Refusal> {
+    let total: usize = reactions.iter().map(Reaction::count).sum();
+    if total >= REACTIONS_MAX {
+        let reason = text!(
+            "limit-reactions",
+            "this message has reached the limit of {max} reactions",
+            max = REACTIONS_MAX
+        );
+        return Err((ErrorReason::Full, reason));
+    }
+    Ok(())
 }
 
 /// Withdraws a reaction that the requester made before an import, so that it counts once and they can remove it.
@@ -273,7 +328,8 @@ fn withdraw_imported_reaction(
     reaction: &Reaction,
 ) -> Result<(), Refusal> {
     let identities = context.state().identities_of(context.account());
-    for identity in identities.filter(|identity| reaction.includes(*identity)).collect::<Vec<_>>() {
+    let reactors: Vec<_> = identities.filter(|identity| reaction.includes(*identity)).collect();
+    for identity in reactors {
         context.check_annotation(message.room)?;
         let removal = AnnotationKind::Reaction { emoji: reaction.emoji.clone(), added: false };
         context.annotate_as(identity, context.mid.unwrap_or_default(), message, removal)?;
@@ -297,8 +353,8 @@ impl FeatureHandler for ClearReaction {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Some(details) = find(context, self.message)? else { return Ok(()) };
         let mut reactions = details.annotations.unwrap_or_default().reactions.into_iter();
-        let Some(Reaction { emoji, users, .. }) =
-            reactions.find(|reaction| bare(&reaction.emoji) == bare(&self.emoji))
+        let Some(Reaction { emoji, users, .. }) = reactions
+            .find(|reaction| without_selector(&reaction.emoji) == without_selector(&self.emoji))
         else {
             context.done();
             return Ok(());
@@ -306,28 +362,26 @@ impl FeatureHandler for ClearReaction {
 
         let Identity { room, account: author, .. } = self.message;
         context.check_annotation(room)?;
-        users.iter().try_for_each(|(user, _)| context.require_authority_over(*user, Some(room)))?;
+        for (user, _) in &users {
+            context.require_authority_over(*user, Some(room))?;
+        }
         context.audit(
             Draft::new(AuditAction::ReactionCleared, context.account()).target(author).room(room),
         );
 
         for (user, _) in users {
-            // It must beat any ID that the user could have chosen.
+            // The annotation with the greatest ID wins, so this one must exceed any that the user could have chosen.
             let mid = Mid::at(context.latest_id_ms().saturating_add(1), context.random_bits());
-            context.annotate_as(
-                user,
-                mid,
-                self.message,
-                AnnotationKind::Reaction { emoji: emoji.clone(), added: false },
-            )?;
+            let removal = AnnotationKind::Reaction { emoji: emoji.clone(), added: false };
+            context.annotate_as(user, mid, self.message, removal)?;
         }
         context.rerun_when_durable();
         Ok(())
     }
 }
 
-/// Keyboards differ in whether they add the selector that asks for a colour picture.
-fn bare(emoji: &str) -> String {
+/// An emoji without the variation selector that asks for a colour picture. Keyboards differ in whether they add it.
+fn without_selector(emoji: &str) -> String {
     emoji.replace('\u{fe0f}', "")
 }
 

@@ -1,4 +1,7 @@
 //! Pinned messages, which a room's moderators keep visible to everyone.
+//!
+//! Each message that was ever pinned has a register in its room. The register holds the message's author and a
+//! [`Place`], which is `Up` while the message is pinned and `Down` once it is unpinned.
 
 pub use chatty_protocol::features::timeline::pins::{
     ListPins, PINS_MAX, Pin, PinCount, PinnedMessages, Place,
@@ -19,6 +22,7 @@ use crate::types::event::{BODY_BYTES_MAX, EVENT_OVERHEAD_BYTES, Identity};
 use crate::types::id::{Mid, RoomId};
 use crate::wire::session::ErrorReason;
 
+// `ListPins` responds with a single page, so all pinned messages must fit in one.
 const _: () = assert!(PINS_MAX * (BODY_BYTES_MAX + EVENT_OVERHEAD_BYTES) <= PAGE_BYTES_MAX);
 
 /// Counts a room's pins.
@@ -26,9 +30,10 @@ pub(crate) fn pin_count(state: &ReplicatedState, room: RoomId) -> PinCount {
     PinCount { room, lines: u16::try_from(pinned(state, room).count()).unwrap_or(u16::MAX) }
 }
 
+/// The update that lists a room's pinned messages. Returns `None` if the room has never had a pin.
 pub(crate) fn pinned_messages(state: &ReplicatedState, room: RoomId) -> Option<PinnedMessages> {
-    state.features(PINS, room).next()?;
-    Some(PinnedMessages::new(room, pinned(state, room).map(Into::into).collect()))
+    let has_had_pins = state.features(PINS, room).next().is_some();
+    has_had_pins.then(|| PinnedMessages::new(room, pinned(state, room).map(Into::into).collect()))
 }
 
 impl FeatureHandler for Pin {
@@ -43,10 +48,11 @@ impl FeatureHandler for Pin {
         let name = context.name_of(self.room)?;
         let pinned: Vec<Identity> = pinned(context.state(), self.room).collect();
         let message = Identity { room: self.room, account: self.author, mid: self.line };
-        let is_up = match self.place {
+        let wants_pinned = self.place == Place::Up;
+        let is_pinned = match self.place {
             Place::Up => pinned.contains(&message),
             // Ignore the author, so that a message that no longer exists can also be unpinned.
-            Place::Down => pinned.iter().any(|held| held.mid == self.line),
+            Place::Down => pinned.iter().any(|pin| pin.mid == self.line),
         };
 
         let full = text!(
@@ -55,27 +61,32 @@ impl FeatureHandler for Pin {
             name,
             max = PINS_MAX
         );
-        if self.place == Place::Up && !is_up && pinned.len() >= PINS_MAX {
+        if wants_pinned && !is_pinned && pinned.len() >= PINS_MAX {
             return Err((ErrorReason::Full, full));
         }
 
-        if is_up != (self.place == Place::Up) || !context.is_caught_up() {
-            let register = registers::pin(self.room, self.line);
-            context.require_capacity(register, PINS_MAX, full)?;
-            if self.place == Place::Up {
-                match context.find_message(message) {
-                    MessageLookup::Found(_) => {}
-                    MessageLookup::Missing | MessageLookup::Deleted => {
-                        return Err(missing(&name, context));
-                    }
-                    MessageLookup::Unknown
-                    | MessageLookup::Plans(_)
-                    | MessageLookup::Several(_) => return Ok(()),
+        // Only a server that has caught up can tell that the write is redundant.
+        if is_pinned == wants_pinned && context.is_caught_up() {
+            context.done();
+            return Ok(());
+        }
+
+        let register = registers::pin(self.room, self.line);
+        context.require_capacity(register, PINS_MAX, full)?;
+        if wants_pinned {
+            match context.find_message(message) {
+                MessageLookup::Found(_) => {}
+                MessageLookup::Missing | MessageLookup::Deleted => {
+                    return Err(missing_message(&name, context));
+                }
+                // The request runs again after a disk read.
+                MessageLookup::Unknown | MessageLookup::Plans(_) | MessageLookup::Several(_) => {
+                    return Ok(());
                 }
             }
-            let value = (self.author, self.place);
-            context.change(register, &value)?;
         }
+
+        context.change(register, &(self.author, self.place))?;
         context.done();
         Ok(())
     }
@@ -86,9 +97,10 @@ pub(super) fn unpin_deleted(
     context: &mut RequestContext<'_>,
     message: Identity,
 ) -> Result<(), Refusal> {
-    if !pinned(context.state(), message.room).any(|held| held == message) {
+    if !pinned(context.state(), message.room).any(|pin| pin == message) {
         return Ok(());
     }
+
     let by = Author::without_session(context.account());
     let register = registers::pin(message.room, message.mid);
     context.change_as(by, register, &(message.account, Place::Down)).map(drop)
@@ -118,8 +130,8 @@ impl FeatureHandler for ListPins {
     }
 }
 
-/// The refusal to pin a message that does not exist.
-fn missing(name: &str, context: &RequestContext<'_>) -> Refusal {
+/// The refusal to pin a message that this server does not have in the room `name`.
+fn missing_message(name: &str, context: &RequestContext<'_>) -> Refusal {
     if context.is_caught_up() {
         let reason = text!(
             "pin-no-such-message",
@@ -128,6 +140,7 @@ fn missing(name: &str, context: &RequestContext<'_>) -> Refusal {
         );
         return (ErrorReason::Unknown, reason);
     }
+
     // The requester may have seen it on another server.
     (
         ErrorReason::Busy,
@@ -140,16 +153,11 @@ pub(crate) fn pinned(state: &ReplicatedState, room: RoomId) -> impl Iterator<Ite
     state.subjects(PINS, room).filter_map(move |mid| pinned_message(state, room, Mid::new(mid)))
 }
 
-/// A register's message, if it is pinned and still retained.
-pub(crate) fn pinned_message(
-    replicated: &ReplicatedState,
-    room: RoomId,
-    mid: Mid,
-) -> Option<Identity> {
-    let (account, state) = replicated.get(registers::pin(room, mid))?;
-    let message = Identity { room, account, mid };
-    (state == Place::Up
-        && !replicated.is_account_erased(account)
-        && !is_before_cutoff(message.mid, replicated.cutoff_ms(room)))
-    .then_some(message)
+/// The message with this ID, if it is pinned in the room and still retained.
+pub(crate) fn pinned_message(state: &ReplicatedState, room: RoomId, mid: Mid) -> Option<Identity> {
+    let (author, place) = state.get(registers::pin(room, mid))?;
+    let is_shown = place == Place::Up
+        && !state.is_account_erased(author)
+        && !is_before_cutoff(mid, state.cutoff_ms(room));
+    is_shown.then_some(Identity { room, account: author, mid })
 }

@@ -1,7 +1,10 @@
 //! A webhook's secret and registers, and whether it can post.
 //!
-//! Both registers are in the cluster's room, because a secret must not reveal its room. The first
-//! write wins and the revocation is a register of its own, so no order of arrival undoes it.
+//! A secret consists of 16 random bytes and a 4-byte tag. The webhook's account ID is a keyed hash of the random bytes,
+//! so a server can find the webhook without storing the secret.
+//!
+//! One register holds the webhook, and another its revocation. Both are in the cluster's room, because a secret must not
+//! reveal the webhook's room. The first write to each wins, so no order of arrival undoes a revocation.
 
 use crate::bugs::bug;
 use crate::chat::access::Scope;
@@ -26,7 +29,8 @@ const HASH_CONTEXT: &str = "chatty 1 webhooks";
 pub(super) fn new_secret(context: &RequestContext<'_>) -> (Secret, AccountId) {
     let key = context.token_key();
     let random = key.sign(SECRET_CONTEXT, context.new_secret().reveal().as_bytes()).to_be_bytes();
-    (Secret::of(&[&random[..], &tag(key, &random)].concat()), account(key, &random))
+    let secret = Secret::of(&[&random[..], &tag(key, &random)].concat());
+    (secret, account_of(key, &random))
 }
 
 /// The end of a secret. It grants nothing, but lets a server tell a mistyped URL from a webhook
@@ -36,7 +40,8 @@ fn tag(key: &TokenKey, random: &[u8; 16]) -> [u8; 4] {
     [a, b, c, d]
 }
 
-fn account(key: &TokenKey, random: &[u8; 16]) -> AccountId {
+/// The account of the webhook whose secret has this random part.
+fn account_of(key: &TokenKey, random: &[u8; 16]) -> AccountId {
     AccountId::of_webhook(key.sign(HASH_CONTEXT, random))
 }
 
@@ -72,16 +77,19 @@ impl StoredWebhook {
         Self::all(state).filter(move |webhook| webhook.room == room && !webhook.is_revoked(state))
     }
 
-    /// The paging webhooks that nobody has revoked, each with its group. This includes those that new keys have ended.
+    /// The paging webhooks that nobody has revoked, each with the user group that it pages. This includes webhooks that
+    /// ended because the cluster's keys were replaced.
     pub(crate) fn paging(state: &ReplicatedState) -> impl Iterator<Item = (Self, &str)> {
         Self::ever_paging(state).filter(|(webhook, _)| !webhook.was_revoked(state))
     }
 
-    /// The same, with those that were revoked.
+    /// Like [`Self::paging`], but including the revoked ones.
     pub(crate) fn ever_paging(state: &ReplicatedState) -> impl Iterator<Item = (Self, &str)> {
         let accounts = state.subjects(PAGED_GROUP, RoomId::cluster()).map(AccountId::new);
         accounts.filter_map(|account| {
-            Some((Self::find(state, account)?, state.get(registers::paged_group(account))?))
+            let webhook = Self::find(state, account)?;
+            let group = state.get(registers::paged_group(account))?;
+            Some((webhook, group))
         })
     }
 
@@ -98,12 +106,12 @@ impl StoredWebhook {
         let bytes = secret.bytes().unwrap_or_default();
         let (random, _) = bytes
             .split_first_chunk()
-            .filter(|(random, given)| **given == tag(key, random))
+            .filter(|(random, given_tag)| **given_tag == tag(key, random))
             .ok_or_else(|| {
                 (ErrorReason::Unknown, "there is no such webhook; check the URL".into())
             })?;
 
-        let (code, reason) = match Self::find(state, account(key, random)) {
+        let (code, reason) = match Self::find(state, account_of(key, random)) {
             Some(webhook) if webhook.is_revoked(state) && !bug!(RevokedWebhookPosts) => {
                 (ErrorReason::BadLink, "this webhook was revoked")
             }
@@ -119,7 +127,7 @@ impl StoredWebhook {
             ),
             Some(webhook) if state.name(webhook.room).is_some() => return Ok(webhook),
             _ if bug!(MissingWebhookUnknown) => (ErrorReason::Unknown, ""),
-            // The tag proves that a server created it, and this one may be cut off without knowing.
+            // The tag proves that some server created the webhook. This server may be cut off without knowing it.
             _ => (
                 ErrorReason::NotReady,
                 "this server has not received this webhook yet; try again, or create a new one if \
@@ -129,7 +137,7 @@ impl StoredWebhook {
         Err((code, reason.into()))
     }
 
-    /// The first 48 bits of its account.
+    /// The webhook's short ID: the first 48 bits of its account ID, in hexadecimal.
     pub(crate) fn id(&self) -> String {
         format!("{:012x}", self.account.bits() >> 80)
     }
@@ -143,16 +151,18 @@ impl StoredWebhook {
         state.written_ms(registers::webhook(self.account))
     }
 
+    /// Whether the webhook has ended, either on purpose or because the cluster's keys were replaced.
     pub(super) fn is_revoked(&self, state: &ReplicatedState) -> bool {
         self.was_revoked(state) || state.predates_keys(registers::webhook(self.account))
     }
 
-    /// Whether someone has ended it on purpose.
+    /// Whether someone has ended the webhook on purpose, by revoking it or deleting its account.
     pub(crate) fn was_revoked(&self, state: &ReplicatedState) -> bool {
         state.has(registers::webhook_revocation(self.account))
             || state.is_account_deleted(self.account)
     }
 
+    /// Whether the webhook can't post for now because of its creator's status. It resumes if that status changes back.
     pub(crate) fn is_paused(&self, state: &ReplicatedState, now_ms: u64) -> bool {
         access::removal_of(state, now_ms, self.creator, self.room).is_some()
             || access::is_silenced(state, self.room, self.creator)
