@@ -63,11 +63,13 @@ use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{NICK_CHARS_MAX, ROOM_CHARS_MAX, RawRequest, RawUpdate, Request};
 use crate::wire::{DecodeError, Raw, Wire};
 
+// Generates the dispatch for the protocol's list of numbered requests.
 macro_rules! dispatch {
     ($($request:ty),*) => {
-        fn numbered(request: &RawRequest) -> Option<Box<dyn Handler>> {
+        /// Decodes a numbered request into its handler. Returns `None` if this version cannot decode it.
+        fn numbered_handler(request: &RawRequest) -> Option<Box<dyn Handler>> {
             match request.number {
-                $(<$request>::NUMBER => read::<$request>(&request.what),)*
+                $(<$request>::NUMBER => decode_handler::<$request>(&request.what),)*
                 _ => None,
             }
         }
@@ -78,16 +80,18 @@ macro_rules! dispatch {
 }
 chatty_protocol::with_requests!(dispatch);
 
+// Generates the dispatch for the first release's requests, each of which has its own variant of `Request`. Some of them
+// also have a number.
 macro_rules! dispatch_legacy {
     ($($kind:ident $(or $number:literal)? => $request:ty,)*) => {
         /// Decodes a request into its feature's handler. Returns `None` for session requests and
         /// those this version cannot decode.
         pub(crate) fn feature(request: &Request) -> Option<Box<dyn Handler>> {
             match request {
-                $(Request::$kind(Raw(body)) => read::<$request>(body),)*
+                $(Request::$kind(Raw(body)) => decode_handler::<$request>(body),)*
                 Request::Feature(request) => match request.number {
-                    $($($number => read::<$request>(&request.what),)?)*
-                    _ => numbered(request),
+                    $($($number => decode_handler::<$request>(&request.what),)?)*
+                    _ => numbered_handler(request),
                 },
                 _ => None,
             }
@@ -104,7 +108,7 @@ macro_rules! dispatch_legacy {
 }
 chatty_protocol::with_legacy_requests!(dispatch_legacy);
 
-/// Applies the effects of a committed change, and notifies the clients that its register names.
+/// Applies the effects of a committed change, and notifies the audiences that its kind of register declares.
 fn changed(context: &mut CommitContext<'_>) {
     if matches!(context.change.feature, kinds::ROOM | kinds::ROOM_MODES | kinds::ARCHIVED) {
         room::defaults::room_changed(context);
@@ -146,8 +150,11 @@ fn changed(context: &mut CommitContext<'_>) {
     }
 
     context.erase_if_room_is_deleted();
-    for audience in RegisterKind::of(context.change.feature).map_or(&[][..], |kind| kind.notifies) {
-        context.notify(*audience);
+
+    if let Some(kind) = RegisterKind::of(context.change.feature) {
+        for audience in kind.notifies {
+            context.notify(*audience);
+        }
     }
 }
 
@@ -188,14 +195,13 @@ pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<RawUpdate> {
     // A server that has not received the room yet does not know its name. A client that has it open
     // does.
     if state.name(room).is_some() {
-        updates.push(
-            room::policy::room_details(state, room, room::policy::RoomRelation::Open).to_raw(),
-        );
+        let details = room::policy::room_details(state, room, room::policy::RoomRelation::Open);
+        updates.push(details.to_raw());
     }
 
     updates.extend(room::flags::subscriber_updates(state, room));
-    updates.extend(admin::external::members(state, room).map(|members| members.to_raw()));
-    updates.extend(timeline::pins::pinned_messages(state, room).map(|update| update.to_raw()));
+    push_update(&mut updates, admin::external::members(state, room));
+    push_update(&mut updates, timeline::pins::pinned_messages(state, room));
     updates
 }
 
@@ -206,81 +212,62 @@ pub(crate) fn conversation_updates(
     room: RoomId,
     account: AccountId,
 ) -> Vec<RawUpdate> {
-    let updates = [
-        room::group::group_members(&chat.state, room, account).map(|update| update.to_raw()),
-        room::imported_direct::imported_direct(&chat.state, room, account)
-            .map(|update| update.to_raw()),
-        room::add::added_by(&chat.state, room, account).map(|update| update.to_raw()),
-        admin::external::members(&chat.state, room)
-            .filter(|members| members.count > 0)
-            .map(|members| members.to_raw()),
-    ];
-    room::flags::member_updates(&chat.state, room).chain(updates.into_iter().flatten()).collect()
+    let state = &chat.state;
+    let mut updates: Vec<RawUpdate> = room::flags::member_updates(state, room).collect();
+    push_update(&mut updates, room::group::group_members(state, room, account));
+    push_update(&mut updates, room::imported_direct::imported_direct(state, room, account));
+    push_update(&mut updates, room::add::added_by(state, room, account));
+
+    let external_members = admin::external::members(state, room);
+    push_update(&mut updates, external_members.filter(|members| members.count > 0));
+    updates
 }
 
 /// The state sent to an account's followers besides its conversations. A feature that adds to it
 /// needs an entry here, and its register notifies the `Author`.
 pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> Vec<RawUpdate> {
-    let mut updates = vec![account::settings::settings_of(&chat.state, account).to_raw()];
-    updates.extend(
-        account::push::notify_all_rooms(&chat.state, account).map(|update| update.to_raw()),
-    );
-    updates.extend(
-        account::ntfy::status(&chat.state, &chat.pushes, account).map(|status| status.to_raw()),
-    );
-    updates.extend(
-        admin::identities::own_identities(&chat.state, account).map(|update| update.to_raw()),
-    );
+    let state = &chat.state;
+    let is_internal = !state.is_external(account);
 
-    let preferences = account::notifications::stored_preferences(&chat.state, account);
-    updates.extend(preferences.map(|update| update.to_raw()));
-    updates.extend(
-        admin::administrators::administrator_status(&chat.state, account)
-            .map(|update| update.to_raw()),
-    );
-    if admin::owner::owner(&chat.state).is_some() || chat.state.is_administrator(account) {
-        updates.push(admin::chat_name::chat_info(&chat.state, account).to_raw());
+    let mut updates = vec![account::settings::settings_of(state, account).to_raw()];
+    push_update(&mut updates, account::push::notify_all_rooms(state, account));
+    push_update(&mut updates, account::ntfy::status(state, &chat.pushes, account));
+    push_update(&mut updates, admin::identities::own_identities(state, account));
+    push_update(&mut updates, account::notifications::stored_preferences(state, account));
+
+    push_update(&mut updates, admin::administrators::administrator_status(state, account));
+    if admin::owner::owner(state).is_some() || state.is_administrator(account) {
+        updates.push(admin::chat_name::chat_info(state, account).to_raw());
     }
-    if chat.state.can_administer(account) {
+    if state.can_administer(account) {
         updates.push(admin::health::health_report(chat).to_raw());
     }
 
-    updates.extend(
-        account::favourites::favourites_of(&chat.state, account).map(|update| update.to_raw()),
-    );
-    updates.extend(admin::external::status(&chat.state, account).map(|update| update.to_raw()));
+    push_update(&mut updates, account::favourites::favourites_of(state, account));
+    push_update(&mut updates, admin::external::status(state, account));
+    if is_internal {
+        push_update(&mut updates, admin::external::guest_setting(state));
+        push_update(&mut updates, room::defaults::default_rooms(state));
+    }
 
-    let is_internal = !chat.state.is_external(account);
-    updates.extend(
-        admin::external::guest_setting(&chat.state)
-            .filter(|_| is_internal)
-            .map(|setting| setting.to_raw()),
-    );
-    updates.extend(
-        room::defaults::default_rooms(&chat.state)
-            .filter(|_| is_internal)
-            .map(|update| update.to_raw()),
-    );
+    push_update(&mut updates, account::login::status::login_status_if_in_use(state, account));
+    push_update(&mut updates, account::email::email_status(state, now_ms, account));
+    push_update(&mut updates, chat.emails.refused_for(account));
+    push_update(&mut updates, account::second_factor::wrong_codes(state, now_ms, account));
 
-    updates.extend(
-        account::login::status::login_status_if_in_use(&chat.state, account)
-            .map(|update| update.to_raw()),
-    );
-    updates.extend(
-        account::email::email_status(&chat.state, now_ms, account).map(|update| update.to_raw()),
-    );
-    updates.extend(chat.emails.refused_for(account).map(|refused| refused.to_raw()));
-
-    let warning = account::second_factor::wrong_codes(&chat.state, now_ms, account);
-    updates.extend(warning.map(|update| update.to_raw()));
-    updates.extend(timeline::files::file_setting(&chat.state).map(|setting| setting.to_raw()));
-    updates.extend(admin::offline::offline_policy(&chat.state).map(|update| update.to_raw()));
-    updates.extend(
-        members::user_groups::names(&chat.state)
-            .filter(|_| is_internal)
-            .map(|update| update.to_raw()),
-    );
+    push_update(&mut updates, timeline::files::file_setting(state));
+    push_update(&mut updates, admin::offline::offline_policy(state));
+    if is_internal {
+        push_update(&mut updates, members::user_groups::names(state));
+    }
     updates
+}
+
+/// Encodes an update and appends it, if there is one.
+fn push_update(updates: &mut Vec<RawUpdate>, update: Option<impl FeatureUpdate>) {
+    if let Some(update) = update {
+        updates.push(update.to_raw());
+    }
 }
 
 /// The server-side handler of a request.
@@ -301,7 +288,8 @@ pub(crate) trait FeatureHandler: Sized {
         Vec::new()
     }
 
-    /// Whether it is a list of fixed-size entries whose number it limits itself, so that the limit in bytes does not apply.
+    /// Whether the request is a list of fixed-size entries, whose number the handler limits itself. The size limit in
+    /// bytes does not apply to such a request.
     fn has_bounded_list(&self) -> bool {
         false
     }
@@ -334,11 +322,15 @@ pub(crate) trait FeatureHandler: Sized {
     }
 }
 
-fn read<A: FeatureHandler + DeserializeOwned + 'static>(
+/// Decodes a request of type `R`. Returns `None` if the payload is malformed or has trailing bytes.
+fn decode_handler<R: FeatureHandler + DeserializeOwned + 'static>(
     payload: &[u8],
 ) -> Option<Box<dyn Handler>> {
-    let (handler, rest) = postcard::take_from_bytes::<A>(payload).ok()?;
-    rest.is_empty().then(|| Box::new(handler) as Box<dyn Handler>)
+    let (handler, rest) = postcard::take_from_bytes::<R>(payload).ok()?;
+    if !rest.is_empty() {
+        return None;
+    }
+    Some(Box::new(handler))
 }
 
 /// Checks that a request's body matches its kind, which the wire layer cannot do for a [`Raw`]
@@ -348,11 +340,12 @@ fn read<A: FeatureHandler + DeserializeOwned + 'static>(
 /// # Errors
 /// [`DecodeError::Malformed`].
 pub fn validate_body(request: Request) -> Result<Request, DecodeError> {
-    let is_read = match &request {
+    let is_valid = match &request {
         Request::Feature(_) => true,
+        // A request without a raw body was already decoded in full.
         request => unread(request).is_none() || feature(request).is_some(),
     };
-    if is_read { Ok(request) } else { Err(DecodeError::Malformed(request.kind())) }
+    if is_valid { Ok(request) } else { Err(DecodeError::Malformed(request.kind())) }
 }
 
 /// Rate-limit costs, in units of one message.
@@ -366,7 +359,7 @@ pub(crate) mod cost {
 }
 
 /// The maximum length of a name in bytes: that of the longest room name, which exceeds any nickname
-/// with its suffix.
+/// with its suffix. A character takes up to 4 bytes.
 const NAME_BYTES_MAX: usize = 4 * ROOM_CHARS_MAX;
 const _: () = assert!(NAME_BYTES_MAX > 4 * NICK_CHARS_MAX + 8);
 

@@ -14,9 +14,45 @@ use crate::wire::session::ErrorReason;
 /// The details of a kick or ban.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Removal {
+    /// The name of the moderator who removed the user.
     pub(crate) by: String,
+    /// The reason that the moderator gave, which may be empty.
     pub(crate) reason: String,
+    /// `None` for a kick.
     pub(crate) ban: Option<BanRemaining>,
+}
+
+impl Removal {
+    /// Tells the user who removed them from the room `name`, and how or when they can return.
+    fn to_text(&self, name: impl ToArg, join_policy: Door) -> Text {
+        let Self { by, reason, ban } = self;
+        let reason = if reason.is_empty() { "" } else { &format!(" ({reason})") };
+
+        match (ban, join_policy) {
+            (Some(remaining), _) => text!(
+                "banned-from-room",
+                "{by} banned you from {name} {duration}{reason}",
+                by,
+                name,
+                duration = remaining,
+                reason
+            ),
+            (None, Door::Open) => text!(
+                "removed-from-room",
+                "{by} removed you from {name}{reason}; rejoin it first",
+                by,
+                name,
+                reason
+            ),
+            (None, Door::Invited) => text!(
+                "removed-from-private-room",
+                "{by} removed you from {name}{reason}; only a moderator can add you again",
+                by,
+                name,
+                reason
+            ),
+        }
+    }
 }
 
 /// How much longer a ban lasts.
@@ -35,17 +71,23 @@ impl BanRemaining {
 
 impl ToArg for BanRemaining {
     fn to_arg(&self) -> Arg {
-        const MINUTE: u64 = 60_000;
+        const MINUTE_MS: u64 = 60_000;
+        const HOUR_MINUTES: u64 = 60;
+        const DAY_MINUTES: u64 = 24 * HOUR_MINUTES;
+
+        // Hours are used from two hours on, and days from two days on. Every unit is rounded up.
         Arg::Text(match self {
             Self::Permanent => text!("ban-permanent", "permanently"),
-            Self::Ms(ms) => match ms.div_ceil(MINUTE) {
+            Self::Ms(ms) => match ms.div_ceil(MINUTE_MS) {
                 0 | 1 => text!("ban-last-minute", "for 1 more minute"),
                 count @ 2..120 => text!("ban-minutes-left", "for {count} more minutes", count),
                 minutes @ 120..2880 => {
-                    text!("ban-hours-left", "for {count} more hours", count = minutes.div_ceil(60))
+                    let count = minutes.div_ceil(HOUR_MINUTES);
+                    text!("ban-hours-left", "for {count} more hours", count)
                 }
                 minutes => {
-                    text!("ban-days-left", "for {count} more days", count = minutes.div_ceil(1440))
+                    let count = minutes.div_ceil(DAY_MINUTES);
+                    text!("ban-days-left", "for {count} more days", count)
                 }
             },
         })
@@ -77,7 +119,7 @@ pub(crate) enum Denied {
     Silenced,
     /// The room has a key, and the user has not presented one.
     NeedsKey,
-    /// The user presented another key.
+    /// The user presented the wrong key for the room.
     WrongKey,
     /// The room has reached its member limit.
     Full,
@@ -85,9 +127,9 @@ pub(crate) enum Denied {
     SteppedDown,
     /// The room is archived.
     Archived,
-    /// Only the user's role in the chat allows it, and their credential doesn't have that.
+    /// Only the user's role in the chat would allow it, and their app password or certificate can't use that role.
     LimitedLogin,
-    /// It is a group conversation, which has no moderators.
+    /// The room is a group conversation, whose members are equals. It has no moderators.
     Equals,
     /// The user is an external member, and shares no room with someone in this group conversation.
     CutOff,
@@ -108,8 +150,8 @@ pub(crate) fn no_such_room_id() -> Refusal {
     (ErrorReason::NoSuchRoom, text!("no-such-room", "there is no such room"))
 }
 
-/// The refusal for a room whose events this server may lack. The unreachable servers in `away` may
-/// know it.
+/// The refusal for a room whose events this server may lack. `away` lists the unreachable servers, which may know
+/// the room.
 pub(crate) fn room_not_replicated(name: &str, away: &[ServerName]) -> Refusal {
     let away: Vec<&str> = away.iter().map(ServerName::as_str).collect();
     let reason = if away.is_empty() {
@@ -151,37 +193,7 @@ impl Denied {
                 text!("room-is-private", "{name} is private; ask a moderator to add you", name)
             }
             Self::Unjoined => text!("join-first", "join {name} first", name),
-            Self::Removal(Removal { by, reason, ban }, join_policy) => {
-                let reason = if reason.is_empty() { "" } else { &format!(" ({reason})") };
-                match (ban, join_policy) {
-                    (Some(left), _) => text!(
-                        "banned-from-room",
-                        "{by} banned you from {name} {duration}{reason}",
-                        by,
-                        name,
-                        duration = left,
-                        reason
-                    ),
-                    (None, Door::Open) => {
-                        text!(
-                            "removed-from-room",
-                            "{by} removed you from {name}{reason}; rejoin it first",
-                            by,
-                            name,
-                            reason
-                        )
-                    }
-                    (None, Door::Invited) => {
-                        text!(
-                            "removed-from-private-room",
-                            "{by} removed you from {name}{reason}; only a moderator can add you again",
-                            by,
-                            name,
-                            reason
-                        )
-                    }
-                }
-            }
+            Self::Removal(removal, join_policy) => removal.to_text(name, *join_policy),
             Self::AddressBanned => text!(
                 "address-banned",
                 "someone at your IP address was banned from {name}; new accounts from that \
@@ -205,16 +217,7 @@ impl Denied {
                 "you can only read in {name}; a moderator can change that",
                 name
             ),
-            Self::Writers(Writers::All) => text!("cannot-post", "you can't post in {name}", name),
-            Self::Writers(Writers::Members) => {
-                text!("only-members-post", "only members can post in {name}; join it first", name)
-            }
-            Self::Writers(Writers::Registered) => {
-                text!("only-registered-post", "only registered users can post in {name}", name)
-            }
-            Self::Writers(Writers::Ops) => {
-                text!("only-moderators-post", "only the founder and ops write in {name}", name)
-            }
+            Self::Writers(writers) => who_can_post(*writers, name),
             Self::MaskBanned => {
                 text!("mask-banned", "you match a ban in {name}; a moderator can change that", name)
             }
@@ -279,8 +282,8 @@ impl Denied {
         }
     }
 
-    /// Builds the refusal for a room requested by ID. A removed user does not learn its name from
-    /// it.
+    /// Builds the refusal for a room that was requested by ID. If the user was removed from the room, the refusal
+    /// does not reveal the room's name.
     pub(crate) fn to_refusal_by_id(
         &self,
         state: &ReplicatedState,
@@ -297,7 +300,23 @@ impl Denied {
     }
 }
 
-/// Why an app password or a certificate is refused what its account could do.
+/// Tells a user that only `writers` can post in the room `name`.
+fn who_can_post(writers: Writers, name: impl ToArg) -> Text {
+    match writers {
+        Writers::All => text!("cannot-post", "you can't post in {name}", name),
+        Writers::Members => {
+            text!("only-members-post", "only members can post in {name}; join it first", name)
+        }
+        Writers::Registered => {
+            text!("only-registered-post", "only registered users can post in {name}", name)
+        }
+        Writers::Ops => {
+            text!("only-moderators-post", "only the founder and ops write in {name}", name)
+        }
+    }
+}
+
+/// The error for an app password or a certificate that tries something which only a full login can do.
 pub(crate) fn limited_login() -> Text {
     text!(
         "app-login-restricted",
