@@ -381,7 +381,8 @@ impl<'a> Socket<'a> {
     }
 
     async fn on_interaction(&mut self, interaction: Interaction) -> Result<(), SlackError> {
-        // If the payload can't be built, its message is gone or the server is overloaded. The user is told after the deadline.
+        // If the payload can't be built, its message is gone or the server is overloaded.
+        // The user is told after the deadline.
         let Ok(payload) = interactions::payload(self.client, &interaction).await else {
             return Ok(());
         };
