@@ -1,4 +1,6 @@
-//! How the user's rooms are organised: favourites, archived and default rooms, and group conversations.
+//! How the user's rooms are organised: favourites, archived and default rooms, sections and group conversations.
+//!
+//! Servers report all of this in updates. [`Rooms`] stores those, and sends the requests of the forms that change it.
 
 pub(crate) mod adding;
 pub(crate) mod panel;
@@ -27,33 +29,41 @@ use crate::rooms::panel::Panel;
 use crate::session::{Session, room_of};
 use crate::translation::translate;
 
+/// What servers have reported about the organisation of the user's rooms.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Rooms {
-    /// Servers send these before the conversation itself.
+    /// These are stored apart from [`Conversations`], because servers send them before the conversation itself.
     details: BTreeMap<ConversationId, Details>,
     favourites: RoomList,
     defaults: RoomList,
-    /// The status of the latest form, and its refusals so far.
+    /// The status of the latest form, which may have sent several requests.
     status: RequestStatus,
+    /// The errors of that form's requests so far.
     refusals: Vec<String>,
     pub(crate) requires_invitation: bool,
     pub(crate) offer: Offer,
     pub(crate) panel: Panel,
 }
 
+/// What servers have reported about one room.
 #[derive(Clone, Debug, Default)]
 struct Details {
     is_archived: bool,
+    /// The other members, if a server has listed any.
     group: Option<Vec<Author>>,
+    /// Who added the user, unless they joined by themselves.
     added_by: Option<Author>,
     section: String,
+    /// One of the room's external members, and how many it has.
     external_members: Option<(Author, u32)>,
 }
 
-/// A list that servers report, and that shows the user's changes at once.
+/// A list of rooms that shows the user's changes before a server has confirmed them.
 #[derive(Clone, Debug, Default)]
 struct RoomList {
+    /// The list as a server last reported it.
     reported: Vec<RoomId>,
+    /// The reported list with the user's changes since then.
     shown: Vec<RoomId>,
 }
 
@@ -64,18 +74,19 @@ impl RoomList {
 
     fn set(&mut self, room: RoomId, is_listed: bool) {
         if !is_listed {
-            self.shown.retain(|other| *other != room);
+            self.shown.retain(|listed| *listed != room);
         } else if !self.shown.contains(&room) {
             self.shown.push(room);
         }
     }
 
+    /// Drops the changes that no server has confirmed.
     fn revert(&mut self) {
         self.shown.clone_from(&self.reported);
     }
 }
 
-/// The room whose details an update has, if any.
+/// The room that an update describes, or `None` if the update isn't about the details of one room.
 pub(crate) fn described_by(update: &RawUpdate) -> Option<RoomId> {
     (ArchiveStatus::read(update).map(|status| status.room))
         .or_else(|| RoomSection::read(update).map(|section| section.room))
@@ -85,8 +96,17 @@ pub(crate) fn described_by(update: &RawUpdate) -> Option<RoomId> {
         .or_else(|| AddedBy::read(update).map(|added| added.room))
 }
 
-fn other_user(user: (AccountId, String)) -> Author {
-    Author::new(user.0, &user.1, false)
+/// The [`Author`] for someone who is not the user.
+fn other_user((account, nick): (AccountId, String)) -> Author {
+    Author::new(account, &nick, false)
+}
+
+/// Whether a group's other members are exactly the users with these nicknames.
+fn has_exactly(others: &[Author], nicks: &[String]) -> bool {
+    others.len() == nicks.len()
+        && others.iter().all(|user| {
+            user.tag.is_none() && nicks.iter().any(|nick| fold(nick) == fold(&user.nick))
+        })
 }
 
 impl Rooms {
@@ -99,8 +119,9 @@ impl Rooms {
         } else if let Some(status) = ArchiveStatus::read(update) {
             self.details_mut(status.room, conversations).is_archived = status.is_archived;
         } else if let Some(group) = GroupMembers::read(update) {
-            self.details_mut(group.room, conversations).group = (!group.others.is_empty())
-                .then(|| group.others.into_iter().map(other_user).collect());
+            let others: Vec<Author> = group.others.into_iter().map(other_user).collect();
+            self.details_mut(group.room, conversations).group =
+                if others.is_empty() { None } else { Some(others) };
         } else if let Some(RoomSection { room, section, .. }) = RoomSection::read(update) {
             self.details_mut(room, conversations).section = section;
         } else if let Some(ExternalMembers { room, count, first, .. }) =
@@ -118,6 +139,8 @@ impl Rooms {
         true
     }
 
+    /// A room's details, which are created if necessary. To bound their number, those of unlisted rooms are dropped once
+    /// there are too many.
     fn details_mut(&mut self, room: RoomId, conversations: &Conversations) -> &mut Details {
         if self.details.len() >= 2 * CONVERSATIONS_MAX {
             self.details.retain(|conv, _| conversations.contains_key(conv));
@@ -129,7 +152,9 @@ impl Rooms {
         self.details.get(&conv).is_some_and(|details| details.is_archived)
     }
 
-    /// The other members of a conversation that is named by them. An unnamed private room isn't: it has a moderator.
+    /// The other members of a group conversation or an imported one, which is shown under their names.
+    ///
+    /// `None` for any other room. That includes an unnamed private room, which has a moderator.
     pub(crate) fn group(&self, conv: ConversationId, session: &Session) -> Option<Vec<Author>> {
         if !conv.is_group_conversation() && session.imported.state(conv).is_none() {
             return None;
@@ -141,6 +166,7 @@ impl Rooms {
         self.details.get(&conv).map(|details| details.section.clone()).unwrap_or_default()
     }
 
+    /// One of a room's external members, and how many it has.
     pub(crate) fn external_members(&self, conv: ConversationId) -> Option<(Author, u32)> {
         self.details.get(&conv)?.external_members.clone()
     }
@@ -151,10 +177,11 @@ impl Rooms {
 
     /// Replaces a generated name by what the user calls the conversation.
     pub(crate) fn apply_title(&self, conv: ConversationId, name: &mut String, session: &Session) {
-        if let Some(others) =
-            self.group(conv, session).or_else(|| conv.is_group_conversation().then(Vec::new))
-        {
+        if let Some(others) = self.group(conv, session) {
             *name = group_title(&others);
+        } else if conv.is_group_conversation() {
+            // Its members are unknown, so it gets a generic title.
+            *name = group_title(&[]);
         }
     }
 
@@ -164,20 +191,18 @@ impl Rooms {
         nicks: &[String],
         conversations: &Conversations,
     ) -> Option<ConversationId> {
-        let is_named = |user: &Author| {
-            user.tag.is_none() && nicks.iter().any(|nick| fold(nick) == fold(&user.nick))
-        };
-        let found = self.details.iter().find(|(conv, details)| {
-            conv.is_group_conversation()
-                && details
-                    .group
-                    .as_ref()
-                    .is_some_and(|all| all.len() == nicks.len() && all.iter().all(is_named))
+        for (conv, details) in &self.details {
+            if conv.is_group_conversation()
+                && let Some(others) = &details.group
+                && has_exactly(others, nicks)
                 && conversations
                     .get(conv)
                     .is_some_and(|conversation| conversation.listed_at.is_some())
-        });
-        found.map(|(conv, _)| *conv)
+            {
+                return Some(*conv);
+            }
+        }
+        None
     }
 
     pub(crate) fn is_favourite(&self, conv: ConversationId, session: &Session) -> bool {
@@ -228,23 +253,24 @@ impl Rooms {
         );
     }
 
-    /// Handles the response to one of a form's requests. The last one sets the status.
+    /// Handles the response to one of a form's requests. The response to the last of them sets the form's status.
     pub(crate) fn on_form_response(&mut self, failure: Option<&Failure>, session: &Session) {
-        self.refusals.extend(failure.map(|failure| translate(failure)));
+        if let Some(failure) = failure {
+            self.refusals.push(translate(failure));
+        }
         self.refusals.dedup();
-        if session
-            .pending()
-            .any(|(_, purpose)| *purpose == RequestPurpose::Organise(RoomRequest::Form))
-        {
+
+        let form_request = RequestPurpose::Organise(RoomRequest::Form);
+        if session.pending().any(|(_, purpose)| *purpose == form_request) {
             return;
         }
 
-        self.status = if self.refusals.is_empty() {
-            RequestStatus::Done
+        if self.refusals.is_empty() {
+            self.status = RequestStatus::Done;
         } else {
             self.defaults.revert();
-            RequestStatus::Failed(std::mem::take(&mut self.refusals).join("\n"))
-        };
+            self.status = RequestStatus::Failed(std::mem::take(&mut self.refusals).join("\n"));
+        }
     }
 
     pub(crate) fn render(&self) -> RoomsState {

@@ -1,4 +1,7 @@
 //! The session with the servers: the client state machine, its clock, and the view's pending requests.
+//!
+//! Each request gets a [`Ticket`], a number that the client repeats with the response. Under that ticket, the session
+//! remembers the request's conversation and its [`RequestPurpose`], by which the view routes the response.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -32,11 +35,15 @@ pub(crate) struct Session {
     client: Client,
     now: Time,
     last_ticket: u64,
+    /// The unanswered requests, each with the conversation on whose behalf it was sent.
     requests: BTreeMap<Ticket, (ConversationId, RequestPurpose)>,
-    /// While this is set, requests with a single attempt don't reach the client, and the view fails them.
+    /// While this is set, [single-attempt](RequestPurpose::is_single_attempt) requests are recorded but not sent. The
+    /// view sets it for an action that is taken offline, and then fails those requests itself.
     pub(crate) withholds_requests: bool,
     connection: ConnectionTracker,
+    /// The current server, or the last one while the client has none.
     server: Option<ServerSession>,
+    /// The cluster's servers as a server last reported them. Empty if none has.
     servers: Vec<ServerReachability>,
     /// The account at the last attach.
     account: Option<AccountId>,
@@ -115,7 +122,7 @@ impl Session {
         self.client.handle_timeout(now);
     }
 
-    /// The client's next output, which is already applied to the connection state.
+    /// The client's next output. If it is an event, the connection state already reflects it.
     pub(crate) fn poll_output(&mut self) -> Option<client::Output> {
         let output = self.client.poll_output()?;
         if let client::Output::Emit(event) = &output {
@@ -145,14 +152,15 @@ impl Session {
         self.client.set_background(now, is_background);
     }
 
+    /// The sites that the client reports as away, with their names for display.
     pub(crate) fn sites_away(&self) -> Vec<SiteAway> {
         let away = self.client.sites_away().iter();
-        away.map(|(site, ms)| SiteAway {
+        away.map(|(site, since_ms)| SiteAway {
             name: site.as_ref().map_or_else(
                 || tr!("view-main-site", "the main site"),
                 |site| site.as_str().to_owned(),
             ),
-            since_ms: *ms,
+            since_ms: *since_ms,
         })
         .collect()
     }
@@ -161,16 +169,18 @@ impl Session {
         self.servers = servers;
     }
 
-    /// Records the account of an attach, and returns whether it replaces another. That one's requests are dropped.
+    /// Records the account of an attach, and returns whether it replaces a different account. If so, the requests of
+    /// the old account are dropped.
     pub(crate) fn attach_as(&mut self, account: AccountId) -> bool {
-        let before = self.account.replace(account).or(self.previous_account.take());
-        let is_other = before.is_some_and(|before| before != account);
-        if is_other {
+        let attached = self.account.replace(account);
+        let assumed = self.previous_account.take();
+        let has_changed = attached.or(assumed).is_some_and(|old| old != account);
+        if has_changed {
             self.requests.clear();
             self.imported = ImportedDirects::default();
             self.external = None;
         }
-        is_other
+        has_changed
     }
 
     /// Takes this to be the user's account until a server reports it.
@@ -237,7 +247,7 @@ impl Session {
         self.client.ask_with_id(self.now, ticket, change, id);
     }
 
-    /// Records a request, and returns its ticket if it is to be sent.
+    /// Records a request. Returns its ticket, or `None` if the request is withheld and must not be sent.
     fn register(&mut self, conv: ConversationId, purpose: RequestPurpose) -> Option<Ticket> {
         let ticket = self.ticket();
         let is_withheld = self.withholds_requests && purpose.is_single_attempt();
@@ -245,7 +255,7 @@ impl Session {
         (!is_withheld).then_some(ticket)
     }
 
-    /// The pending requests from this ticket on that have a single attempt.
+    /// The pending [single-attempt](RequestPurpose::is_single_attempt) requests whose tickets are `first` or later.
     pub(crate) fn single_attempts_from(&self, first: Ticket) -> Vec<Ticket> {
         self.requests
             .range(first..)
@@ -254,6 +264,7 @@ impl Session {
             .collect()
     }
 
+    /// Whether the client has attached to any server during this run.
     pub(crate) const fn was_attached(&self) -> bool {
         self.account.is_some()
     }
@@ -291,18 +302,20 @@ impl Session {
         self.requests.remove(&ticket)
     }
 
+    /// Assigns the pending requests of one conversation to another.
     pub(crate) fn move_requests(&mut self, from: ConversationId, to: ConversationId) {
-        self.requests
-            .values_mut()
-            .filter(|(conv, _)| *conv == from)
-            .for_each(|(conv, _)| *conv = to);
+        for (conv, _) in self.requests.values_mut() {
+            if *conv == from {
+                *conv = to;
+            }
+        }
     }
 
     /// Ignores the success of pending requests to leave a room, and returns whether there were any.
     pub(crate) fn ignore_leave(&mut self, conv: ConversationId) -> bool {
         let mut was_leaving = false;
-        for (of, purpose) in self.requests.values_mut() {
-            if *of == conv && *purpose == RequestPurpose::Leave {
+        for (request_conv, purpose) in self.requests.values_mut() {
+            if *request_conv == conv && *purpose == RequestPurpose::Leave {
                 *purpose = RequestPurpose::Nothing;
                 was_leaving = true;
             }
@@ -319,15 +332,14 @@ impl Session {
     /// Drops a pending topic request, because its response would be older than the reopened room's
     /// state.
     pub(crate) fn cancel_topic_request(&mut self, conv: ConversationId) {
-        let before = self
-            .requests
-            .iter()
-            .find(|(_, purpose)| **purpose == (conv, RequestPurpose::TopicAuthor));
-        if let Some(ticket) = before.map(|(ticket, _)| *ticket) {
+        let topic_request = (conv, RequestPurpose::TopicAuthor);
+        let pending = self.requests.iter().find(|(_, request)| **request == topic_request);
+        if let Some(ticket) = pending.map(|(ticket, _)| *ticket) {
             self.take_request(ticket);
         }
     }
 
+    /// The full identity of a conversation's message. Its room is an imported one if the message is stored there.
     pub(crate) fn identity(&self, conv: ConversationId, message: MessageRef) -> Identity {
         let imported = self.imported.room_of(conv, message);
         message.in_room(imported.unwrap_or_else(|| room_of(conv, self.me())))
@@ -343,37 +355,43 @@ impl Session {
         if let ConversationId::Person(peer) = conv
             && self.imported.has_history(conv)
         {
-            return self.request_feature(conv, purpose, &ReadDirectHistory::new(peer, selection));
+            self.request_feature(conv, purpose, &ReadDirectHistory::new(peer, selection));
+        } else {
+            let room = room_of(conv, self.me());
+            self.request_feature(conv, purpose, &ReadMessages::new(room, selection));
         }
-        self.request_feature(
-            conv,
-            purpose,
-            &ReadMessages::new(room_of(conv, self.me()), selection),
-        );
     }
 
+    /// The cluster's servers, with whether each is up and whether the client is attached to it.
     pub(crate) fn server_statuses(&self) -> Vec<ServerStatus> {
-        let list = self.client.server();
+        let current = self.client.server();
         if self.servers.is_empty() {
             // The server sends no list, so use the servers from its welcome, including itself.
-            let named = self.client.servers().into_iter().map(|server| server.name);
-            return named
+            let names = self.client.servers().into_iter().map(|server| server.name);
+            return names
                 .map(|name| ServerStatus {
-                    is_up: list.is_some(),
-                    is_current: list == Some(&name),
+                    is_up: current.is_some(),
+                    is_current: current == Some(&name),
                     name,
                 })
                 .collect();
         }
 
-        let seen = |ServerReachability { name, is_up }: &ServerReachability| ServerStatus {
-            name: name.clone(),
-            is_up: (*is_up && !self.connection.is_server_list_stale()) || list == Some(name),
-            is_current: list == Some(name),
-        };
-        self.servers.iter().map(seen).collect()
+        let is_list_stale = self.connection.is_server_list_stale();
+        self.servers
+            .iter()
+            .map(|ServerReachability { name, is_up }| {
+                let is_current = current == Some(name);
+                ServerStatus {
+                    name: name.clone(),
+                    is_up: is_current || (*is_up && !is_list_stale),
+                    is_current,
+                }
+            })
+            .collect()
     }
 
+    /// Allocates a new ticket.
     pub(crate) const fn ticket(&mut self) -> Ticket {
         self.last_ticket += 1;
         Ticket(self.last_ticket)
@@ -384,6 +402,7 @@ impl Session {
         Ticket(self.last_ticket)
     }
 
+    /// Like [`Self::account`], but the default ID while the account is unknown.
     pub(crate) fn me(&self) -> AccountId {
         self.account().unwrap_or_default()
     }
@@ -438,9 +457,9 @@ impl Session {
         }
     }
 
-    /// Whether the current server knows edits, replies and typing.
+    /// Whether the current server supports edits, replies and typing.
     pub(crate) fn has_annotations(&self) -> bool {
-        self.server().is_some_and(|session| session.minor >= ANNOTATIONS_SINCE)
+        self.server().is_some_and(|server| server.minor >= ANNOTATIONS_SINCE)
     }
 
     pub(crate) const fn want_activity(&mut self) {
@@ -453,7 +472,7 @@ impl Session {
 
     /// Whether Activity is on: the front end can show it, and the last server, if there was one, supports it.
     pub(crate) fn has_activity(&self) -> bool {
-        self.wants_activity && self.server.is_none_or(|session| session.minor >= ACTIVITY_SINCE)
+        self.wants_activity && self.server.is_none_or(|server| server.minor >= ACTIVITY_SINCE)
     }
 
     /// Whether Activity is on, and a server is there to answer.
@@ -461,8 +480,9 @@ impl Session {
         self.has_activity() && self.server().is_some()
     }
 
+    /// The current server. Unlike the field, this is `None` while the client has no server.
     fn server(&self) -> Option<ServerSession> {
-        self.server.filter(|_| self.client.server().is_some())
+        if self.client.server().is_some() { self.server } else { None }
     }
 }
 
@@ -470,7 +490,7 @@ impl Session {
 pub(crate) fn room_of(conv: ConversationId, me: AccountId) -> RoomId {
     match conv {
         ConversationId::Room(room) => room,
-        ConversationId::Person(other) => RoomId::direct(me, other),
+        ConversationId::Person(peer) => RoomId::direct(me, peer),
     }
 }
 

@@ -1,4 +1,8 @@
-//! The view: inputs in, outputs out, and [`View::snapshot`] for what is on the screen.
+//! The [`View`], which holds all the state behind a front end.
+//!
+//! A front end passes it inputs with [`View::handle`], takes its outputs with [`View::poll_output`], and draws
+//! [`View::snapshot`]. This file has those entry points, the steps that follow every input, and the saving and
+//! restoring of state between runs. The child modules add the methods that handle actions, events and responses.
 
 mod attention;
 mod execute;
@@ -138,7 +142,7 @@ pub struct View {
     converts_shortcodes: bool,
     /// See [`Self::completing_markup`].
     completes_markup: bool,
-    /// Whether the snapshot has changed, besides what [`Conversations`] has noticed.
+    /// Whether the snapshot has changed since the last [`Output::Changed`]. [`Conversations`] has a second such flag.
     changed: bool,
 }
 
@@ -192,7 +196,7 @@ impl View {
         self
     }
 
-    /// Whether this device is in a call, and so must notice a failure at once even if it is hidden.
+    /// Whether this device is in a call, and so must notice a failure at once even if the front end is hidden.
     pub const fn is_in_call(&self) -> bool {
         self.calls.is_in_call()
     }
@@ -253,16 +257,7 @@ impl View {
         match input {
             Input::Net(input) => self.on_net_input(input),
             Input::Action(action) => {
-                // The composer already shows its text, and read markers change little on screen.
-                self.changed |= !matches!(
-                    action,
-                    Action::SetDraft(_)
-                        | Action::Typing
-                        | Action::MarkRead(_)
-                        | Action::LoadOlder
-                        | Action::People(PeopleAction::Show { .. } | PeopleAction::Search(_))
-                        | Action::Attention(AttentionAction::Shown(_))
-                );
+                self.changed |= needs_redraw(&action);
                 self.attempt(action);
             }
             Input::Visibility(visibility) => {
@@ -286,7 +281,7 @@ impl View {
     pub fn handle_timeout(&mut self, now: Time) {
         self.session.handle_timeout(now);
         self.reading.handle_timeout(&mut self.conversations, &mut self.session);
-        if self.composer.deadline().is_some_and(|at| at <= now) {
+        if self.composer.deadline().is_some_and(|deadline| deadline <= now) {
             self.keep();
         }
 
@@ -299,7 +294,7 @@ impl View {
 
     /// When [`Self::handle_timeout`] is due.
     pub fn next_deadline(&self) -> Option<Time> {
-        let own = [
+        let deadlines = [
             self.reading.deadline(),
             self.composer.deadline(),
             self.messages.refresher.deadline(),
@@ -309,15 +304,14 @@ impl View {
             self.attention.deadline(),
             self.people.deadline(&self.session),
             self.preferences.notifications.deadline(),
+            self.files.tickets.deadline(),
+            self.session.client().next_deadline(),
+            self.offline_deadline(),
         ];
-        own.into_iter()
-            .chain([self.files.tickets.deadline(), self.session.client().next_deadline()])
-            .chain([self.offline_deadline()])
-            .flatten()
-            .min()
+        deadlines.into_iter().flatten().min()
     }
 
-    /// The next output to handle.
+    /// The next output to handle. [`Output::Changed`] comes after all others.
     pub fn poll_output(&mut self) -> Option<Output> {
         if let Some(mut output) = self.outputs.pop_front() {
             if let Output::Notify(notification) = &mut output {
@@ -329,8 +323,10 @@ impl View {
             }
             return Some(output);
         }
-        (std::mem::take(&mut self.changed) | self.conversations.take_changed())
-            .then_some(Output::Changed)
+
+        let view_changed = std::mem::take(&mut self.changed);
+        let conversations_changed = self.conversations.take_changed();
+        (view_changed || conversations_changed).then_some(Output::Changed)
     }
 
     /// The results of the user's [`AccountAction`](crate::AccountAction)s.
@@ -338,8 +334,8 @@ impl View {
         self.account.state()
     }
 
-    /// Starts from a link. It is presented to the server while there is no account, and redeemed
-    /// once there is one.
+    /// Starts from a link, such as an invitation. Its secret is presented to the server while the user has no account,
+    /// and redeemed once they have one.
     #[must_use]
     pub fn by_link(mut self, purpose: LinkPurpose, secret: Secret) -> Self {
         self.session = self.session.map_client(|client| client.invited(secret.clone()));
@@ -375,6 +371,8 @@ impl View {
         if self.prompts.is_wanted {
             saved.refused = self.refused_messages();
         }
+
+        // Shared drafts are stored one by one, apart from the rest of the state.
         if let Some(shared) = &mut self.shared_drafts {
             shared.save(take_drafts(&mut saved));
         }
@@ -404,12 +402,15 @@ impl View {
         self.composer.draft(&self.conversations)
     }
 
-    /// Where the composers send to, and their texts. A front end that draws later than it is told must not let a keystroke
-    /// come between a change of these and its next drawing.
+    /// Where the main composer and the thread's composer send to, and their texts.
+    ///
+    /// When these change, a front end must redraw before it handles the next keystroke, which would otherwise carry the
+    /// old text over.
     pub fn composers(&self) -> Composers<'_> {
         let active = self.conversations.active();
         let thread = active.and_then(|active| active.thread.as_ref()).map(|thread| thread.root);
-        let thread_draft = active.zip(thread).and_then(|(c, root)| c.thread_drafts.get(root));
+        let thread_draft =
+            active.zip(thread).and_then(|(active, root)| active.thread_drafts.get(root));
         Composers {
             conversation: self.conversations.active_id(),
             thread,
@@ -420,8 +421,8 @@ impl View {
 
     /// Labels a notification's author if their profile is loaded, and is that of an external member.
     pub fn label_author(&self, notification: &mut crate::Notification) {
-        if let Some(account) =
-            notification.account.filter(|account| self.people.is_external(*account))
+        if let Some(account) = notification.account
+            && self.people.is_external(account)
         {
             notification.author = labelled_name(account, &notification.author, true).into();
         }
@@ -429,16 +430,18 @@ impl View {
 
     /// Whether profiles or quoted messages are on their way, which a front end that can't redraw should wait for.
     pub fn is_loading_details(&self) -> bool {
-        let mut purposes = self.session.pending().map(|(_, purpose)| purpose);
-        self.people.can_fetch(&self.session) && self.people.profiles.has_unrequested()
-            || self.session.client().server().is_some()
-                && purposes.any(|purpose| {
-                    matches!(
-                        purpose,
-                        RequestPurpose::Quotation(_)
-                            | RequestPurpose::People(PeopleRequest::Profiles)
-                    )
-                })
+        if self.people.can_fetch(&self.session) && self.people.profiles.has_unrequested() {
+            return true;
+        }
+
+        let has_server = self.session.client().server().is_some();
+        has_server
+            && self.session.pending().any(|(_, purpose)| {
+                matches!(
+                    purpose,
+                    RequestPurpose::Quotation(_) | RequestPurpose::People(PeopleRequest::Profiles)
+                )
+            })
     }
 
     /// Whether any text will be sent as soon as its recipient is known.
@@ -446,7 +449,7 @@ impl View {
         self.composer.has_waiting_text(&self.session)
     }
 
-    /// Does what follows from an input.
+    /// Runs after every input and timeout. It handles the client's outputs, and lets each part take its next steps.
     fn drain(&mut self) {
         self.process_client_outputs();
         for notification in self.plans.take_notifications() {
@@ -474,6 +477,8 @@ impl View {
         self.changed |= self.people.advance(&self.conversations, &mut self.session);
         self.advance_unread();
         self.advance_offline();
+
+        // The steps above may have given the client new requests.
         self.process_client_outputs();
         self.reading.refresh_read_position(
             &self.navigation,
@@ -484,26 +489,18 @@ impl View {
     }
 
     /// Processes the client state machine's outputs, and forwards those for the network. Returns the key of the last
-    /// entry that it reported.
+    /// timeline entry among them, if there was one.
     fn process_client_outputs(&mut self) -> Option<Key> {
-        let mut reported = None;
+        let mut last_entry = None;
         while let Some(output) = self.session.poll_output() {
             match output {
                 client::Output::Emit(event) => {
                     if let ClientEvent::Line { line, .. } | ClientEvent::Direct { line, .. } =
                         &event
                     {
-                        reported = Some(line.key());
+                        last_entry = Some(line.key());
                     }
-
-                    let translated = translate_event(self.session.client(), &event);
-                    self.on_event(translated.clone());
-                    self.account.observe(&translated, &self.session);
-                    self.people.on_event(&event, &self.session);
-                    if let Some(cache) = &mut self.cache {
-                        cache.on_event(&event, &mut self.session);
-                    }
-                    self.outputs.push_back(Output::Net(client::Output::Emit(event)));
+                    self.distribute_event(event);
                 }
                 client::Output::Tell(update) => {
                     if let Some(cache) = &mut self.cache {
@@ -514,7 +511,20 @@ impl View {
                 output => self.outputs.push_back(Output::Net(output)),
             }
         }
-        reported
+        last_entry
+    }
+
+    /// Passes a client event to the parts that follow events, and then on to the front end.
+    fn distribute_event(&mut self, event: ClientEvent) {
+        let translated = translate_event(self.session.client(), &event);
+        self.on_event(translated.clone());
+        self.account.observe(&translated, &self.session);
+
+        self.people.on_event(&event, &self.session);
+        if let Some(cache) = &mut self.cache {
+            cache.on_event(&event, &mut self.session);
+        }
+        self.outputs.push_back(Output::Net(client::Output::Emit(event)));
     }
 
     /// Adds a local note to a conversation.
@@ -526,7 +536,7 @@ impl View {
         self.conversations.show_in_active(kind, text, &self.session);
     }
 
-    /// Shows a journal's messages as outgoing, each with its ticket.
+    /// Shows the messages in a journal, which is the client's stored outbox, as outgoing. `tickets` has one for each.
     fn show_journal(&mut self, journal: &Journal, tickets: impl Iterator<Item = Ticket>) {
         for ((&nth, message), ticket) in journal.messages().iter().zip(tickets) {
             let to = match (&message.to, journal.room(nth)) {
@@ -547,15 +557,35 @@ impl View {
         self.plans.notified.extend(&saved.notified_reminders);
         let refused = std::mem::take(&mut saved.refused);
         self.conversations.restore(saved);
-        refused.into_iter().for_each(|message| self.restore_refused(message));
-        self.show_journal(journal, journal.messages().keys().map(|nth| Ticket::restored(*nth)));
+        for message in refused {
+            self.restore_refused(message);
+        }
+
+        let tickets = journal.messages().keys().map(|nth| Ticket::restored(*nth));
+        self.show_journal(journal, tickets);
+
         for (account, name) in people {
-            if let Some(conversation) = self.conversations.get_mut(&ConversationId::Person(account))
-            {
+            let conv = ConversationId::Person(account);
+            if let Some(conversation) = self.conversations.get_mut(&conv) {
                 conversation.name = name;
             }
         }
     }
+}
+
+/// Whether an action always leads to an [`Output::Changed`].
+///
+/// The composer already shows its own text, and read markers change little on screen.
+fn needs_redraw(action: &Action) -> bool {
+    !matches!(
+        action,
+        Action::SetDraft(_)
+            | Action::Typing
+            | Action::MarkRead(_)
+            | Action::LoadOlder
+            | Action::People(PeopleAction::Show { .. } | PeopleAction::Search(_))
+            | Action::Attention(AttentionAction::Shown(_))
+    )
 }
 
 #[cfg(test)]

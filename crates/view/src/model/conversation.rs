@@ -1,4 +1,6 @@
-//! Conversations and their members.
+//! The conversations in a snapshot: a summary of each for the sidebar, and the active one with its entries and members.
+//!
+//! A conversation is a room, or the direct messages with one user.
 
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::members::member_list::{Person, State};
@@ -19,7 +21,7 @@ pub enum ConversationId {
 }
 
 impl ConversationId {
-    /// Whether it is a group conversation: direct messages between three or more users, who never change.
+    /// Whether this is a group conversation: direct messages between a fixed set of three or more users.
     pub const fn is_group_conversation(self) -> bool {
         matches!(self, Self::Room(room) if room.is_conversation())
     }
