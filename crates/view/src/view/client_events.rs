@@ -1,6 +1,9 @@
-//! Handles what the servers send: client events, timeline entries and feature updates.
+//! Handles what the servers send, and routes it to the parts of the view.
+//!
+//! A [`ClientEvent`] comes from the client state machine. It is a change of the connection, a new timeline entry, or the
+//! response to a request. A [`RawUpdate`] belongs to a feature, and each feature's type is tried until one can read it.
 
-use chatty_protocol::client::ClientEvent;
+use chatty_protocol::client::{Attached, ClientEvent};
 use chatty_protocol::event::Body;
 use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::second_factor::WrongCodes;
@@ -19,50 +22,37 @@ use chatty_protocol::features::timeline::files::{FileSetting, FileTickets};
 use chatty_protocol::features::timeline::pins::PinCount;
 use chatty_protocol::features::timeline::search::SearchResults;
 use chatty_protocol::features::timeline::typing::Typing;
-use chatty_protocol::session::{Level, RawUpdate};
+use chatty_protocol::session::{Level, Line, RawUpdate};
 use chatty_protocol::types::message::MessageUpdate;
 
 use crate::commands::format;
 use crate::commands::moderation::on_room_details;
 use crate::connection;
-use crate::conversations::timeline::ACTIVE_ENTRIES_MAX;
-use crate::model::{ConversationId, EntryKind};
+use crate::conversations::Conversations;
+use crate::conversations::state::Conversation;
+use crate::conversations::timeline::{ACTIVE_ENTRIES_MAX, RawEntry};
+use crate::model::{ConversationId, EntryKind, MemberList};
+use crate::session::Session;
 use crate::tr;
 use crate::translation::translate;
 use crate::view::View;
 
+/// What is needed to count a live entry as unread and to notify the user, after the entry has moved into its timeline.
+struct Arrival {
+    /// The author's name, with any tag.
+    nick: String,
+    /// The entry's text, after the label of its file if it has one.
+    text: String,
+    mentions_me: bool,
+    /// Whether the conversation's timeline leaves the entry out.
+    is_hidden: bool,
+}
+
 impl View {
+    /// Handles an event of the client state machine. Its texts are already translated.
     pub(super) fn on_event(&mut self, event: ClientEvent) {
         match event {
-            ClientEvent::Attached(attached) => {
-                if self.session.attach_as(attached.account) {
-                    self.reset_for_new_account();
-                }
-
-                let active = self.navigation.active_or_landing(&self.conversations);
-                self.attach_attention(attached.outage);
-                self.follower.on_attached(active, &mut self.conversations, &mut self.session);
-                self.account.on_attached(active, &mut self.session);
-                self.reading.resend_marks(
-                    attached.outage.unwrap_or_default(),
-                    &mut self.conversations,
-                    &self.session,
-                );
-
-                self.messages.retry_unanswered(&mut self.conversations);
-                self.files.tickets.renew();
-                self.rooms.panel.reload();
-                self.calls.watch(&mut self.session);
-                self.apps.load(&mut self.session);
-                self.plans.load(&mut self.session);
-                self.reports.load(&mut self.session);
-                self.resume_after_login();
-                self.account.login_step.on_attached(
-                    &mut self.composer,
-                    &mut self.conversations,
-                    &self.session,
-                );
-            }
+            ClientEvent::Attached(attached) => self.on_attached(&attached),
             ClientEvent::Lost { .. } | ClientEvent::Unreachable { .. } => {}
             ClientEvent::Held { server, why: reason } => {
                 self.show_in_active(EntryKind::Error, connection::held(server.as_str(), &reason));
@@ -83,7 +73,9 @@ impl View {
             }
             ClientEvent::Failed { ticket, failure } => self.on_attempt_failed(ticket, &failure),
             ClientEvent::RoomClosed(closed) => {
-                self.attention.panel.iter_mut().for_each(|panel| panel.forget(closed.room));
+                if let Some(panel) = &mut self.attention.panel {
+                    panel.forget(closed.room);
+                }
                 self.conversations.on_closed(&closed, &self.session);
                 self.sync_imported();
             }
@@ -103,11 +95,46 @@ impl View {
         self.changed = true;
     }
 
+    /// Starts a session on a server. Each part loads or resends what it needs there.
+    fn on_attached(&mut self, attached: &Attached) {
+        if self.session.attach_as(attached.account) {
+            self.reset_for_new_account();
+        }
+
+        let active = self.navigation.active_or_landing(&self.conversations);
+        self.attach_attention(attached.outage);
+        self.follower.on_attached(active, &mut self.conversations, &mut self.session);
+        self.account.on_attached(active, &mut self.session);
+        self.reading.resend_marks(
+            attached.outage.unwrap_or_default(),
+            &mut self.conversations,
+            &self.session,
+        );
+
+        self.messages.retry_unanswered(&mut self.conversations);
+        self.files.tickets.renew();
+        self.rooms.panel.reload();
+        self.calls.watch(&mut self.session);
+        self.apps.load(&mut self.session);
+        self.plans.load(&mut self.session);
+        self.reports.load(&mut self.session);
+
+        self.resume_after_login();
+        self.account.login_step.on_attached(
+            &mut self.composer,
+            &mut self.conversations,
+            &self.session,
+        );
+    }
+
     /// Clears all state after a login to another account.
     fn reset_for_new_account(&mut self) {
         self.conversations.reset();
-        self.cache.iter_mut().for_each(|cache| cache.clear());
+        if let Some(cache) = &mut self.cache {
+            cache.clear();
+        }
         self.composer.discard_ahead(&mut self.conversations, &self.session);
+
         self.account.reset();
         self.push.reset();
         self.people.reset();
@@ -115,19 +142,28 @@ impl View {
         self.plans.reset();
         self.prompts.reset();
         self.unread = Default::default();
-        self.shared_drafts.iter_mut().for_each(|drafts| *drafts = Default::default());
+        if let Some(drafts) = &mut self.shared_drafts {
+            *drafts = Default::default();
+        }
         self.reports.reset();
         self.quotations.reset();
-        (self.polls, self.user_groups, self.paging) = Default::default();
+        self.polls = Default::default();
+        self.user_groups = Default::default();
+        self.paging = Default::default();
         self.navigation.reset();
         self.search.close();
         self.preferences.reset();
         self.rooms = Default::default();
-        (self.attention, self.typists, self.files) = Default::default();
+        self.attention = Default::default();
+        self.typists = Default::default();
+        self.files = Default::default();
+
         self.composer.save_later(&self.session);
     }
 
+    /// Routes an update to the part of the view that it is for.
     pub(super) fn on_update(&mut self, update: &RawUpdate) {
+        // These parts see every update, whichever part it is for.
         self.people.on_update(update, &self.session);
         self.quotations.on_update(update);
         if self.session.has_activity() {
@@ -135,29 +171,11 @@ impl View {
         }
 
         if let Some(list) = ConversationsUpdate::read(update) {
-            self.announce_additions(&list);
-            self.follower.on_conversations(
-                list,
-                &self.reading,
-                &self.preferences,
-                &mut self.outputs,
-                &mut self.conversations,
-                &mut self.session,
-            );
-            self.sync_imported();
-            self.on_first_room();
+            self.on_conversations_update(list);
         } else if let Some(imported) = ImportedDirect::read(update) {
             self.session.imported.on_update(imported, &self.conversations);
-        } else if let Some(people) = MembersUpdate::read(update) {
-            self.account.sync_own_away(&people, &self.session);
-            if let Some(conversation) =
-                self.conversations.get_mut(&ConversationId::Room(people.room))
-            {
-                let MembersUpdate { count, here, people, .. } = people;
-                let people = people.into_iter().map(Into::into).collect();
-                conversation.members =
-                    crate::model::MemberList { total: count, online: here, people };
-            }
+        } else if let Some(members) = MembersUpdate::read(update) {
+            self.on_members_update(members);
         } else if let Some(ServersUpdate { servers }) = ServersUpdate::read(update) {
             self.session.set_servers(servers);
         } else if let Some(status) = MajorityStatus::read(update) {
@@ -165,20 +183,13 @@ impl View {
         } else if let Some(lost) = ChangeLost::read(update) {
             self.conversations.on_change_lost(lost.key, &mut self.session);
         } else if let Some(status) = ChangeStatus::read(update) {
-            let text = match status.level {
-                Some(Level::Replicated) => tr!(
-                    "view-change-replicated",
-                    "Your changes are now on a majority of the servers."
-                ),
-                _ => tr!("view-change-stored", STORED_WARNING),
-            };
-            self.show_in_active(EntryKind::Info, text);
+            self.show_change_status(&status);
         } else if let Some(status) = ExternalStatus::read(update) {
             self.on_external_status(status);
         } else if let Some(warning) = WrongCodes::read(update) {
             self.account.on_wrong_codes(warning, &mut self.conversations, &self.session);
-        } else if let Some(is) = RoomDetails::read(update) {
-            on_room_details(is, &mut self.conversations, &self.session);
+        } else if let Some(details) = RoomDetails::read(update) {
+            on_room_details(details, &mut self.conversations, &self.session);
         } else if let Some(pinned) = PinCount::read(update)
             && let Some(conversation) =
                 self.conversations.get_mut(&ConversationId::Room(pinned.room))
@@ -188,27 +199,67 @@ impl View {
             self.account.on_directory_marks(marks);
         } else if self.rooms.on_update(update, &self.conversations) {
             self.account.mark_default_rooms(self.rooms.defaults());
-        } else if !self.preferences.on_update(update)
-            && !self.rooms.panel.on_update(update, &mut self.conversations)
-            && !self.push.on_update(update)
-            && !self.calls.on_update(update, &mut self.session)
-            && !self.apps.on_update(update, &mut self.conversations, &self.session)
-            && !self.on_plans_update(update)
-            && !self.reports.on_update(update, &mut self.session)
-            && !self.on_user_group_update(update)
-            && !self.paging.on_update(update)
-            && !self.polls.on_update(update)
-            && !self.route_message_update(update)
-        {
+        } else if !self.offer_update_to_parts(update) {
             self.account.on_update(update, &mut self.session);
         }
         self.changed = true;
     }
 
-    fn on_entry(&mut self, line: &chatty_protocol::session::Line) {
+    /// Offers an update to each part that reads its own updates, until one takes it. Returns whether one did.
+    fn offer_update_to_parts(&mut self, update: &RawUpdate) -> bool {
+        self.preferences.on_update(update)
+            || self.rooms.panel.on_update(update, &mut self.conversations)
+            || self.push.on_update(update)
+            || self.calls.on_update(update, &mut self.session)
+            || self.apps.on_update(update, &mut self.conversations, &self.session)
+            || self.on_plans_update(update)
+            || self.reports.on_update(update, &mut self.session)
+            || self.on_user_group_update(update)
+            || self.paging.on_update(update)
+            || self.polls.on_update(update)
+            || self.route_message_update(update)
+    }
+
+    fn on_conversations_update(&mut self, list: ConversationsUpdate) {
+        self.announce_additions(&list);
+        self.follower.on_conversations(
+            list,
+            &self.reading,
+            &self.preferences,
+            &mut self.outputs,
+            &mut self.conversations,
+            &mut self.session,
+        );
+        self.sync_imported();
+        self.on_first_room();
+    }
+
+    fn on_members_update(&mut self, members: MembersUpdate) {
+        self.account.sync_own_away(&members, &self.session);
+
+        let MembersUpdate { room, count, here, people, .. } = members;
+        if let Some(conversation) = self.conversations.get_mut(&ConversationId::Room(room)) {
+            let people = people.into_iter().map(Into::into).collect();
+            conversation.members = MemberList { total: count, online: here, people };
+        }
+    }
+
+    /// Tells the user whether their changes are replicated, or so far only stored.
+    fn show_change_status(&mut self, status: &ChangeStatus) {
+        let text = match status.level {
+            Some(Level::Replicated) => {
+                tr!("view-change-replicated", "Your changes are now on a majority of the servers.")
+            }
+            _ => tr!("view-change-stored", STORED_WARNING),
+        };
+        self.show_in_active(EntryKind::Info, text);
+    }
+
+    /// Handles a live entry: a message or another event that has just arrived, as opposed to a page of history.
+    fn on_entry(&mut self, line: &Line) {
         let me = self.session.me();
         let conv = self.session.conversation_of(line);
-        let Some(mut entry) = self.messages.entry_of(
+        let Some(entry) = self.messages.entry_of(
             conv.unwrap_or_default(),
             line,
             &mut self.files.tickets,
@@ -217,124 +268,131 @@ impl View {
         ) else {
             return;
         };
+
+        // Only a nickname change belongs to no conversation.
         let Some(conv) = conv else {
-            return self.conversations.on_nick_changed(line, entry);
+            self.conversations.on_nick_changed(line, entry);
+            return;
         };
 
         self.rooms.panel.on_entry(conv, &entry);
-        if entry.target.as_ref().is_some_and(|target| target.0 == me) {
+        if entry.target.as_deref().is_some_and(|(account, _)| *account == me) {
             // A kick or a new role changes which reports the user has.
             self.reports.load(&mut self.session);
         }
 
-        if line.event.actor == me
-            && entry.mid.is_some()
-            && self.conversations.active_id() == Some(conv)
-        {
+        let author = line.event.actor;
+        let is_message = entry.mid.is_some();
+        if author == me && is_message && self.conversations.active_id() == Some(conv) {
             self.rooms.on_own_message(conv, &entry.text, &self.conversations, &mut self.session);
         }
 
-        let own = (line.event.actor == me)
-            .then(|| self.session.client().ticket_of(line.event.mid))
-            .flatten();
-        #[cfg(chatty_bugs)]
-        let own = match chatty_protocol::bugs::is_on(chatty_protocol::bugs::Bug::OwnByText) {
-            true if line.event.actor == me => self.own_by_text(conv, &entry.text),
-            _ => own,
-        };
+        let arrival = self.arrival_of(&entry);
+        let Some(is_new) = self.insert_live_entry(conv, line, entry, &arrival.nick) else { return };
+        if is_message {
+            self.typists.stop(conv, author);
+            if is_new && author != me && !self.preferences.is_ignored(author) {
+                self.count_and_notify(conv, line, arrival);
+            }
+        }
+    }
+
+    fn arrival_of(&self, entry: &RawEntry) -> Arrival {
         let nick = entry.author_label();
-        let active = self.conversations.active_id();
+        let text = entry.labelled(&entry.text);
+        let mentions_me =
+            entry.mentions_me && self.preferences.accepts_mention(&text, &self.session);
+        Arrival { nick, text, mentions_me, is_hidden: !self.preferences.is_wanted(entry) }
+    }
+
+    /// Adds a live entry to its conversation's timeline and open thread. Returns whether the entry was new, or `None` if
+    /// there is no conversation to add it to.
+    fn insert_live_entry(
+        &mut self,
+        conv: ConversationId,
+        line: &Line,
+        mut entry: RawEntry,
+        author_nick: &str,
+    ) -> Option<bool> {
+        let is_own = line.event.actor == self.session.me();
+        let ticket = if is_own { self.session.client().ticket_of(line.event.mid) } else { None };
+        #[cfg(chatty_bugs)]
+        let ticket = match chatty_protocol::bugs::is_on(chatty_protocol::bugs::Bug::OwnByText) {
+            true if is_own => self.own_by_text(conv, &entry.text),
+            _ => ticket,
+        };
+        let is_active = self.conversations.active_id() == Some(conv);
 
         // While the front end is hidden its scroll position does not count, so a returning user
         // finds the newest entries.
-        let lowest = self.reading.position_in(conv, &self.conversations);
+        let lowest_on_screen = self.reading.position_in(conv, &self.conversations);
+        let conversation =
+            conversation_for(conv, line, author_nick, &mut self.conversations, &self.session)?;
 
-        let conversation = match conv {
-            ConversationId::Room(room) if !self.conversations.contains_key(&conv) => {
-                // Either a program opened it outside this view, or the room was just closed.
-                let Some(name) = self.session.client().room_name(room).map(str::to_owned) else {
-                    return;
-                };
-                self.conversations.get_or_insert(conv, &name)
-            }
-            ConversationId::Room(_) => self.conversations.get_or_insert(conv, ""),
-            ConversationId::Person(other) if other == line.event.actor => {
-                self.conversations.get_or_insert(conv, &nick)
-            }
-            ConversationId::Person(_) => self.conversations.get_or_insert(conv, &other_nick(line)),
-        };
-
-        if let Some(outgoing) = own.and_then(|ticket| conversation.timeline.take_outgoing(ticket)) {
+        // The user's own message is already shown as outgoing, and takes the place of that entry.
+        if let Some(outgoing) =
+            ticket.and_then(|ticket| conversation.timeline.take_outgoing(ticket))
+        {
             entry.id = outgoing.id;
             entry.state = outgoing.state;
         }
-
-        let limit =
-            if active == Some(conv) { ACTIVE_ENTRIES_MAX } else { conversation.entries_max };
-        let key = line.key();
-        let text = entry.labelled(&entry.text);
-        let by_me = line.event.actor == me;
-        let mentions_me =
-            entry.mentions_me && self.preferences.accepts_mention(&text, &self.session);
         if let Some(reply) = entry.reply {
             self.attention.summaries.invalidate(|root| root == reply.root.in_room(line.event.room));
         }
 
-        let is_hidden = !self.preferences.is_wanted(&entry);
-        let is_message = entry.mid.is_some();
+        let key = line.key();
         conversation.add_to_thread(key, &entry);
         let is_new = conversation.timeline.insert_live(key, entry);
         conversation.counts.newest = conversation.counts.newest.max(Some(key));
-        if is_new && !by_me && conversation.read.is_some_and(|read| key < read) {
+
+        // An entry is late if the user has already read past the position where it belongs.
+        if is_new && !is_own && conversation.read.is_some_and(|read| key < read) {
             conversation.late = conversation.late.max(Some(key));
         }
-        conversation.timeline.trim_around(limit, lowest);
+
+        let entries_max = if is_active { ACTIVE_ENTRIES_MAX } else { conversation.entries_max };
+        conversation.timeline.trim_around(entries_max, lowest_on_screen);
 
         // The entry may quote a message that is not loaded, or have displaced one that is quoted.
-        if conversation.timeline.had_replies()
-            || conversation.thread.is_some()
-            || conversation.composer_mode.is_some()
-            || conversation.pins_note.is_some()
-            || !conversation.in_panel.is_empty()
-        {
+        if may_refer_to_messages(conversation) {
             self.messages.refresher.check(conv);
         }
+        Some(is_new)
+    }
 
-        if is_message {
-            self.typists.stop(conv, line.event.actor);
-        }
-        if !is_new || by_me || !is_message || self.preferences.is_ignored(line.event.actor) {
-            return;
-        }
+    /// Counts another user's new message as unread if the servers don't, and notifies the user if their settings say so.
+    fn count_and_notify(&mut self, conv: ConversationId, line: &Line, arrival: Arrival) {
+        let Arrival { nick, text, mentions_me, is_hidden } = arrival;
+        let key = line.key();
 
         let is_muted = self.preferences.is_muted(conv, &self.session);
-        let notifies = mentions_me
-            || (!is_muted
-                && (matches!(conv, ConversationId::Person(_))
-                    || self.preferences.has_highlight(&text)));
+        let is_direct = matches!(conv, ConversationId::Person(_));
+        let counts_as_mention =
+            mentions_me || (!is_muted && (is_direct || self.preferences.has_highlight(&text)));
         if self.follower.counts_locally()
             && !self.reading.is_seen(conv, &self.conversations)
             && let Some(conversation) = self.conversations.get_mut(&conv)
         {
-            conversation.counts.add(key, notifies);
+            conversation.counts.add(key, counts_as_mention);
         }
 
-        if !notifies && (is_hidden || !self.preferences.notifies_all(conv, &self.session)) {
+        let notifies =
+            counts_as_mention || (!is_hidden && self.preferences.notifies_all(conv, &self.session));
+        if !notifies {
             return;
         }
 
         if self.session.has_activity() {
             self.alert_of(conv, line);
         } else {
-            let account = line.event.actor;
-            let time_ms = line.event.wall_ms;
-            let text = translate(&line.event.summary(usize::MAX).unwrap_or_default());
-            self.reading.notify(
-                conv,
-                LastMessage { key, account, nick, text, time_ms },
-                &mut self.outputs,
-                &mut self.conversations,
-            );
+            let message = LastMessage {
+                key,
+                account: line.event.actor,
+                nick,
+                text: translate(&line.event.summary(usize::MAX).unwrap_or_default()),
+                time_ms: line.event.wall_ms,
+            };
+            self.reading.notify(conv, message, &mut self.outputs, &mut self.conversations);
         }
     }
 
@@ -388,8 +446,40 @@ impl View {
     }
 }
 
+/// The conversation for a live entry, which is added to the list if necessary. `None` for a room whose name is unknown.
+fn conversation_for<'a>(
+    conv: ConversationId,
+    line: &Line,
+    author_nick: &str,
+    conversations: &'a mut Conversations,
+    session: &Session,
+) -> Option<&'a mut Conversation> {
+    Some(match conv {
+        ConversationId::Room(room) if !conversations.contains_key(&conv) => {
+            // Either a program opened the room outside this view, or the room was just closed.
+            let name = session.client().room_name(room)?;
+            conversations.get_or_insert(conv, name)
+        }
+        // The room is listed, so the name isn't used.
+        ConversationId::Room(_) => conversations.get_or_insert(conv, ""),
+        ConversationId::Person(peer) if peer == line.event.actor => {
+            conversations.get_or_insert(conv, author_nick)
+        }
+        ConversationId::Person(_) => conversations.get_or_insert(conv, &recipient_nick(line)),
+    })
+}
+
+/// Whether a quote, a thread, the composer or a list of pins or files may refer to messages of this conversation.
+fn may_refer_to_messages(conversation: &Conversation) -> bool {
+    conversation.timeline.had_replies()
+        || conversation.thread.is_some()
+        || conversation.composer_mode.is_some()
+        || conversation.pins_note.is_some()
+        || !conversation.in_panel.is_empty()
+}
+
 /// The recipient's nickname in one of the user's own direct messages.
-fn other_nick(line: &chatty_protocol::session::Line) -> String {
+fn recipient_nick(line: &Line) -> String {
     match line.event.body() {
         Some(Body::Direct(direct)) => direct.to_nick,
         _ => String::new(),

@@ -1,4 +1,7 @@
 //! Executes the user's actions and commands.
+//!
+//! An [`Action`] is what a front end sends for a click or a keystroke. A command is a [`ParsedInput`], which usually
+//! comes from text that the user has submitted. Each has one large `match` here, which hands it to a part of the view.
 
 mod attention;
 mod irc_compat;
@@ -26,13 +29,15 @@ use crate::{quotations, tr};
 
 use crate::commands::preferences::highlight;
 use crate::model::{
-    Action, ConversationId, EntryKind, LinkAction, PollAction, Request, group_title,
+    Action, CallAction, ConversationId, EntryId, EntryKind, LinkAction, PollAction, Request,
+    group_title,
 };
 use crate::reading::send_marks;
 use crate::requests::RequestPurpose;
 use crate::view::View;
 
 impl View {
+    /// Performs an action, and records meanwhile whether it comes from the thread's composer.
     pub(super) fn act(&mut self, action: Action) {
         let is_in_thread = match action {
             Action::InThread(_) | Action::ReplyInThread(_) | Action::SubmitInThread => {
@@ -40,6 +45,8 @@ impl View {
             }
             _ => self.attention.is_in_thread,
         };
+
+        // One action can perform another, so the outer action's value is restored afterwards.
         let outer = std::mem::replace(&mut self.attention.is_in_thread, is_in_thread);
         self.perform(action);
         self.attention.is_in_thread = outer;
@@ -51,36 +58,17 @@ impl View {
             Action::Prompt(action) => self.act_on_prompt(action),
             Action::Rooms(action) => self.act_on_rooms(action),
             Action::People(action) => self.people.act(action, &mut self.session),
-            Action::SetDraft(text) => {
-                if text != self.composer.draft(&self.conversations) {
-                    self.stay_for_typing();
-                }
-
-                if text.starts_with('/')
-                    && !self.composer.draft(&self.conversations).starts_with('/')
-                {
-                    self.apps.load(&mut self.session);
-                }
-
-                self.typists.on_draft_typed(
-                    &text,
-                    &self.composer,
-                    &self.conversations,
-                    &mut self.session,
-                );
-                self.composer.set_draft(text, &mut self.conversations, &self.session);
-            }
+            Action::SetDraft(text) => self.type_draft(text),
             Action::Submit => self.submit(),
             Action::SubmitConfirmed => self.submit_draft(),
-            Action::RunCommand(text) => self.run(self.parse(&text)),
+            Action::RunCommand(text) => self.run_without_composer(self.parse(&text)),
             Action::Request(Request::OpenGroup(nicks))
                 if let Some(conv) = self.rooms.group_with(&nicks, &self.conversations) =>
             {
                 self.go_to(conv)
             }
-            Action::Request(request) => {
-                self.run(typed::command(request).unwrap_or_else(ParsedInput::Invalid))
-            }
+            Action::Request(request) => self
+                .run_without_composer(typed::command(request).unwrap_or_else(ParsedInput::Invalid)),
             Action::Account(account_action) => self.account.run_action(
                 account_action,
                 &mut self.composer,
@@ -88,15 +76,7 @@ impl View {
                 &mut self.session,
             ),
             Action::Open(conv) => self.go_to(conv),
-            Action::OpenByName(name) => match name.strip_prefix('@') {
-                Some(nick) => self.composer.look_up_user(
-                    nick,
-                    None,
-                    &mut self.conversations,
-                    &mut self.session,
-                ),
-                None => self.go_to_room(name.trim_start_matches('#')),
-            },
+            Action::OpenByName(name) => self.open_by_name(&name),
             Action::NextUnread => self.go_to_unread(),
             Action::Leave(conv) => self.leave(conv),
             Action::Mute(conv) => {
@@ -128,19 +108,7 @@ impl View {
                 self.paging.act(action, &self.conversations, &mut self.session)
             }
             Action::UserGroups(action) => self.act_on_user_groups(action),
-            Action::Call(action) => {
-                if let Some((conv, text)) =
-                    self.calls.announcement(&action, &self.conversations, &self.session)
-                {
-                    self.send_part(
-                        conv,
-                        &text,
-                        SendOptions { kind: Kind::Call, ..SendOptions::default() },
-                        None,
-                    );
-                }
-                self.calls.act(action, &mut self.session);
-            }
+            Action::Call(action) => self.act_on_call(action),
             Action::SetCovered(is_covered) => self.reading.is_covered = is_covered,
             Action::LoadPushKey => self.push.load_key(),
             Action::SubscribePush(endpoint, p256dh, auth) => {
@@ -149,21 +117,7 @@ impl View {
             Action::UnsubscribePush(endpoint) => {
                 self.push.unsubscribe(&endpoint, &mut self.session)
             }
-            Action::MarkRead(id) => {
-                self.reading.mark_shown(
-                    id,
-                    &self.navigation,
-                    &self.preferences,
-                    &mut self.conversations,
-                    &self.session,
-                );
-                self.conversations.load_newer(
-                    id,
-                    &mut self.navigation,
-                    &self.preferences,
-                    &mut self.session,
-                );
-            }
+            Action::MarkRead(id) => self.on_entry_shown(id),
             Action::LoadOlder => self.conversations.load_older(&mut self.session),
             Action::LoadFirstUnread if self.session.has_activity() => {
                 self.navigation.go_to_divider()
@@ -174,16 +128,11 @@ impl View {
                 &mut self.session,
             ),
             Action::Retry(id) => self.resend(id),
-            Action::Dismiss(id) => {
-                let active = self.conversations.active_mut();
-                if let Some(conversation) = active
-                    && conversation.timeline.get(id).is_some_and(|entry| entry.key.is_none())
-                {
-                    conversation.timeline.remove(id);
-                    self.composer.save_later(&self.session);
-                }
-            }
+            Action::Dismiss(id) => self.dismiss_entry(id),
             Action::DeleteMessage(id) if self.unsent(id).is_some() => self.withdraw_unsent(id),
+            Action::DeleteMessage(id) => {
+                delete_entry(id, &mut self.conversations, &mut self.session)
+            }
             Action::StartEdit(id) => self.start_edit(id),
             Action::StartEditLast => {
                 if let Some(id) = self.last_editable() {
@@ -200,9 +149,6 @@ impl View {
             }
             Action::Edit(id, text) => _ = self.edit(id, &text),
             Action::Reply(id, text) => _ = self.reply_to_entry(id, &text),
-            Action::DeleteMessage(id) => {
-                delete_entry(id, &mut self.conversations, &mut self.session)
-            }
             Action::ToggleReaction(id, emoji) => {
                 react(id, &emoji, None, &mut self.conversations, &mut self.session)
             }
@@ -256,21 +202,91 @@ impl View {
                 }
             }
             Action::CancelUpload(id) => self.files.cancel_upload(id, &mut self.conversations),
-            Action::Quit => {
-                send_marks(&mut self.conversations, &mut self.session);
-                self.attention.items.flags.flush(&mut self.session);
-                self.session.handle(Input::Command(Command::Detach));
-            }
+            Action::Quit => self.quit(),
         }
+    }
+
+    /// Sets the composer's text to what the user has typed.
+    fn type_draft(&mut self, text: String) {
+        if text != self.composer.draft(&self.conversations) {
+            self.stay_for_typing();
+        }
+
+        // Apps add commands of their own, so they are reloaded when the user starts to type one.
+        let starts_command =
+            text.starts_with('/') && !self.composer.draft(&self.conversations).starts_with('/');
+        if starts_command {
+            self.apps.load(&mut self.session);
+        }
+
+        self.typists.on_draft_typed(&text, &self.composer, &self.conversations, &mut self.session);
+        self.composer.set_draft(text, &mut self.conversations, &self.session);
+    }
+
+    /// Opens the direct conversation with `@nick`, or the room `#name` or `name`.
+    fn open_by_name(&mut self, name: &str) {
+        match name.strip_prefix('@') {
+            Some(nick) => {
+                self.composer.look_up_user(nick, None, &mut self.conversations, &mut self.session)
+            }
+            None => self.go_to_room(name.trim_start_matches('#')),
+        }
+    }
+
+    /// Performs an action on a call, after sending the message that announces the call if one is needed.
+    fn act_on_call(&mut self, action: CallAction) {
+        if let Some((conv, text)) =
+            self.calls.announcement(&action, &self.conversations, &self.session)
+        {
+            let options = SendOptions { kind: Kind::Call, ..SendOptions::default() };
+            self.send_part(conv, &text, options, None);
+        }
+        self.calls.act(action, &mut self.session);
+    }
+
+    /// Marks the timeline as read up to this entry, and loads the next page if the entry is the last one loaded.
+    fn on_entry_shown(&mut self, id: EntryId) {
+        self.reading.mark_shown(
+            id,
+            &self.navigation,
+            &self.preferences,
+            &mut self.conversations,
+            &self.session,
+        );
+        self.conversations.load_newer(
+            id,
+            &mut self.navigation,
+            &self.preferences,
+            &mut self.session,
+        );
+    }
+
+    /// Removes an entry that no server has stored, such as a note or a failed message.
+    fn dismiss_entry(&mut self, id: EntryId) {
+        if let Some(conversation) = self.conversations.active_mut()
+            && conversation.timeline.get(id).is_some_and(|entry| entry.key.is_none())
+        {
+            conversation.timeline.remove(id);
+            self.composer.save_later(&self.session);
+        }
+    }
+
+    /// Sends the pending read markers and flags, and then ends the session.
+    fn quit(&mut self) {
+        send_marks(&mut self.conversations, &mut self.session);
+        self.attention.items.flags.flush(&mut self.session);
+        self.session.handle(Input::Command(Command::Detach));
     }
 
     /// Parses a text that was typed in the active conversation.
     pub(super) fn parse(&self, text: &str) -> ParsedInput {
-        if let Some(name) =
-            text.trim().strip_prefix("/join ").and_then(|title| self.name_behind_title(title))
+        // This comes before the grammar, which would misread the spaces in a group's title.
+        if let Some(title) = text.trim().strip_prefix("/join ")
+            && let Some(name) = self.name_behind_title(title)
         {
             return ParsedInput::Room(name);
         }
+
         match (grammar::parse(text), self.conversations.active()) {
             (ParsedInput::Topic(topic), Some(room)) => {
                 ParsedInput::Topic(irc_compat::topic_of(&room.name, topic))
@@ -279,36 +295,41 @@ impl View {
         }
     }
 
-    /// The generated name of the conversation that is shown under its members' names.
+    /// The generated name of the conversation with this title. A group's title is made of its members' names.
     fn name_behind_title(&self, typed: &str) -> Option<String> {
         let typed = typed.trim().trim_start_matches('#').to_lowercase();
-        // No room's name has a space.
-        let has_title = |conv| {
-            typed.contains(' ')
-                && self.rooms.group(conv, &self.session).is_some_and(|others| {
-                    let without_labels =
-                        Title::Group(others.iter().map(|other| other.nick.clone()).collect())
-                            .text();
-                    [group_title(&others), without_labels.into()]
-                        .iter()
-                        .any(|title| title.to_lowercase() == typed)
-                })
-        };
+
+        // No room's name has a space, so a text with one can't be meant as a name.
+        if !typed.contains(' ') {
+            return None;
+        }
 
         self.conversations
             .iter()
-            .find(|(conv, _)| has_title(**conv))
+            .find(|(conv, _)| self.has_group_title(**conv, &typed))
             .map(|(_, conversation)| conversation.name.clone())
     }
 
+    /// Whether a conversation is a group with this title, with or without its members' tags, such as "(bot)".
+    fn has_group_title(&self, conv: ConversationId, lowercase_title: &str) -> bool {
+        let Some(others) = self.rooms.group(conv, &self.session) else { return false };
+
+        let nicks = others.iter().map(|member| member.nick.clone()).collect();
+        let without_tags: String = Title::Group(nicks).text().into();
+        let with_tags = group_title(&others);
+        with_tags.to_lowercase() == lowercase_title
+            || without_tags.to_lowercase() == lowercase_title
+    }
+
     /// Executes a command that did not come from the composer.
-    fn run(&mut self, command: ParsedInput) {
+    fn run_without_composer(&mut self, command: ParsedInput) {
         if let Some(active) = self.conversations.active_id() {
             let draft = self.composer.draft(&self.conversations).to_owned();
             self.execute(active, command, &draft);
         }
     }
 
+    /// Executes a command in the active conversation. `draft` goes back into the composer if a message can't be sent.
     pub(super) fn execute(&mut self, active: ConversationId, input: ParsedInput, draft: &str) {
         self.account.login_step.on_input(&input);
         if !matches!(input, ParsedInput::Account(AccountCommand::Password(_))) {
@@ -316,25 +337,10 @@ impl View {
             self.account.cancel_password_change();
         }
 
-        let name = self.conversations.get(&active).map(|c| c.name.clone()).unwrap_or_default();
-        let room = match active {
-            ConversationId::Room(_) => Some(name),
-            ConversationId::Person(_) => None,
-        };
-
-        // For commands that concern a room.
-        let here = |purpose: Option<String>| purpose.or_else(|| room.clone());
+        let active_room = self.name_of_room(active);
         match input {
             ParsedInput::Nothing => {}
-            ParsedInput::Text(text) => {
-                if !self.send_message(active, &text) {
-                    self.composer.set_draft(
-                        draft.to_owned(),
-                        &mut self.conversations,
-                        &self.session,
-                    );
-                }
-            }
+            ParsedInput::Text(text) => self.send_or_restore_draft(active, &text, draft),
             ParsedInput::Marked(Manner::Notice, text)
                 if let Some((nick, text)) = self.notice_to_user(&text) =>
             {
@@ -351,13 +357,7 @@ impl View {
                 self.send_to_room(&room, format!("{}{text}", Manner::Notice.mark()), draft);
             }
             ParsedInput::Marked(manner, text) => {
-                if !self.send_message(active, &format!("{}{text}", manner.mark())) {
-                    self.composer.set_draft(
-                        draft.to_owned(),
-                        &mut self.conversations,
-                        &self.session,
-                    );
-                }
+                self.send_or_restore_draft(active, &format!("{}{text}", manner.mark()), draft)
             }
             ParsedInput::Room(name) | ParsedInput::Hashtag(name) => self.go_to_room(&name),
             ParsedInput::RoomWithKey(name, key) => restrictions::join_with_key(
@@ -379,7 +379,7 @@ impl View {
             ParsedInput::Nick(nick) => {
                 self.session.request(active, RequestPurpose::Nick, ClientRequest::Nick { nick })
             }
-            ParsedInput::Who(name) => match here(name) {
+            ParsedInput::Who(name) => match name.or(active_room) {
                 Some(room) => {
                     self.session.request(active, RequestPurpose::Who, ClientRequest::Who { room })
                 }
@@ -391,14 +391,7 @@ impl View {
             ParsedInput::Status => {
                 self.session.request(active, RequestPurpose::Status, ClientRequest::Status)
             }
-            // The help is laid out in columns, so show it preformatted.
-            ParsedInput::Help(about) => {
-                let text = match about.as_deref() {
-                    None => help::text(&help::for_rank(self.conversations.rank_in_active())),
-                    Some(about) => help::about(about),
-                };
-                self.show_note(active, EntryKind::Info, format!("```\n{text}\n```"));
-            }
+            ParsedInput::Help(about) => self.show_help(active, about.as_deref()),
             ParsedInput::Moderation(moderation) => run_moderation(
                 active,
                 moderation,
@@ -408,9 +401,9 @@ impl View {
             ),
             ParsedInput::Message(command) => self.run_message_command(active, command, draft),
             ParsedInput::Attention(command) => self.run_attention_command(active, command, draft),
-            ParsedInput::Account(request) => self.account.run_command(
+            ParsedInput::Account(command) => self.account.run_command(
                 active,
-                request,
+                command,
                 &mut self.composer,
                 &mut self.conversations,
                 &mut self.session,
@@ -439,12 +432,8 @@ impl View {
             ParsedInput::Quit => self.act(Action::Quit),
             ParsedInput::Invalid(reason) => self.show_note(active, EntryKind::Error, reason),
             ParsedInput::Mute(name, switch) => {
-                self.preferences.mute(
-                    name.map_or(active, |name| self.conversations.named(&name)),
-                    switch,
-                    &mut self.conversations,
-                    &mut self.session,
-                );
+                let conv = name.map_or(active, |name| self.conversations.named(&name));
+                self.preferences.mute(conv, switch, &mut self.conversations, &mut self.session);
             }
             ParsedInput::Ignore(None, _) => {
                 self.preferences.show_ignored(active, &mut self.conversations, &mut self.session)
@@ -495,7 +484,7 @@ impl View {
             | ParsedInput::Role(..)
             | ParsedInput::Pins
             | ParsedInput::Pin(..)
-            | ParsedInput::Rename(_) => match (active, room) {
+            | ParsedInput::Rename(_) => match (active, active_room) {
                 (ConversationId::Room(id), Some(room)) => {
                     self.execute_in_room(active, id, room, input)
                 }
@@ -504,7 +493,35 @@ impl View {
         }
     }
 
-    /// Executes a command about the active room.
+    /// A room's name, which is empty if the room isn't listed. `None` for a direct conversation.
+    fn name_of_room(&self, conv: ConversationId) -> Option<String> {
+        match conv {
+            ConversationId::Room(_) => Some(
+                self.conversations.get(&conv).map(|room| room.name.clone()).unwrap_or_default(),
+            ),
+            ConversationId::Person(_) => None,
+        }
+    }
+
+    /// Sends a message. If that isn't possible, `draft` goes back into the composer.
+    fn send_or_restore_draft(&mut self, conv: ConversationId, text: &str, draft: &str) {
+        if !self.send_message(conv, text) {
+            self.composer.set_draft(draft.to_owned(), &mut self.conversations, &self.session);
+        }
+    }
+
+    /// Shows the help on one subject, or else the commands for the user's role.
+    fn show_help(&mut self, conv: ConversationId, about: Option<&str>) {
+        let text = match about {
+            None => help::text(&help::for_rank(self.conversations.rank_in_active())),
+            Some(about) => help::about(about),
+        };
+
+        // The help is laid out in columns, so show it preformatted.
+        self.show_note(conv, EntryKind::Info, format!("```\n{text}\n```"));
+    }
+
+    /// Executes a command about the active room, whose name is `room`.
     fn execute_in_room(
         &mut self,
         active: ConversationId,
@@ -534,28 +551,36 @@ impl View {
             ParsedInput::Pins => {
                 self.session.request_feature(active, RequestPurpose::Pins, &ListPins { room: id })
             }
-            ParsedInput::Pin(text, switch) => {
-                let Some((author, mid)) = self.conversations.find_message(
-                    active,
-                    text.as_deref(),
-                    switch,
-                    &self.preferences,
-                ) else {
-                    let text = tr!(
-                        "view-pin-no-match",
-                        "No loaded message contains that text. Scroll up to it first."
-                    );
-                    return self.show_note(active, EntryKind::Error, text);
-                };
-
-                let (position, text) = match switch {
-                    Switch::On => (Place::Up, pinned_text()),
-                    Switch::Off => (Place::Down, tr!("view-unpinned", "Message unpinned.")),
-                };
-                let pin = Pin { room: id, author, line: mid, place: position };
-                self.session.request_feature(active, RequestPurpose::Done(text), &pin);
+            ParsedInput::Pin(words, switch) => {
+                self.pin_last_match(active, id, words.as_deref(), switch)
             }
             _ => {}
         }
+    }
+
+    /// Pins or unpins the last loaded message, or the last one that contains `words`.
+    fn pin_last_match(
+        &mut self,
+        active: ConversationId,
+        room: RoomId,
+        words: Option<&str>,
+        switch: Switch,
+    ) {
+        let message = self.conversations.find_message(active, words, switch, &self.preferences);
+        let Some((author, mid)) = message else {
+            let text = tr!(
+                "view-pin-no-match",
+                "No loaded message contains that text. Scroll up to it first."
+            );
+            self.show_note(active, EntryKind::Error, text);
+            return;
+        };
+
+        let (place, confirmation) = match switch {
+            Switch::On => (Place::Up, pinned_text()),
+            Switch::Off => (Place::Down, tr!("view-unpinned", "Message unpinned.")),
+        };
+        let pin = Pin { room, author, line: mid, place };
+        self.session.request_feature(active, RequestPurpose::Done(confirmation), &pin);
     }
 }

@@ -1,4 +1,7 @@
-//! Navigation: the initial conversation, switching to another, and what follows leaving one.
+//! Moves the user between conversations: it opens the first one, switches to another, and joins and leaves rooms.
+//!
+//! It also takes the steps of a *jump*, which is the way to one message from a link, a quote or a search hit. The state
+//! of all this is in [`Navigation`](crate::navigation::Navigation).
 
 use chatty_protocol::client::ClientRequest;
 use chatty_protocol::features::room::entry::JoinRoom;
@@ -19,8 +22,10 @@ use crate::translation::translate;
 use crate::view::View;
 
 impl View {
-    /// Switches to a listed conversation, or to a known user. That may be the user, for their notes.
+    /// Switches to a listed conversation, or to the direct conversation with a known user. The user's conversation with
+    /// themselves holds their notes.
     pub(super) fn go_to(&mut self, conv: ConversationId) {
+        // List a new direct conversation, unless the account has a tag, as bots and imported users do.
         if let ConversationId::Person(account) = conv
             && crate::author_tag(account).is_none()
             && !self.conversations.contains_key(&conv)
@@ -44,11 +49,13 @@ impl View {
         self.prompts.on_opened(conv);
         #[cfg(chatty_bugs)]
         take_draft_along(conv, &mut self.conversations);
+
         let was_active = self.conversations.active_id() == Some(conv);
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
         self.composer.hand_over_draft(conversation);
 
-        let lowest = self.reading.position();
+        // This position belongs to the previous conversation, and is about to be forgotten.
+        let lowest_on_screen = self.reading.position();
         if !was_active {
             conversation.divider = conversation.unread_divider();
             self.reading.forget_position();
@@ -57,10 +64,10 @@ impl View {
             self.attention.screen.set(Vec::new());
         }
 
-        if let Some(before) =
-            self.conversations.set_active(Some(conv)).filter(|before| *before != conv)
+        if let Some(previous) = self.conversations.set_active(Some(conv))
+            && previous != conv
         {
-            self.deactivate(before, lowest);
+            self.deactivate(previous, lowest_on_screen);
         }
 
         self.conversations.show_early_notes(conv, &self.session);
@@ -72,14 +79,18 @@ impl View {
         self.changed = true;
     }
 
-    /// Handles switching away from a conversation.
-    fn deactivate(&mut self, conv: ConversationId, lowest: Option<EntryId>) {
+    /// Handles switching away from a conversation. The entries around `lowest_on_screen` stay loaded.
+    fn deactivate(&mut self, conv: ConversationId, lowest_on_screen: Option<EntryId>) {
         self.messages.close_thread(conv, &mut self.conversations);
         self.messages.refresher.check(conv);
-        if self.conversations.get(&conv).is_some_and(|c| c.timeline.is_detached()) {
+        if self
+            .conversations
+            .get(&conv)
+            .is_some_and(|conversation| conversation.timeline.is_detached())
+        {
             self.navigation.jump_to_latest(conv, &mut self.conversations, &mut self.session);
         }
-        self.conversations.shrink(conv, lowest);
+        self.conversations.shrink(conv, lowest_on_screen);
     }
 
     /// Opens a session's first conversation: where the account left off, or the landing room.
@@ -90,29 +101,18 @@ impl View {
             {
                 conversation.divider = conversation.unread_divider();
             }
-            return self.conversations.open(active, &mut self.session);
+            self.conversations.open(active, &mut self.session);
+            return;
         }
 
+        // The choice depends on the unread items of Activity, so it waits until those have arrived.
         self.attention.defers_start =
             self.session.can_use_activity() && !self.attention.items.is_known();
         if self.attention.defers_start {
             return;
         }
 
-        let first = |(conv, c): &(&ConversationId, &Conversation)| {
-            let counts = (c.counts.unread, c.counts.mentions);
-            let (unread, mentions) =
-                self.attention.items.add_to_counts(**conv, counts, &self.session);
-            (
-                self.rooms.is_archived(**conv),
-                std::cmp::Reverse((mentions, unread)),
-                self.rooms.landing_order(**conv),
-                self.session.imported.state(**conv).is_some(),
-                **conv,
-            )
-        };
-
-        match self.conversations.iter().min_by_key(first).map(|(conv, _)| *conv) {
+        match self.best_initial_conversation() {
             Some(conv) => self.activate(conv),
             None if self.session.external.is_some() => self.open_without_rooms(),
             None => {
@@ -120,6 +120,27 @@ impl View {
                 self.join(&landing);
             }
         }
+    }
+
+    /// The best listed conversation to start in, or `None` if none is listed.
+    fn best_initial_conversation(&self) -> Option<ConversationId> {
+        let best = self.conversations.iter().min_by_key(|&(&conv, conversation)| {
+            let counts = (conversation.counts.unread, conversation.counts.mentions);
+            let (unread, mentions) =
+                self.attention.items.add_to_counts(conv, counts, &self.session);
+            let is_imported = self.session.imported.state(conv).is_some();
+
+            // Archived rooms come last. Otherwise the most mentions win, then the most unread messages, and then the
+            // default rooms.
+            (
+                self.rooms.is_archived(conv),
+                std::cmp::Reverse((mentions, unread)),
+                self.rooms.landing_order(conv),
+                is_imported,
+                conv,
+            )
+        });
+        best.map(|(conv, _)| *conv)
     }
 
     /// Joins a room by name and switches to it.
@@ -153,27 +174,37 @@ impl View {
         }
     }
 
+    /// Switches to a room by name, and joins it unless the user is already in it.
     pub(super) fn go_to_room(&mut self, name: &str) {
         self.composer.cancel_lookup(&mut self.conversations, &self.session);
-        if let Err(reason) = validate_room(name).map_err(|error| translate(&error)) {
-            return self.show_in_active(EntryKind::Error, reason);
+        if let Err(error) = validate_room(name) {
+            self.show_in_active(EntryKind::Error, translate(&error));
+            return;
         }
+
         let conv = self.conversations.room_named(name);
         self.conversations.stop_leaving(conv, &mut self.session);
-
-        // A room that was left before this run may still be active. It is then only watched.
-        let is_in = |c: &Conversation| match c.status {
-            ConversationStatus::Removed(_) => false,
-            // A room being joined also counts. Old servers do not send the room list.
-            _ => c.listed_at.is_some() || c.mode == Mode::Join || self.follower.counts_locally(),
-        };
         match self.conversations.get(&conv) {
-            Some(conversation) if is_in(conversation) => self.activate(conv),
+            Some(conversation) if self.is_member_of(conversation) => self.activate(conv),
             Some(_) => self.join(name),
             None => self.join_unknown(name),
         }
     }
 
+    /// Whether the user is in a room, or is joining it.
+    ///
+    /// Having its conversation doesn't prove that: a room that the user left before this run may still be active, and is
+    /// then only watched.
+    fn is_member_of(&self, room: &Conversation) -> bool {
+        if matches!(room.status, ConversationStatus::Removed(_)) {
+            return false;
+        }
+
+        // Old servers do not send the room list, so with them every room counts.
+        room.listed_at.is_some() || room.mode == Mode::Join || self.follower.counts_locally()
+    }
+
+    /// Switches to the next conversation with unread messages, or back to where the user started once none is left.
     pub(super) fn go_to_unread(&mut self) {
         if let Some(step) = self.navigation.next_unread(
             &self.attention.items,
@@ -189,48 +220,39 @@ impl View {
         }
     }
 
-    /// Switches to the last active conversation other than this one, which is gone or being left.
+    /// Switches to the most recently active conversation other than `left`, which is gone or being left. An archived
+    /// room is chosen only if there is nothing else.
     fn go_to_previous(&mut self, left: ConversationId) {
-        let others = self.conversations.iter().filter(|(conv, _)| **conv != left);
-        let others = others.filter(|(conv, _)| self.session.imported.shown_in(**conv).is_none());
-        let last = others.max_by_key(|(conv, c)| (!self.rooms.is_archived(**conv), c.visited));
-        if let Some(conv) = last.map(|(conv, _)| *conv) {
+        let previous = self
+            .conversations
+            .iter()
+            .filter(|(conv, _)| **conv != left && self.session.imported.shown_in(**conv).is_none())
+            .max_by_key(|(conv, conversation)| {
+                (!self.rooms.is_archived(**conv), conversation.visited)
+            })
+            .map(|(conv, _)| *conv);
+        if let Some(conv) = previous {
             self.activate(conv);
         }
     }
 
+    /// Leaves a room, or hides a direct or group conversation.
     pub(super) fn leave(&mut self, conv: ConversationId) {
         let Some(conversation) = self.conversations.get(&conv) else {
             let text = tr!(
                 "view-leave-unlisted",
                 "You can't leave a conversation that is not in your list."
             );
-            return self.show_in_active(EntryKind::Error, text);
+            self.show_in_active(EntryKind::Error, text);
+            return;
         };
+        if let Some(reason) = self.reason_not_to_leave(conv, conversation) {
+            self.show_in_active(EntryKind::Error, reason);
+            return;
+        }
 
-        let active = self.conversations.active_id();
-        let is_only_hidden = !matches!(conv, ConversationId::Room(room) if !room.is_conversation());
-        let has_draft = !conversation.lasting_draft().trim().is_empty()
-            || conversation.thread_drafts.iter().any(|(_, draft)| !draft.text.trim().is_empty());
+        let active_before = self.conversations.active_id();
         match conv {
-            _ if is_only_hidden && has_draft => {
-                let text = tr!(
-                    "view-close-with-draft",
-                    "That conversation has a draft. Send or clear it, and then close the conversation."
-                );
-                self.show_in_active(EntryKind::Error, text);
-            }
-            ConversationId::Room(_)
-                if self.conversations.iter().len() == 1
-                    && self.session.external.is_none()
-                    && conv == self.navigation.landing_room(&self.conversations) =>
-            {
-                let text = tr!(
-                    "view-leave-only-conversation",
-                    "This is your only conversation. /join another room first, or /quit."
-                );
-                self.show_in_active(EntryKind::Error, text);
-            }
             ConversationId::Room(room) if room.is_conversation() => {
                 let room = conversation.room_reference(room);
                 self.session.request(
@@ -254,16 +276,48 @@ impl View {
                     self.go_to_previous(conv);
                 }
             }
+            // The user is no longer in the room, so there is nothing to tell a server.
             ConversationId::Room(_) => self.remove_conversation(conv),
             ConversationId::Person(_) => self.close_conversation(conv),
         }
 
-        if self.conversations.active_id() != active && self.composer.is_logging_in() {
+        if self.conversations.active_id() != active_before && self.composer.is_logging_in() {
             // The input waiting for the login was typed in the room being left.
             self.composer.cancel_lookup(&mut self.conversations, &self.session);
         }
     }
 
+    /// Why the user can't leave a listed conversation now, if they can't.
+    fn reason_not_to_leave(
+        &self,
+        conv: ConversationId,
+        conversation: &Conversation,
+    ) -> Option<String> {
+        let is_only_hidden =
+            matches!(conv, ConversationId::Person(_)) || conv.is_group_conversation();
+        let has_draft = !conversation.lasting_draft().trim().is_empty()
+            || conversation.thread_drafts.iter().any(|(_, draft)| !draft.text.trim().is_empty());
+        if is_only_hidden && has_draft {
+            return Some(tr!(
+                "view-close-with-draft",
+                "That conversation has a draft. Send or clear it, and then close the conversation."
+            ));
+        }
+
+        // A user without conversations joins the landing room, unless they are an external member.
+        let would_rejoin = self.conversations.iter().len() == 1
+            && self.session.external.is_none()
+            && conv == self.navigation.landing_room(&self.conversations);
+        if would_rejoin {
+            return Some(tr!(
+                "view-leave-only-conversation",
+                "This is your only conversation. /join another room first, or /quit."
+            ));
+        }
+        None
+    }
+
+    /// Hides a direct or group conversation until its next message.
     fn close_conversation(&mut self, conv: ConversationId) {
         self.conversations.close(conv);
         self.composer.save_later(&self.session);
@@ -273,12 +327,15 @@ impl View {
     /// Handles a completed leave. A draft started there meanwhile is kept, and is not sent to any
     /// other room.
     pub(super) fn on_left(&mut self, conv: ConversationId) {
-        let active = self.conversations.active_id();
-        let conversation = self.conversations.get_mut(&conv);
-        let written = conversation.filter(|c| active == Some(conv) && !c.draft.is_empty());
-        let Some(conversation) = written else { return self.remove_conversation(conv) };
-        conversation.listed_at = None;
+        let is_being_typed_in = self.conversations.active_id() == Some(conv)
+            && self.conversations.active().is_some_and(|active| !active.draft.is_empty());
+        if !is_being_typed_in {
+            self.remove_conversation(conv);
+            return;
+        }
 
+        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
+        conversation.listed_at = None;
         if !matches!(conversation.status, ConversationStatus::Removed(_)) {
             conversation.status =
                 ConversationStatus::Removed(tr!("view-you-left", "You left this room"));
@@ -304,7 +361,7 @@ impl View {
         }
     }
 
-    /// Moves a conversation opened by name to its room's real ID.
+    /// Moves a conversation to its room's real ID. A room that is opened by name has a guessed ID until a server responds.
     pub(super) fn correct_room_id(&mut self, guessed: ConversationId, room: ConversationId) {
         if guessed != room && self.conversations.contains_key(&guessed) {
             self.session.move_requests(guessed, room);
@@ -319,6 +376,8 @@ impl View {
     fn join_unknown(&mut self, name: &str) {
         let conv = self.conversations.room_named(name);
         let room = name.to_owned();
+
+        // Asking for the topic fails if the room doesn't exist yet.
         self.session.request(
             conv,
             RequestPurpose::RoomExists,
@@ -352,8 +411,9 @@ impl View {
 
     /// Replaces a conversation's entries with a message, and requests the pages around it.
     fn load_around(&mut self, conv: ConversationId, line: &Line) {
-        // Markers name loaded entries, so pending ones go out first.
+        // Read markers refer to loaded entries, so pending markers are sent before those are replaced.
         send_marks(&mut self.conversations, &mut self.session);
+
         let entry = self.messages.entry_of(
             conv,
             line,
@@ -361,21 +421,22 @@ impl View {
             &mut self.conversations,
             &self.session,
         );
-        let (Some(entry), Some(message), Some(conversation)) =
-            (entry, line.identity(), self.conversations.get_mut(&conv))
-        else {
-            return;
-        };
+        let Some(entry) = entry else { return };
+        let Some(message) = line.identity() else { return };
+        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
 
         conversation.timeline.detach_at(line.key(), entry);
-        // It may have changed while the conversation opened.
+
+        // The message may have changed while the conversation opened.
         conversation.staleness.insert(message.into());
         self.messages.refresher.check(conv);
+
         self.reading.stop_seeking();
         self.conversations.load_older(&mut self.session);
         self.conversations.load_next_page(conv, &mut self.navigation, &mut self.session);
     }
 
+    /// Handles the response to the request for the account's conversations, and opens the first of them.
     pub(super) fn on_followed(&mut self, following: Following) {
         self.follower.on_response(following, &mut self.conversations, &self.session);
         self.sync_imported();

@@ -1,8 +1,11 @@
-//! Routes each response to the part that is waiting for it.
+//! Routes each response to the part of the view that is waiting for it.
+//!
+//! The session remembers a [`RequestPurpose`] for every pending request. `on_answer` matches on that purpose after a
+//! success, and `on_failed` after a failure.
 
 use chatty_protocol::client::{Answer, ClientRequest, Failure, Ticket};
 use chatty_protocol::features::TopicLine;
-use chatty_protocol::session::{ErrorReason, Page, Participant, TopicIs};
+use chatty_protocol::session::{ErrorReason, Page, Participant, RoomOpened, TopicIs};
 use chatty_protocol::types::message::MessageRef;
 
 use crate::account::LoadResult;
@@ -23,6 +26,7 @@ use crate::translation::translate;
 use crate::view::View;
 
 impl View {
+    /// Switches to a room that a form has created, unless the user has moved on since.
     fn on_room_created(&mut self, NewRoom { name, origin }: NewRoom, answer: Answer) {
         self.account.on_done(Refresh::Nothing, &self.conversations, &mut self.session);
         if let Answer::Opened(opened) = &answer {
@@ -30,13 +34,13 @@ impl View {
         }
 
         // Whatever the user has started to type since must not end up in the new room.
-        if origin
-            != (self.conversations.active_id(), self.composer.draft(&self.conversations).to_owned())
-        {
-            return self.show_in_active(
-                EntryKind::Info,
-                tr!("view-room-created", "Created the room {name}.", name),
-            );
+        let (active_before, draft_before) = origin;
+        let has_moved_on = self.conversations.active_id() != active_before
+            || self.composer.draft(&self.conversations) != draft_before;
+        if has_moved_on {
+            let text = tr!("view-room-created", "Created the room {name}.", name);
+            self.show_in_active(EntryKind::Info, text);
+            return;
         }
 
         match answer {
@@ -45,7 +49,8 @@ impl View {
         }
     }
 
-    fn on_changed(
+    /// Handles the final response to a change of a message, such as an edit or a reaction.
+    fn on_change_response(
         &mut self,
         conv: ConversationId,
         message: MessageRef,
@@ -67,81 +72,47 @@ impl View {
             return;
         };
 
-        let text = match change {
-            // A queued edit may have been written long before the deletion.
-            Change::Edit(text)
-                if self.session.changes.is_some()
-                    || !self.messages.deleted().contains(&identity) =>
-            {
-                // A note ends with this run, but a draft doesn't.
-                if let Some(conversation) = self
-                    .conversations
-                    .get_mut(&conv)
-                    .filter(|conversation| conversation.composer_mode.is_none())
-                    && self.session.changes.is_some()
-                {
-                    conversation.draft =
-                        join_drafts(std::mem::take(&mut conversation.draft), text.clone());
-                    // It has just left the stored queue.
-                    self.keep();
-                }
-
-                let text = if failure.is_certain() {
-                    tr!(
-                        "view-edit-text-failed",
-                        "Your edit was not saved ({failure}): {text}",
-                        failure,
-                        text
-                    )
-                } else {
-                    tr!(
-                        "view-edit-text-unsure",
-                        "Your edit may not have been saved ({failure}): {text}",
-                        failure,
-                        text
-                    )
-                };
-                return self.conversations.show_unsaved_text(text, &self.session);
-            }
-            Change::Edit(_) => {
-                if failure.is_certain() {
-                    tr!("view-edit-failed", "Your edit was not saved: {failure}", failure)
-                } else {
-                    tr!("view-edit-unsure", "Your edit may not have been saved: {failure}", failure)
-                }
-            }
-            Change::Delete => {
-                if failure.is_certain() {
-                    tr!("view-delete-failed", "The message was not deleted: {failure}", failure)
-                } else {
-                    tr!(
-                        "view-delete-unsure",
-                        "The message may not have been deleted: {failure}",
-                        failure
-                    )
-                }
-            }
-            Change::Vote { .. } => {
-                tr!("view-vote-failed", "Couldn't save your vote: {failure}", failure)
-            }
-            Change::Remind { .. } => {
-                tr!("view-reminder-failed", "Couldn't change your reminder: {failure}", failure)
-            }
-            Change::React { .. } => {
-                if failure.is_certain() {
-                    tr!("view-reaction-failed", "Your reaction was not saved: {failure}", failure)
-                } else {
-                    tr!(
-                        "view-reaction-unsure",
-                        "Your reaction may not have been saved: {failure}",
-                        failure
-                    )
-                }
-            }
-        };
-        self.report_failure(text);
+        // The text of an edit to a deleted message is dropped, unless changes are queued. A queued edit may have been
+        // written long before the deletion.
+        let keeps_text =
+            self.session.changes.is_some() || !self.messages.deleted().contains(&identity);
+        match change {
+            Change::Edit(text) if keeps_text => self.return_failed_edit(conv, text, failure),
+            change => self.report_failure(change_failure_text(&change, failure)),
+        }
     }
 
+    /// Gives the text of a failed edit back to the user: in an error note, and also in the draft if the edit was queued.
+    fn return_failed_edit(&mut self, conv: ConversationId, text: String, failure: &Failure) {
+        // A note ends with this run, but a draft doesn't.
+        if self.session.changes.is_some()
+            && let Some(conversation) = self.conversations.get_mut(&conv)
+            && conversation.composer_mode.is_none()
+        {
+            conversation.draft = join_drafts(std::mem::take(&mut conversation.draft), text.clone());
+            // Save the draft at once, because the edit has just left the stored queue.
+            self.keep();
+        }
+
+        let note = if failure.is_certain() {
+            tr!(
+                "view-edit-text-failed",
+                "Your edit was not saved ({failure}): {text}",
+                failure,
+                text
+            )
+        } else {
+            tr!(
+                "view-edit-text-unsure",
+                "Your edit may not have been saved ({failure}): {text}",
+                failure,
+                text
+            )
+        };
+        self.conversations.show_unsaved_text(note, &self.session);
+    }
+
+    /// Handles the success or failure of a request to read or change messages.
     fn on_message_response(
         &mut self,
         ticket: Ticket,
@@ -151,12 +122,14 @@ impl View {
     ) {
         let page: Result<&Page, Option<&Failure>> = match response {
             Ok(Answer::Page(page)) => Ok(page),
-            other => Err(other.err()),
+            Ok(_) => Err(None),
+            Err(failure) => Err(Some(failure)),
         };
+
         match purpose {
             MessageRequest::Change(message, change) => {
                 if !self.stays_queued(ticket, conv, response.err()) {
-                    self.on_changed(conv, message, change, response.err());
+                    self.on_change_response(conv, message, change, response.err());
                 }
             }
             MessageRequest::Refresh(messages) => self.messages.on_refreshed(
@@ -188,11 +161,15 @@ impl View {
         }
     }
 
+    /// Handles the successful response to one of the view's requests.
     pub(super) fn on_answer(&mut self, ticket: Ticket, answer: Answer) {
-        let Some((conv, pending)) = self.session.take_request(ticket) else { return };
-        // `None` if the user has switched conversations since, in which case they stay there.
+        let Some((conv, purpose)) = self.session.take_request(ticket) else { return };
+
+        // This is the input that the user has typed ahead while waiting for the response. It is `None` if they have
+        // switched conversations since, in which case they stay there.
         let ahead = self.composer.take_ahead(ticket);
-        match (pending, answer) {
+
+        match (purpose, answer) {
             (RequestPurpose::Done(text), _) => self.show_note(conv, EntryKind::Info, text),
             (RequestPurpose::Renewed(text), _) => {
                 self.account.on_renewed();
@@ -202,30 +179,14 @@ impl View {
             }
             (RequestPurpose::Follow, _) => self.on_followed(Following::Yes),
             (RequestPurpose::Nick, Answer::Named(named)) => {
-                self.show_note(
-                    conv,
-                    EntryKind::Info,
-                    format::nick_changed(&named.nick, named.taken.as_deref()),
-                );
+                let text = format::nick_changed(&named.nick, named.taken.as_deref());
+                self.show_note(conv, EntryKind::Info, text);
             }
             (RequestPurpose::Open, Answer::Opened(opened)) => {
                 self.correct_room_id(conv, ConversationId::Room(opened.room.id));
                 self.on_opened(&opened);
             }
-            (RequestPurpose::Created(name), _) => match ahead {
-                Some(ahead) => {
-                    self.join(&name);
-                    self.complete_lookup(self.conversations.room_named(&name), ahead);
-                }
-                None => self.show_in_active(
-                    EntryKind::Info,
-                    tr!(
-                        "view-room-created-unopened",
-                        "Room created. Use /join {name} to open it.",
-                        name
-                    ),
-                ),
-            },
+            (RequestPurpose::Created(name), _) => self.open_created_room(&name, ahead),
             (RequestPurpose::JoinWithKey(name, key), _) => {
                 if let Some(ahead) = ahead {
                     self.join_with(&name, Some(key));
@@ -287,27 +248,11 @@ impl View {
                 }
             }
             (RequestPurpose::Ignored(ignored), Answer::Who(found)) => {
-                on_ignored(
-                    conv,
-                    ignored,
-                    found.people.into_iter().next(),
-                    &mut self.conversations,
-                    &mut self.session,
-                );
+                let person = found.people.into_iter().next();
+                on_ignored(conv, ignored, person, &mut self.conversations, &mut self.session);
             }
             (RequestPurpose::Accept(_), Answer::Opened(opened)) => {
-                self.on_opened(&opened);
-                if self.composer.draft(&self.conversations).is_empty() {
-                    self.activate(ConversationId::Room(opened.room.id));
-                } else {
-                    // Do not switch away from a user who is typing.
-                    let text = tr!(
-                        "view-room-joined",
-                        "You joined {name}. It is in your conversation list.",
-                        name = opened.room.name
-                    );
-                    self.show_in_active(EntryKind::Info, text);
-                }
+                self.on_joined_by_invitation(&opened)
             }
             (RequestPurpose::Accept(secret), _) => {
                 let text = self.account.claim.on_accepted(secret);
@@ -319,18 +264,7 @@ impl View {
                 }
             }
             (RequestPurpose::AccountLookup(command), answer) => {
-                if let (AccountCommand::Whois(_), Answer::Who(found)) = (&command, &answer)
-                    && let Some(person) = found.people.first()
-                {
-                    self.people.whois(conv, person.account, &mut self.session);
-                }
-                self.account.on_lookup(
-                    conv,
-                    command,
-                    answer,
-                    &mut self.conversations,
-                    &mut self.session,
-                );
+                self.on_account_lookup(conv, command, answer)
             }
             (RequestPurpose::People(purpose), answer) => self.people.on_response(
                 ticket,
@@ -348,18 +282,8 @@ impl View {
                 &mut self.session,
             ),
             (RequestPurpose::Leave, _) => self.on_left(conv),
-            (RequestPurpose::Who, Answer::Who(mut list)) => {
-                if self.conversations.get(&conv).is_some_and(|current| current.name == list.room) {
-                    self.rooms.apply_title(conv, &mut list.room, &self.session);
-                }
-
-                let text = tr!(
-                    "view-room-members",
-                    "Members of {name}:\n{list}",
-                    name = list.room,
-                    list = format::people(list.people, |account| self.people.is_external(account))
-                );
-                self.show_note(conv, EntryKind::Info, text);
+            (RequestPurpose::Who, Answer::Who(list)) => {
+                self.show_room_members(conv, list.room, list.people)
             }
             (RequestPurpose::Rooms, Answer::Rooms(list)) => {
                 let text = tr!(
@@ -370,26 +294,22 @@ impl View {
                 self.show_note(conv, EntryKind::Info, text);
             }
             (RequestPurpose::Topic, Answer::Topic(topic)) if topic.topic.is_empty() => {
-                self.show_note(
-                    conv,
-                    EntryKind::Info,
-                    tr!("view-no-topic", "{name} has no topic", name = topic.room),
-                );
+                let text = tr!("view-no-topic", "{name} has no topic", name = topic.room);
+                self.show_note(conv, EntryKind::Info, text);
             }
-            (RequestPurpose::Topic, Answer::Topic(TopicIs { room: name, topic, .. })) => match conv
-            {
-                ConversationId::Room(room) => {
-                    let line = RequestPurpose::TopicLine { room: name, topic };
-                    self.session.request_feature(conv, line, &TopicLine { room });
+            (RequestPurpose::Topic, Answer::Topic(TopicIs { room: name, topic, .. })) => {
+                // The topic is shown with its author, which takes a second request.
+                if let ConversationId::Room(room) = conv {
+                    let purpose = RequestPurpose::TopicLine { room: name, topic };
+                    self.session.request_feature(conv, purpose, &TopicLine { room });
                 }
-                ConversationId::Person(_) => {}
-            },
+            }
             (RequestPurpose::TopicAuthor, Answer::Page(page)) => {
                 self.conversations.on_topic_event(conv, &page)
             }
             (RequestPurpose::TopicLine { room, topic }, Answer::Page(page)) => {
-                let set = TopicLine::read(&page.lines, &topic);
-                let text = format::topic(&room, &topic, set, self.session.clock_ms());
+                let set_by = TopicLine::read(&page.lines, &topic);
+                let text = format::topic(&room, &topic, set_by, self.session.clock_ms());
                 self.show_note(conv, EntryKind::Info, text);
             }
             (RequestPurpose::Status, Answer::Status(status)) => {
@@ -413,11 +333,11 @@ impl View {
             (RequestPurpose::ClusterUsers, _) => {
                 self.account.show_cluster_users(conv, &mut self.conversations, &self.session)
             }
-            (RequestPurpose::AccountRequest(then), _) => {
-                // It may have set or changed the password.
+            (RequestPurpose::AccountRequest(refresh), _) => {
+                // The request may have set or changed the password.
                 self.files.tickets.renew();
                 self.people.images.renew();
-                self.account.on_done(then, &self.conversations, &mut self.session);
+                self.account.on_done(refresh, &self.conversations, &mut self.session);
             }
             (RequestPurpose::Owner, _) => self.account.set_owner(true),
             (RequestPurpose::AdminList, _) => {
@@ -437,11 +357,74 @@ impl View {
             (RequestPurpose::Attention(purpose), answer) => {
                 self.on_attention_response(ticket, conv, purpose, Ok(&answer));
             }
-            // Either `Done`, or a mismatched response, which is a harmless server error.
+            // Either nothing is left to do, or the response doesn't fit its request, which is a harmless server error.
             _ => {}
         }
     }
 
+    /// Opens a room that a command has created, unless the user has switched conversations since.
+    fn open_created_room(&mut self, name: &str, ahead: Option<TypeAhead>) {
+        let Some(ahead) = ahead else {
+            let text = tr!(
+                "view-room-created-unopened",
+                "Room created. Use /join {name} to open it.",
+                name
+            );
+            self.show_in_active(EntryKind::Info, text);
+            return;
+        };
+
+        self.join(name);
+        self.complete_lookup(self.conversations.room_named(name), ahead);
+    }
+
+    /// Handles the room that an accepted invitation has opened.
+    fn on_joined_by_invitation(&mut self, opened: &RoomOpened) {
+        self.on_opened(opened);
+        if self.composer.draft(&self.conversations).is_empty() {
+            self.activate(ConversationId::Room(opened.room.id));
+        } else {
+            // Do not switch away from a user who is typing.
+            let text = tr!(
+                "view-room-joined",
+                "You joined {name}. It is in your conversation list.",
+                name = opened.room.name
+            );
+            self.show_in_active(EntryKind::Info, text);
+        }
+    }
+
+    /// Continues an account command with the user or the devices that were looked up for it.
+    fn on_account_lookup(&mut self, conv: ConversationId, command: AccountCommand, answer: Answer) {
+        if let (AccountCommand::Whois(_), Answer::Who(found)) = (&command, &answer)
+            && let Some(person) = found.people.first()
+        {
+            self.people.whois(conv, person.account, &mut self.session);
+        }
+        self.account.on_lookup(conv, command, answer, &mut self.conversations, &mut self.session);
+    }
+
+    /// Shows the members of the room with this name, which need not be the conversation `conv`.
+    fn show_room_members(
+        &mut self,
+        conv: ConversationId,
+        mut name: String,
+        people: Vec<Participant>,
+    ) {
+        if self.conversations.get(&conv).is_some_and(|current| current.name == name) {
+            self.rooms.apply_title(conv, &mut name, &self.session);
+        }
+
+        let text = tr!(
+            "view-room-members",
+            "Members of {name}:\n{list}",
+            name,
+            list = format::people(people, |account| self.people.is_external(account))
+        );
+        self.show_note(conv, EntryKind::Info, text);
+    }
+
+    /// Handles the failure of an outgoing message, or of one of the view's requests.
     pub(super) fn on_failed(&mut self, ticket: Ticket, failure: &Failure) {
         if let Some(conv) = self.conversations.outbox.fail(ticket, failure) {
             self.revert_stored(conv, ticket);
@@ -452,70 +435,63 @@ impl View {
                 &mut self.files,
                 &self.session,
             );
-            return self.on_message_failed(conv, failure);
+            self.on_message_failed(conv, failure);
+            return;
         }
 
-        let Some((conv, mut pending)) = self.session.take_request(ticket) else { return };
+        let Some((conv, mut purpose)) = self.session.take_request(ticket) else { return };
+
+        // Any text that was waiting for the response can't be sent now.
         let unsent =
-            if let RequestPurpose::Person(text) = &mut pending { text.take() } else { None };
+            if let RequestPurpose::Person(text) = &mut purpose { text.take() } else { None };
         let ahead = self.composer.take_ahead(ticket);
         self.composer.on_lookup_failed(unsent, ahead, &mut self.conversations, &self.session);
-        let reason =
-            self.session.client().refusals().why(ticket, failure).filter(|_| failure.is_certain());
+
+        self.route_failure(ticket, conv, purpose, failure);
+    }
+
+    /// Passes a request's failure to the part that sent the request. By default, it is shown as an error.
+    fn route_failure(
+        &mut self,
+        ticket: Ticket,
+        conv: ConversationId,
+        purpose: RequestPurpose,
+        failure: &Failure,
+    ) {
+        // The reason counts only if the request certainly had no effect.
+        let reason = if failure.is_certain() {
+            self.session.client().refusals().why(ticket, failure)
+        } else {
+            None
+        };
 
         // First-release servers give this answer whenever something does not exist.
         let is_too_old = matches!(reason, Some(ErrorReason::Unknown | ErrorReason::UnknownRequest));
-        match pending {
-            RequestPurpose::Follow if is_too_old => return self.on_followed(Following::No),
-            // Retry with a slow server. The next server is asked in any case.
-            RequestPurpose::Follow => {
-                let is_newest = ticket == self.follower.latest_request() && !failure.is_certain();
-                if is_newest && self.session.client().server().is_some() {
-                    self.follower.follow_account(
-                        self.navigation.active_or_landing(&self.conversations),
-                        &mut self.session,
-                    );
-                }
-                return;
-            }
-            RequestPurpose::Open => {
-                let reason = translate(&failure);
-                if let Some(conversation) = self.conversations.get_mut(&conv) {
-                    conversation.is_newly_created = false;
-                    conversation.status = match failure {
-                        Failure::Refused(..) => ConversationStatus::Removed(reason),
-                        _ => ConversationStatus::Listed,
-                    };
 
-                    // It opens at the next connection.
-                    if self.session.is_offline() && conversation.listed_at.is_some() {
-                        return;
-                    }
-                }
-            }
-            RequestPurpose::Page(before) => {
-                return self.conversations.on_page_failed(
-                    conv,
-                    before,
-                    failure,
-                    &mut self.reading,
-                    &mut self.session,
-                );
-            }
+        match purpose {
+            RequestPurpose::Follow if is_too_old => self.on_followed(Following::No),
+            RequestPurpose::Follow => self.retry_follow(ticket, failure),
+            RequestPurpose::Open => self.on_open_failed(conv, failure),
+            RequestPurpose::Page(before) => self.conversations.on_page_failed(
+                conv,
+                before,
+                failure,
+                &mut self.reading,
+                &mut self.session,
+            ),
             RequestPurpose::Ignored(ignored)
                 if is_too_old || reason == Some(ErrorReason::NoSuchPerson) =>
             {
-                return on_ignored(conv, ignored, None, &mut self.conversations, &mut self.session);
+                on_ignored(conv, ignored, None, &mut self.conversations, &mut self.session)
             }
             RequestPurpose::RoomExists => {
                 if let Some(conversation) = self.conversations.get_mut(&conv) {
                     conversation.is_newly_created =
                         matches!(reason, Some(ErrorReason::Unknown | ErrorReason::NoSuchRoom));
                 }
-                return;
             }
-            RequestPurpose::AccountRequest(_) => return self.account.on_failed(failure),
-            RequestPurpose::Owner => return self.account.set_owner(false),
+            RequestPurpose::AccountRequest(_) => self.account.on_failed(failure),
+            RequestPurpose::Owner => self.account.set_owner(false),
             RequestPurpose::AdminList => {
                 let text = translate(failure);
                 let result = if is_too_old {
@@ -523,19 +499,20 @@ impl View {
                 } else {
                     LoadResult::Failed(text)
                 };
-                return self.account.on_list_response(ticket, &result, &mut self.session);
+                self.account.on_list_response(ticket, &result, &mut self.session);
             }
             RequestPurpose::CreateRoom(room) => {
-                return self.account.on_room_refused(&room, reason, failure);
+                self.account.on_room_refused(&room, reason, failure)
             }
             RequestPurpose::Organise(purpose) => {
-                return self.on_room_response(ticket, conv, purpose, Err(failure));
+                self.on_room_response(ticket, conv, purpose, Err(failure))
             }
+            // Older servers refuse to list archived rooms, so ask again without them.
             RequestPurpose::FullDirectory if is_too_old => {
-                return self.session.request(conv, RequestPurpose::Directory, ClientRequest::Rooms);
+                self.session.request(conv, RequestPurpose::Directory, ClientRequest::Rooms)
             }
             RequestPurpose::Directory | RequestPurpose::FullDirectory => {
-                return self.account.on_directory_failed(failure);
+                self.account.on_directory_failed(failure)
             }
             RequestPurpose::JoinWithKey(name, key)
                 if is_too_old || reason == Some(ErrorReason::NoSuchRoom) =>
@@ -546,87 +523,102 @@ impl View {
                     name,
                     key
                 );
-                return self.show_note(conv, EntryKind::Error, text);
+                self.show_note(conv, EntryKind::Error, text);
             }
-            RequestPurpose::Restrictions if is_too_old => return,
-            RequestPurpose::Background => return,
+            RequestPurpose::Restrictions if is_too_old => {}
+            RequestPurpose::Background => {}
             RequestPurpose::Interaction(id) => {
                 self.changed = true;
-                return self.apps.on_refused(id, failure, &mut self.conversations, &self.session);
+                self.apps.on_refused(id, failure, &mut self.conversations, &self.session);
             }
-            RequestPurpose::ChangeApp => {
-                return self.apps.on_changed(Some(failure), &mut self.session);
-            }
-            RequestPurpose::Plan(request) => {
-                return self.on_plan_response(conv, request, Some(failure));
-            }
+            RequestPurpose::ChangeApp => self.apps.on_changed(Some(failure), &mut self.session),
+            RequestPurpose::Plan(request) => self.on_plan_response(conv, request, Some(failure)),
             RequestPurpose::Report(request) => {
-                return self.reports.on_response(request, Some(failure), &mut self.session);
+                self.reports.on_response(request, Some(failure), &mut self.session)
             }
-            RequestPurpose::Unread => return self.on_unread_page(ticket, conv, None),
-            RequestPurpose::Quotation(_) if is_temporary(failure) => return,
+            RequestPurpose::Unread => self.on_unread_page(ticket, conv, None),
+            RequestPurpose::Quotation(_) if is_temporary(failure) => {}
             RequestPurpose::Quotation(message) => {
-                return self.quotations.on_read(message, None, &self.session);
+                self.quotations.on_read(message, None, &self.session)
             }
-            RequestPurpose::Paging => {
-                return self.paging.on_response(Some(failure), &mut self.session);
-            }
-            RequestPurpose::ChangeUserGroup => return self.on_user_group_changed(Some(failure)),
-            RequestPurpose::Quiet => {
-                return self.show_note(conv, EntryKind::Error, translate(failure));
-            }
-            RequestPurpose::Call(attempt) => return self.calls.on_refused(attempt, failure),
-            RequestPurpose::People(purpose) => {
-                return self.people.on_response(
-                    ticket,
-                    conv,
-                    purpose,
-                    Err(failure),
-                    &mut self.conversations,
-                    &self.session,
-                );
-            }
-            RequestPurpose::Push => return self.push.on_response(ticket, Some(failure)),
+            RequestPurpose::Paging => self.paging.on_response(Some(failure), &mut self.session),
+            RequestPurpose::ChangeUserGroup => self.on_user_group_changed(Some(failure)),
+            RequestPurpose::Quiet => self.show_note(conv, EntryKind::Error, translate(failure)),
+            RequestPurpose::Call(attempt) => self.calls.on_refused(attempt, failure),
+            RequestPurpose::People(purpose) => self.people.on_response(
+                ticket,
+                conv,
+                purpose,
+                Err(failure),
+                &mut self.conversations,
+                &self.session,
+            ),
+            RequestPurpose::Push => self.push.on_response(ticket, Some(failure)),
             RequestPurpose::Messages(purpose) => {
-                return self.on_message_response(ticket, conv, purpose, Err(failure));
+                self.on_message_response(ticket, conv, purpose, Err(failure))
             }
             RequestPurpose::Attention(purpose) => {
-                return self.on_attention_response(ticket, conv, purpose, Err(failure));
+                self.on_attention_response(ticket, conv, purpose, Err(failure))
             }
             RequestPurpose::TopicAuthor if *failure == Failure::TimedOut => {
-                return request_topic_event(conv, &mut self.session);
+                request_topic_event(conv, &mut self.session)
             }
-            RequestPurpose::TopicAuthor => return,
+            RequestPurpose::TopicAuthor => {}
+            // The topic itself is known, so show it without its author.
             RequestPurpose::TopicLine { room, topic } => {
-                return self.show_note(
-                    conv,
-                    EntryKind::Info,
-                    format::topic(&room, &topic, None, 0),
-                );
+                self.show_note(conv, EntryKind::Info, format::topic(&room, &topic, None, 0))
             }
             // Only the cluster's owner can delete a room that is not in their list.
             RequestPurpose::ClusterRooms { action: ClusterRoomAction::Delete(_), .. }
                 if is_too_old || reason == Some(ErrorReason::Forbidden) =>
             {
-                return self.show_note(conv, EntryKind::Error, unlisted());
+                self.show_note(conv, EntryKind::Error, unlisted())
             }
-            RequestPurpose::Leave if reason == Some(ErrorReason::NotIn) => {
-                return self.on_left(conv);
-            }
+            RequestPurpose::Leave if reason == Some(ErrorReason::NotIn) => self.on_left(conv),
             // The conversation may not be the active one.
-            RequestPurpose::Leave => {
-                return self.show_in_active(EntryKind::Error, translate(&failure));
-            }
+            RequestPurpose::Leave => self.show_in_active(EntryKind::Error, translate(failure)),
             // Older servers do not support member lists, away status or room read markers. Or the
             // room is already closed.
-            RequestPurpose::Nothing if is_too_old || reason == Some(ErrorReason::NotIn) => return,
-            _ => {}
+            RequestPurpose::Nothing if is_too_old || reason == Some(ErrorReason::NotIn) => {}
+            _ => self.show_failure_and_reopen(conv, failure),
         }
+    }
 
-        let kind = EntryKind::Error;
-        match self.conversations.contains_key(&conv) {
-            true => self.show_note(conv, kind, translate(&failure)),
-            false => self.show_in_active(kind, translate(&failure)),
+    /// Asks a slow server again for the account's conversations. A new server is asked in any case.
+    fn retry_follow(&mut self, ticket: Ticket, failure: &Failure) {
+        let is_latest = ticket == self.follower.latest_request();
+        if is_latest && !failure.is_certain() && self.session.client().server().is_some() {
+            let active = self.navigation.active_or_landing(&self.conversations);
+            self.follower.follow_account(active, &mut self.session);
+        }
+    }
+
+    /// Handles a room that didn't open. A refusal is final, but after any other failure the room can be opened again.
+    fn on_open_failed(&mut self, conv: ConversationId, failure: &Failure) {
+        let reason = translate(failure);
+        if let Some(conversation) = self.conversations.get_mut(&conv) {
+            conversation.is_newly_created = false;
+            conversation.status = match failure {
+                Failure::Refused(..) => ConversationStatus::Removed(reason),
+                _ => ConversationStatus::Listed,
+            };
+
+            // The room opens at the next connection, so no error is shown.
+            if self.session.is_offline() && conversation.listed_at.is_some() {
+                return;
+            }
+        }
+        self.show_failure_and_reopen(conv, failure);
+    }
+
+    /// Shows a failure in its conversation, or in the active one if that is gone. Unless the failure is a refusal, the
+    /// conversation is then opened again if necessary.
+    fn show_failure_and_reopen(&mut self, conv: ConversationId, failure: &Failure) {
+        let text = translate(failure);
+        if self.conversations.contains_key(&conv) {
+            self.show_note(conv, EntryKind::Error, text);
+        } else {
+            self.show_in_active(EntryKind::Error, text);
         }
 
         if !failure.is_certain() {
@@ -634,7 +626,8 @@ impl View {
         }
     }
 
-    /// Sends any pending text to a user, and makes their conversation active.
+    /// Lists the conversation with a user who was looked up, and sends any pending text there. It becomes active unless
+    /// the user has switched conversations since.
     fn open_direct(
         &mut self,
         person: &Participant,
@@ -652,6 +645,37 @@ impl View {
 
         if let Some(ahead) = ahead {
             self.complete_lookup(conv, ahead);
+        }
+    }
+}
+
+/// The error for a failed change. Unless the failure is certain, the change may still have taken effect.
+fn change_failure_text(change: &Change, failure: &Failure) -> String {
+    let is_certain = failure.is_certain();
+    match change {
+        Change::Edit(_) if is_certain => {
+            tr!("view-edit-failed", "Your edit was not saved: {failure}", failure)
+        }
+        Change::Edit(_) => {
+            tr!("view-edit-unsure", "Your edit may not have been saved: {failure}", failure)
+        }
+        Change::Delete if is_certain => {
+            tr!("view-delete-failed", "The message was not deleted: {failure}", failure)
+        }
+        Change::Delete => {
+            tr!("view-delete-unsure", "The message may not have been deleted: {failure}", failure)
+        }
+        Change::Vote { .. } => {
+            tr!("view-vote-failed", "Couldn't save your vote: {failure}", failure)
+        }
+        Change::Remind { .. } => {
+            tr!("view-reminder-failed", "Couldn't change your reminder: {failure}", failure)
+        }
+        Change::React { .. } if is_certain => {
+            tr!("view-reaction-failed", "Your reaction was not saved: {failure}", failure)
+        }
+        Change::React { .. } => {
+            tr!("view-reaction-unsure", "Your reaction may not have been saved: {failure}", failure)
         }
     }
 }
