@@ -1,17 +1,16 @@
 //! Builds the parts of a snapshot that surround messages: quotes, reactions, the thread and the composer's mode.
 
-use chatty_protocol::id::AccountId;
 use chatty_protocol::types::content::Kind;
 use chatty_protocol::types::message::{MessageRef, Reaction};
 
 use crate::commands::grammar::password_at;
 use crate::conversations::composer_mode::Mode;
 use crate::conversations::state::Conversation;
-use crate::conversations::timeline::{EntryLocation, RawEntry};
+use crate::conversations::timeline::{EntryLocation, RawEntry, Timeline};
 use crate::messages::link;
 use crate::model::{
-    ComposerMode, ConversationId, DeliveryState, EntryKind, MessageStatus, Quote, ReactionSummary,
-    Thread, TimelineEntry, author_label,
+    ComposerMode, ConversationId, DeliveryState, EntryId, EntryKind, MessageStatus, Quote,
+    ReactionSummary, Thread, TimelineEntry, author_label,
 };
 use crate::text::MentionMatcher;
 use crate::tr;
@@ -27,41 +26,31 @@ impl View {
     ) {
         shown.quote = entry.reply.map(|reply| self.quote(conv, reply.parent));
         let Some(message) = entry.message() else {
+            // No server has stored this entry. A message that is waiting for one can still be changed in place.
             let is_unsent = self.unsent(entry.id).is_some();
             shown.can_edit = is_unsent && entry.message_kind == Kind::Text;
             shown.can_delete = is_unsent;
             return;
         };
 
-        let is_blocked = |user: &&(AccountId, String)| self.preferences.is_ignored(user.0);
-        let summary = |reaction: &Reaction| ReactionSummary {
-            emoji: reaction.emoji.clone(),
-            count: u32::try_from(
-                reaction.count().saturating_sub(reaction.users.iter().filter(is_blocked).count()),
-            )
-            .unwrap_or(u32::MAX),
-            is_mine: reaction.includes(self.session.me()),
-            names: reaction
-                .users
-                .iter()
-                .filter(|user| !is_blocked(user))
-                .map(|(account, nick)| author_label(*account, nick))
-                .collect(),
-        };
         shown.mid = Some(message.mid);
         shown.link = Some(link::format(self.session.identity(conv, message)));
 
         // The edit of a call is its ending, which no user wrote.
         shown.is_edited = entry.is_edited && !shown.is_call;
-        shown.reactions =
-            entry.reactions.iter().map(summary).filter(|reaction| reaction.count > 0).collect();
+        shown.reactions = entry
+            .reactions
+            .iter()
+            .map(|reaction| self.summarize_reaction(reaction))
+            .filter(|summary| summary.count > 0)
+            .collect();
         shown.reply_count = entry.replies + self.unsent_replies(message);
+
         shown.can_edit = self.messages.can_edit(conv, message, &self.conversations, &self.session);
         shown.can_delete =
             self.messages.can_delete(conv, message, &self.conversations, &self.session);
         shown.can_react = self.conversations.removal_reason(conv).is_none();
         shown.can_reply = self.conversations.read_only_reason(conv).is_none();
-
         if self.rooms.is_archived(conv) {
             shown.can_edit = false;
             shown.can_react = false;
@@ -72,6 +61,27 @@ impl View {
             .conversations
             .get(&conv)
             .is_some_and(|conversation| conversation.pinned.contains(&message));
+    }
+
+    /// A reaction without the users whom the user ignores.
+    fn summarize_reaction(&self, reaction: &Reaction) -> ReactionSummary {
+        let names: Vec<String> = reaction
+            .users
+            .iter()
+            .filter(|(account, _)| !self.preferences.is_ignored(*account))
+            .map(|(account, nick)| author_label(*account, nick))
+            .collect();
+
+        // A reaction names only its first users, so the total can't be counted from the names.
+        let ignored = reaction.users.len() - names.len();
+        let count = reaction.count().saturating_sub(ignored);
+
+        ReactionSummary {
+            emoji: reaction.emoji.clone(),
+            count: u32::try_from(count).unwrap_or(u32::MAX),
+            is_mine: reaction.includes(self.session.me()),
+            names,
+        }
     }
 
     /// A message that something refers to, or why it can't be shown.
@@ -87,6 +97,7 @@ impl View {
             None if self.messages.deleted().contains(&self.session.identity(conv, message)) => {
                 Err(MessageStatus::Deleted)
             }
+            // A server was asked for the message, and didn't have it.
             None if conversation.referenced.contains_key(&message) => {
                 Err(MessageStatus::Unavailable)
             }
@@ -94,6 +105,7 @@ impl View {
         }
     }
 
+    /// The preview of a quoted message, or a placeholder that says why there is none.
     fn quote(&self, conv: ConversationId, message: MessageRef) -> Quote {
         let link = link::format(self.session.identity(conv, message));
         let (state, author, text) = match self.referenced(conv, message) {
@@ -116,58 +128,48 @@ impl View {
         })
     }
 
+    /// A conversation's open thread, if it has one. `matcher` has the names to highlight.
     pub(super) fn render_thread(
         &self,
         conv: ConversationId,
         conversation: &Conversation,
-        names: &MentionMatcher,
+        matcher: &MentionMatcher,
     ) -> Option<Thread> {
         let thread = conversation.thread.as_ref()?;
         let timeline = &conversation.timeline;
-        let wanted = |entry: &RawEntry| self.preferences.is_unblocked(entry);
-        let window = thread.replies.window(usize::MAX, None, wanted);
-        let first_unread =
-            thread.position.divider.map(|key| thread.replies.first_from(key, wanted));
-        let is_in_thread = |entry: &&RawEntry| entry.reply.is_some_and(|r| r.root == thread.root);
-
-        let render = |entry: &RawEntry| {
-            let mut shown = self.render_entry(conv, entry, names);
-            shown.quote.take_if(|_| entry.reply.is_some_and(|reply| reply.parent == thread.root));
-            shown.is_first_unread = first_unread == Some(EntryLocation::Here(entry.id));
-
-            // Acknowledgements go to the conversation's timeline.
-            if let Some(message) = entry.message() {
-                let state = timeline.message(message).map(|sent| sent.state.clone());
-                shown.set_delivery(state.unwrap_or(DeliveryState::Replicated));
-            }
-            shown
-        };
-
-        let replies = window.lines.into_iter().chain(timeline.unsent().filter(is_in_thread));
         let root = self.referenced(conv, thread.root);
+
+        let is_wanted = |entry: &RawEntry| self.preferences.is_unblocked(entry);
+        let window = thread.replies.window(usize::MAX, None, is_wanted);
+        let first_unread =
+            thread.position.divider.map(|key| thread.replies.first_from(key, is_wanted));
+
+        // Replies that no server has stored yet are only in the conversation's timeline.
+        let unsent = timeline
+            .unsent()
+            .filter(|entry| entry.reply.is_some_and(|reply| reply.root == thread.root));
+        let replies = window.lines.into_iter().chain(unsent).map(|entry| {
+            let mut shown = self.render_reply(conv, entry, thread.root, timeline, matcher);
+            shown.is_first_unread = first_unread == Some(EntryLocation::Here(entry.id));
+            shown
+        });
+
+        // While input is waiting for a lookup or a login, the composer holds the text that is typed meanwhile.
         let mut draft = conversation.thread_drafts.get(thread.root).cloned().unwrap_or_default();
         if self.composer.awaits().is_some() {
             self.composer.draft(&self.conversations).clone_into(&mut draft.text);
         }
 
-        let is_note = |entry: &RawEntry| {
-            matches!(entry.kind, EntryKind::Info | EntryKind::Error) || entry.private.is_some()
-        };
-        let notes = thread.notes_after.into_iter().flat_map(|after| {
-            let notes = timeline.newest_first().filter(|entry| entry.id > after && is_note(entry));
-            notes.collect::<Vec<_>>().into_iter().rev()
-        });
-
         Some(Thread {
-            notes: notes.map(|entry| self.render_entry(conv, entry, names)).collect(),
+            notes: self.render_notes_after(conv, thread.notes_after, timeline, matcher),
             composer_mode: draft
                 .reply
                 .map(|reply| ComposerMode::Reply(self.quote(conv, reply.parent))),
             draft_has_password: password_at(&draft.text).is_some(),
             draft: draft.text,
-            root: root.ok().map(|root| self.render_entry(conv, root, names)),
+            root: root.ok().map(|root| self.render_entry(conv, root, matcher)),
             root_status: root.err().unwrap_or(MessageStatus::Loaded),
-            replies: replies.map(render).collect(),
+            replies: replies.collect(),
             history: window.older,
             is_following: self.is_following(conv, thread),
             also_sends_to_room: thread.also_sends_to_room
@@ -175,5 +177,51 @@ impl View {
             focus: thread.position.focus.filter(|focus| thread.replies.get(focus.entry).is_some()),
             has_unloaded_newer: thread.replies.has_unloaded_newer(),
         })
+    }
+
+    /// A reply as the thread of `root` shows it. `timeline` is that of the conversation.
+    fn render_reply(
+        &self,
+        conv: ConversationId,
+        entry: &RawEntry,
+        root: MessageRef,
+        timeline: &Timeline,
+        matcher: &MentionMatcher,
+    ) -> TimelineEntry {
+        let mut shown = self.render_entry(conv, entry, matcher);
+
+        // The thread already shows its root.
+        if entry.reply.is_some_and(|reply| reply.parent == root) {
+            shown.quote = None;
+        }
+
+        // Acknowledgements update only the message's copy in the conversation's timeline.
+        if let Some(message) = entry.message() {
+            let state = timeline.message(message).map(|sent| sent.state.clone());
+            shown.set_delivery(state.unwrap_or(DeliveryState::Replicated));
+        }
+        shown
+    }
+
+    /// The notes and private replies that were added to a timeline after an entry, oldest first. They answer what the user
+    /// last submitted in the thread's composer.
+    fn render_notes_after(
+        &self,
+        conv: ConversationId,
+        after: Option<EntryId>,
+        timeline: &Timeline,
+        matcher: &MentionMatcher,
+    ) -> Vec<TimelineEntry> {
+        let Some(after) = after else { return Vec::new() };
+
+        let mut notes: Vec<&RawEntry> = timeline
+            .newest_first()
+            .filter(|entry| {
+                let is_note = matches!(entry.kind, EntryKind::Info | EntryKind::Error);
+                entry.id > after && (is_note || entry.private.is_some())
+            })
+            .collect();
+        notes.reverse();
+        notes.into_iter().map(|entry| self.render_entry(conv, entry, matcher)).collect()
     }
 }
