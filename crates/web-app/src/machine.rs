@@ -1,4 +1,7 @@
-//! The view as the web app drives it: events go in, and [`Machine::poll`] returns what to do.
+//! The [`Machine`], which adapts the view to the web app.
+//!
+//! JavaScript, which is the *host*, owns the sockets, timers and storage. It reports each event by calling a method, and
+//! then takes [`HostCommand`]s from [`Machine::poll`] until there are none left.
 //!
 //! Servers are identified here by their web addresses, such as `https://chat.example.org`, and a
 //! connection is a WebSocket to that address. A hidden tab is woken rarely: see
@@ -41,7 +44,6 @@ const HIDDEN_PING: Duration = Duration::from_secs(25);
 const RECENTLY_HEARD: Duration = Duration::from_secs(2);
 /// How long timers run normally after a user action, so that the user gets their responses.
 const ACTIVE_AFTER_INPUT: Duration = Duration::from_secs(15);
-
 /// Anything sent this soon after connecting is a resend from the previous connection.
 const RESENDING: Duration = Duration::from_secs(3);
 /// How long a byte takes on the slowest supported link, of 1 KB/s.
@@ -74,7 +76,7 @@ pub struct Config {
 #[must_use]
 pub enum HostCommand {
     /// Open a WebSocket to this address and report `connected` or `disconnected` with this number.
-    /// Earlier ones may still be opening.
+    /// Earlier connections may still be opening.
     Dial(u32, String),
     /// Send one message on this connection.
     Send(u32, Vec<u8>),
@@ -129,6 +131,7 @@ pub enum EndReason {
 #[derive(Debug)]
 pub struct Machine {
     view: View,
+    /// See [`Config::pages`].
     pages: Vec<String>,
     now: Time,
     /// The open connections, each with its partial frame.
@@ -137,8 +140,10 @@ pub struct Machine {
     current: Option<u32>,
     /// `None` if storage is unavailable.
     outbox: Option<StoredOutbox>,
+    /// The token as it was last saved.
     token: Vec<u8>,
-    token_at: Time,
+    /// When that was last compared with the client's token.
+    token_checked_at: Time,
     /// Until when timers run normally even in a hidden tab.
     busy_until: Time,
     /// When anything last arrived on the current connection.
@@ -156,27 +161,23 @@ pub struct Machine {
     drawn: Drawn,
     /// The composers as the web app knows them.
     composers: view::Composers<'static>,
-    todo: VecDeque<HostCommand>,
+    /// The commands that [`Self::poll`] has yet to return.
+    commands: VecDeque<HostCommand>,
 }
 
 impl Machine {
     /// Creates the state machine. The first [`Self::timeout`] dials.
     pub fn new(config: Config) -> Self {
         let Config { pages, seed, token, drafts, left, changes, cache, visitor } = config;
-        let mut journal = left.as_deref().map(outbox::merge_journals);
+        let journal = left.as_deref().map(|outboxes| restore_journal(outboxes, &token));
 
-        // What is written before a server has answered must not be sent by whoever logs in next.
-        if let Some(journal) = journal.as_mut().filter(|journal| journal.account().is_none())
-            && let Some(token) = Token::unverified(&token)
-        {
-            journal.apply(JournalRecord::Account(token.account));
-        }
-
+        // The visitor's name is only for a new account.
+        let wants_name = token.is_empty() && !visitor.name.is_empty();
         let client = client::Config {
             seeds: pages.clone(),
             roam: pages.first().cloned().map_or(Roam::Anywhere, Roam::First),
             token: token.clone(),
-            nick: Some(visitor.name).filter(|name| token.is_empty() && !name.is_empty()),
+            nick: wants_name.then(|| visitor.name.clone()),
             direct: Direct::Take,
             journal: journal.clone(),
             timing: timing(),
@@ -184,33 +185,24 @@ impl Machine {
         };
 
         let landing = DEFAULT_ROOM.to_owned();
-        let offline = OfflineData::new(cache, left.is_some().then_some(changes));
-        let mut view = View::new(view::Config { client, seed, landing, kept: drafts })
+        let has_storage = left.is_some();
+        let offline = OfflineData::new(cache, has_storage.then_some(changes));
+        let view = View::new(view::Config { client, seed, landing, kept: drafts })
             .with_all_except(&[])
             .with_prompts()
             .with_forms()
             .completing_markup()
             .with_offline_data(&offline);
 
-        if !visitor.device.is_empty() {
-            view = view.on_device(visitor.device);
-        }
-        if visitor.checks_name {
-            view = view.checking_name();
-        }
-        if let Some((_, purpose, secret)) = parts(&format!("#{}", visitor.link)) {
-            view = view.by_link(purpose, secret);
-        }
-
         let mut machine = Self {
-            view,
+            view: with_visitor(view, visitor),
             pages,
             now: Time::default(),
             open: Vec::new(),
             current: None,
             outbox: journal.map(StoredOutbox::new),
             token,
-            token_at: Time::default(),
+            token_checked_at: Time::default(),
             busy_until: Time::default(),
             heard_at: Time::default(),
             connected_at: Time::default(),
@@ -220,10 +212,11 @@ impl Machine {
             people_version: None,
             drawn: Drawn::default(),
             composers: view::Composers::default(),
-            todo: VecDeque::new(),
+            commands: VecDeque::new(),
         };
 
-        if left.is_some_and(|left| left.len() > 1) {
+        // The outboxes of several tabs were merged, so save the result.
+        if left.is_some_and(|outboxes| outboxes.len() > 1) {
             machine.save_outbox();
         }
         machine
@@ -239,29 +232,33 @@ impl Machine {
             Action::InThread(action) => matches!(**action, Action::SetDraft(_)),
             action => matches!(action, Action::SetDraft(_)),
         };
+
+        // Submitting `/upload` opens the file picker, and leaves the rest of the draft as the caption.
         if matches!(action, Action::Submit | Action::SubmitConfirmed)
             && let Some(caption) = self.upload_command()
         {
             action = Action::SetDraft(caption);
-            self.todo.extend([HostCommand::Changed, HostCommand::PickFile]);
+            self.commands.extend([HostCommand::Changed, HostCommand::PickFile]);
         }
 
-        let now = self.at(now_ms);
+        let now = self.advance_clock(now_ms);
         self.busy_until = now + ACTIVE_AFTER_INPUT;
         self.view.handle(now, view::Input::Action(action));
+
+        // The web app already has the text that the user typed, so it needs no `ComposerChanged`.
         if is_typing {
             self.composers = self.view.composers().into_owned();
         }
         Ok(())
     }
 
-    /// The text after `/upload`, if the draft is that command.
+    /// The text after `/upload`, if the draft is that command and isn't the edit of a message.
     fn upload_command(&self) -> Option<String> {
         let ParsedInput::Message(MessageCommand::Upload(text)) = parse(self.view.draft()) else {
             return None;
         };
         let mode = self.view.snapshot(&Viewport::default()).active?.composer_mode;
-        (!matches!(mode, Some(ComposerMode::Edit(_)))).then_some(text)
+        if matches!(mode, Some(ComposerMode::Edit(_))) { None } else { Some(text) }
     }
 
     /// Returns the [`chatty_view::Snapshot`] for a [`Viewport`], both as JSON.
@@ -273,9 +270,11 @@ impl Machine {
         serde_json::to_string(&self.view.snapshot(&viewport)).map_err(|error| error.to_string())
     }
 
-    /// Like [`Self::show`], for a snapshot that is going to be drawn. It returns an array of the snapshot, without its
-    /// conversations, and their list. There, a number is the position of an unchanged one in the previous list.
-    /// Null stands for the whole previous list.
+    /// Like [`Self::show`], for a snapshot that is going to be drawn.
+    ///
+    /// Returns a JSON array of two items: the snapshot without its conversations, and the list of conversations. An
+    /// unchanged conversation is replaced by its position in the previous list. If the whole list is unchanged, it is
+    /// `null`.
     ///
     /// # Errors
     /// The JSON is not a valid viewport.
@@ -311,7 +310,8 @@ impl Machine {
         self.view.merge_drafts(records);
     }
 
-    /// See [`View::poll_draft_write`]. These must be stored no later than the [`HostCommand::KeepDrafts`] that they come with.
+    /// See [`View::poll_draft_write`]. These records must be stored no later than the [`HostCommand::KeepDrafts`] that
+    /// they come with.
     pub fn poll_draft_write(&mut self) -> Option<(String, Vec<u8>)> {
         self.view.poll_draft_write()
     }
@@ -326,10 +326,10 @@ impl Machine {
         self.view.adopt_state(state)
     }
 
-    /// Takes over what a closed tab had saved with [`HostCommand::KeepOutbox`], if it is this account's. The next such command
-    /// includes it.
+    /// Takes over the outbox that a closed tab had saved with [`HostCommand::KeepOutbox`], if it is this account's.
+    /// Returns whether it did. If so, this tab's next `KeepOutbox` includes that outbox.
     pub fn adopt_outbox(&mut self, now_ms: f64, messages: Vec<u8>, changes: Vec<u8>) -> bool {
-        let now = self.at(now_ms);
+        let now = self.advance_clock(now_ms);
         self.busy_until = now + ACTIVE_AFTER_INPUT;
         let journal = outbox::merge_journals(&[messages]);
         self.outbox.is_some() && self.view.adopt_outbox(now, &journal, changes)
@@ -342,7 +342,7 @@ impl Machine {
 
     /// Sets whether the tab is visible.
     pub fn set_visibility(&mut self, now_ms: f64, visibility: Visibility) {
-        let now = self.at(now_ms);
+        let now = self.advance_clock(now_ms);
         self.visibility = visibility;
         self.busy_until = now + ACTIVE_AFTER_INPUT;
         self.view.handle(now, view::Input::Visibility(visibility));
@@ -356,42 +356,42 @@ impl Machine {
 
     /// Probes the server immediately after the computer has slept or changed networks.
     pub fn woke(&mut self, now_ms: f64) {
-        let now = self.at(now_ms);
+        let now = self.advance_clock(now_ms);
         self.busy_until = now + ACTIVE_AFTER_INPUT;
         self.view.handle_timeout(now);
         if self.view.client().server().is_some()
             && let Some(conn) = self.current
         {
-            self.net(Input::Hint(Conn(conn.into())));
+            self.handle_net(Input::Hint(Conn(conn.into())));
         }
     }
 
     /// Reports that a connection has opened.
     pub fn connected(&mut self, now_ms: f64, conn: u32) {
-        self.at(now_ms);
+        self.advance_clock(now_ms);
         self.open.push((conn, FrameBuffer::default()));
-        self.net(Input::Connected(Conn(conn.into())));
+        self.handle_net(Input::Connected(Conn(conn.into())));
     }
 
     /// Reports that a connection has closed or failed to open.
     pub fn disconnected(&mut self, now_ms: f64, conn: u32, reason: String) {
-        self.at(now_ms);
+        self.advance_clock(now_ms);
         self.close(conn);
-        self.net(Input::Disconnected(Conn(conn.into()), reason));
+        self.handle_net(Input::Disconnected(Conn(conn.into()), reason));
     }
 
-    /// Handles a WebSocket message. Before the connection is open, an empty one says that its server has answered.
+    /// Handles a WebSocket message. An empty message before the connection is open means that its server has answered.
     pub fn bytes_in(&mut self, now_ms: f64, conn: u32, bytes: &[u8]) {
-        let now = self.at(now_ms);
-        let is_current = self.current == Some(conn);
-        if is_current {
+        let now = self.advance_clock(now_ms);
+        if self.current == Some(conn) {
             self.heard_at = now;
         }
 
         if let Some(frames) = self.frames(conn) {
             frames.add(bytes);
         }
-        self.net(Input::Heard(Conn(conn.into())));
+        self.handle_net(Input::Heard(Conn(conn.into())));
+
         while let Some(frames) = self.frames(conn) {
             let item = match frames.next() {
                 Ok(None) => return,
@@ -399,48 +399,56 @@ impl Machine {
                 Err(_) => Err(DecodeError::Malformed(0)),
             };
             match item {
-                Ok(item) => {
-                    if is_current
-                        && matches!(&item, Item::Pong(pong) if Some(pong.request) == self.ping_behind)
-                    {
-                        self.uploading_until = self.now;
-                    }
-                    let item = self.with_web_addresses(item);
-                    self.net(Input::Item(Conn(conn.into()), item));
-                }
+                Ok(item) => self.on_item(conn, item),
                 // An item from a newer version.
                 Err(DecodeError::Unknown(_)) => {}
                 Err(error @ DecodeError::Malformed(_)) => {
                     self.close(conn);
-                    self.todo.push_back(HostCommand::HangUp(conn));
-                    self.net(Input::Disconnected(Conn(conn.into()), error.to_string()));
+                    self.commands.push_back(HostCommand::HangUp(conn));
+                    self.handle_net(Input::Disconnected(Conn(conn.into()), error.to_string()));
                 }
             }
         }
     }
 
+    /// Passes a server's item to the view.
+    fn on_item(&mut self, conn: u32, item: Item) {
+        let ends_upload = self.current == Some(conn)
+            && matches!(&item, Item::Pong(pong) if Some(pong.request) == self.ping_behind);
+        if ends_upload {
+            self.uploading_until = self.now;
+        }
+
+        let item = self.with_web_addresses(item);
+        self.handle_net(Input::Item(Conn(conn.into()), item));
+    }
+
     /// Reports that the outbox is saved up to this batch.
     pub fn outbox_saved(&mut self, now_ms: f64, batch: u32) {
-        let now = self.at(now_ms);
+        let now = self.advance_clock(now_ms);
         if let Some(saved) = self.outbox.as_mut().and_then(|outbox| outbox.on_saved(batch)) {
-            self.net(Input::Kept(saved.messages));
+            self.handle_net(Input::Kept(saved.messages));
             self.view.on_changes_stored(now, Some(saved.changes));
         }
     }
 
     /// Reports that the outbox can no longer be saved and that the saved copy was deleted.
     pub fn outbox_failed(&mut self, now_ms: f64, reason: String) {
-        let now = self.at(now_ms);
+        let now = self.advance_clock(now_ms);
         self.outbox = None;
-        self.net(Input::Unkept(reason));
+        self.handle_net(Input::Unkept(reason));
         self.view.on_changes_stored(now, None);
     }
 
     /// Fires every timer that is due. Calling early does nothing.
     pub fn timeout(&mut self, now_ms: f64) {
-        let now = self.at(now_ms);
-        if let Some(conn) = self.current.filter(|_| now < self.uploading_until) {
-            self.net(Input::Acknowledged(Conn(conn.into())));
+        let now = self.advance_clock(now_ms);
+
+        // While pings are stuck behind an upload, the server's silence must not count as a failure.
+        if now < self.uploading_until
+            && let Some(conn) = self.current
+        {
+            self.handle_net(Input::Acknowledged(Conn(conn.into())));
         }
         self.view.handle_timeout(now);
     }
@@ -450,17 +458,24 @@ impl Machine {
     /// While the tab is hidden and idle, a responsive server is pinged only rarely, so that a phone
     /// can sleep.
     pub fn next_deadline(&self) -> Option<f64> {
-        let at = self.view.next_deadline()?;
+        let mut deadline = self.view.next_deadline()?;
+        if self.can_sleep() {
+            deadline = deadline.max(self.heard_at + HIDDEN_PING);
+        }
+        Some(deadline.since(Time::default()).as_secs_f64() * 1000.0)
+    }
+
+    /// Whether the tab is hidden, is waiting for nothing, and has just heard from its server.
+    fn can_sleep(&self) -> bool {
         let client = self.view.client();
-        let is_idle = self.visibility == Visibility::Hidden
+        let is_outbox_empty = client.outstanding() == (0, 0);
+        self.visibility == Visibility::Hidden
             && self.busy_until <= self.now
             && !self.view.is_in_call()
             && client.server().is_some()
-            && client.outstanding() == (0, 0)
+            && is_outbox_empty
             && !client.is_rereading()
-            && self.heard_at == self.now;
-        let at = if is_idle { at.max(self.heard_at + HIDDEN_PING) } else { at };
-        Some(at.since(Time::default()).as_secs_f64() * 1000.0)
+            && self.heard_at == self.now
     }
 
     /// Saves drafts immediately, because the tab may be about to close.
@@ -468,7 +483,7 @@ impl Machine {
     /// The view saves them on a timer, so this advances the clock, which then stands still until
     /// real time catches up.
     pub fn ends(&mut self, now_ms: f64) {
-        self.now = self.at(now_ms) + DRAFTS_SAVE_DELAY;
+        self.now = self.advance_clock(now_ms) + DRAFTS_SAVE_DELAY;
         self.view.handle_timeout(self.now);
     }
 
@@ -480,24 +495,26 @@ impl Machine {
         if self.outbox.as_ref().is_some_and(|outbox| outbox.lacks(self.view.changes_version())) {
             self.save_outbox();
         }
-        if self.now.since(self.token_at) >= TOKEN_SAVE_PERIOD {
+        if self.now.since(self.token_checked_at) >= TOKEN_SAVE_PERIOD {
             self.save_token();
         }
 
-        if self.todo.is_empty() && self.view.composers() != self.composers {
+        // Once the queue is empty, a change of the composers comes next, and then the writes to the cache.
+        if self.commands.is_empty() && self.view.composers() != self.composers {
             self.composers = self.view.composers().into_owned();
             return Some(HostCommand::ComposerChanged);
         }
-        self.todo.pop_front().or_else(|| self.view.poll_cache_write().map(HostCommand::Cache))
+        self.commands.pop_front().or_else(|| self.view.poll_cache_write().map(HostCommand::Cache))
     }
 
-    /// Converts the time of a call. If the clock goes back, time stands still.
-    fn at(&mut self, now_ms: f64) -> Time {
-        let since = Duration::try_from_secs_f64(now_ms / 1000.0).unwrap_or_default();
-        self.now = self.now.max(Time::default() + since);
+    /// Sets the clock to the host's time, and returns it. If the host's clock goes back, time stands still.
+    fn advance_clock(&mut self, now_ms: f64) -> Time {
+        let elapsed = Duration::try_from_secs_f64(now_ms / 1000.0).unwrap_or_default();
+        self.now = self.now.max(Time::default() + elapsed);
         self.now
     }
 
+    /// The receive buffer of a connection, or `None` if it isn't open.
     fn frames(&mut self, conn: u32) -> Option<&mut FrameBuffer> {
         self.open.iter_mut().find(|(open, _)| *open == conn).map(|(_, frames)| frames)
     }
@@ -507,32 +524,32 @@ impl Machine {
         self.current.take_if(|current| *current == conn);
     }
 
-    fn net(&mut self, input: Input) {
+    fn handle_net(&mut self, input: Input) {
         self.view.handle(self.now, view::Input::Net(input));
     }
 
     fn handle_output(&mut self, output: view::Output) {
         match output {
-            view::Output::Changed => self.todo.push_back(HostCommand::Changed),
-            view::Output::Keep(drafts) => self.todo.push_back(HostCommand::KeepDrafts(drafts)),
+            view::Output::Changed => self.commands.push_back(HostCommand::Changed),
+            view::Output::Keep(drafts) => self.commands.push_back(HostCommand::KeepDrafts(drafts)),
             view::Output::Notify(notification) => {
                 // Plain text in a plain struct: this cannot fail.
                 let notification = serde_json::to_string(&notification).unwrap_or_default();
-                self.todo.push_back(HostCommand::Notify(notification));
+                self.commands.push_back(HostCommand::Notify(notification));
             }
             view::Output::Net(Output::Dial(conn, page)) => {
-                self.todo.push_back(HostCommand::Dial(number(conn.0), page));
+                self.commands.push_back(HostCommand::Dial(js_number(conn.0), page));
             }
             view::Output::Net(Output::Request(conn, request)) => {
-                self.send(number(conn.0), &request);
+                self.send(js_number(conn.0), &request);
             }
             view::Output::Net(Output::Hangup(conn)) => {
-                self.close(number(conn.0));
-                self.todo.push_back(HostCommand::HangUp(number(conn.0)));
+                self.close(js_number(conn.0));
+                self.commands.push_back(HostCommand::HangUp(js_number(conn.0)));
             }
-            view::Output::Net(Output::Keep(batch, notes)) => {
+            view::Output::Net(Output::Keep(batch, records)) => {
                 if let Some(outbox) = &mut self.outbox {
-                    outbox.apply(batch, notes);
+                    outbox.apply(batch, records);
                     self.save_outbox();
                 }
             }
@@ -545,22 +562,25 @@ impl Machine {
                     self.forget_outbox();
                 }
                 let end = reason.map_or(EndReason::Goodbye, |failure| self.on_failure(&failure));
-                self.todo.push_back(HostCommand::Ended(end));
+                self.commands.push_back(HostCommand::Ended(end));
             }
             view::Output::Net(Output::Emit(_) | Output::Tell(_)) => {}
         }
     }
 
-    /// Handles a failure that ends the session.
+    /// Classifies the failure that has ended the session. It also clears the outbox if that was the cause.
     fn on_failure(&mut self, failure: &Failure) -> EndReason {
-        let shown = translate(&translate_failure(self.view.client(), failure.clone(), None));
+        let client = self.view.client();
+        let shown = translate(&translate_failure(client, failure.clone(), None));
         let Failure::Refused(code, english) = failure else { return EndReason::Refused(shown) };
-        let reason = self.view.client().end_reason();
-        match (code, self.view.client().cause_of(english)) {
-            _ if reason == Some(ErrorReason::LoginExpired) => EndReason::Expired(shown),
-            _ if reason == Some(ErrorReason::SecondFactorRequired) => {
-                EndReason::FactorRequired(shown)
-            }
+
+        match client.end_reason() {
+            Some(ErrorReason::LoginExpired) => return EndReason::Expired(shown),
+            Some(ErrorReason::SecondFactorRequired) => return EndReason::FactorRequired(shown),
+            _ => {}
+        }
+
+        match (code, client.cause_of(english)) {
             (Code::BadToken, Some(Cause::ForeignToken)) => EndReason::Stranger(shown),
             (Code::BadToken, Some(cause)) if cause.is_account_deletion() => {
                 EndReason::Deleted(shown)
@@ -568,7 +588,7 @@ impl Machine {
             (Code::BadToken, Some(Cause::LoginNotRecorded)) => EndReason::Unrecorded(shown),
             (Code::BadToken, _) => EndReason::Locked(shown),
             (_, Some(Cause::NameInUse)) => EndReason::NameTaken(shown),
-            (Code::Conflict, _) if self.view.client().login_refusal().is_none() => {
+            (Code::Conflict, _) if client.login_refusal().is_none() => {
                 self.forget_outbox();
                 EndReason::Refused(shown)
             }
@@ -591,14 +611,16 @@ impl Machine {
             self.estimate_upload(request, frame.len());
         }
 
-        if let Some(HostCommand::Send(to, message)) = self.todo.back_mut()
+        if let Some(HostCommand::Send(to, message)) = self.commands.back_mut()
             && *to == conn
             && message.len() + frame.len() <= MESSAGE_BYTES_MAX
         {
-            return message.extend(frame);
+            message.extend(frame);
+            return;
         }
+
         let messages = frame.chunks(MESSAGE_BYTES_MAX);
-        self.todo.extend(messages.map(|message| HostCommand::Send(conn, message.to_vec())));
+        self.commands.extend(messages.map(|message| HostCommand::Send(conn, message.to_vec())));
     }
 
     /// Accounts for a request on the current connection in [`Self::uploading_until`].
@@ -626,60 +648,94 @@ impl Machine {
             let number = outbox.start_saving(self.view.changes_version());
             let messages = outbox::encode(&outbox.journal);
             let changes = self.view.queued_changes();
-            self.todo.push_back(HostCommand::KeepOutbox(number, messages, changes));
+            self.commands.push_back(HostCommand::KeepOutbox(number, messages, changes));
         }
     }
 
+    /// Saves the client's token if it has changed.
     fn save_token(&mut self) {
-        self.token_at = self.now;
+        self.token_checked_at = self.now;
         let token = self.view.client().token();
         if token != self.token {
             self.token = token.to_vec();
-            self.todo.push_back(HostCommand::KeepToken(self.token.clone()));
+            self.commands.push_back(HostCommand::KeepToken(self.token.clone()));
         }
     }
 
     /// Replaces the native addresses in server lists with the corresponding web addresses.
     fn with_web_addresses(&self, item: Item) -> Item {
-        let known = |servers: Vec<ServerAddr>| {
-            let page = |server: ServerAddr| {
-                let addr = self.web_address_of(&server.addr)?;
-                Some(ServerAddr { addr, ..server })
-            };
-            servers.into_iter().filter_map(page).collect()
-        };
         match item {
             Item::Welcome(mut welcome) => {
-                welcome.servers = known(welcome.servers);
+                welcome.servers = self.reachable_by_web(welcome.servers);
                 Item::Welcome(welcome)
             }
-            Item::Leaving(mut moving) => {
-                moving.servers = known(moving.servers);
-                Item::Leaving(moving)
+            Item::Leaving(mut leaving) => {
+                leaving.servers = self.reachable_by_web(leaving.servers);
+                Item::Leaving(leaving)
             }
             item => item,
         }
     }
 
-    /// The web address of the server at the native address `addr`, if known. If only this page's
-    /// address is known and it is on loopback, the two are equal, since that is a server's default.
-    fn web_address_of(&self, addr: &str) -> Option<String> {
-        let is_there = |page: &&String| page.split_once("://").is_some_and(|(_, at)| at == addr);
-        if let Some(page) = self.pages.iter().find(is_there) {
-            return Some(page.clone());
-        }
-        let [own] = self.pages.as_slice() else { return None };
-        let loopback = ["127.0.0.1:", "localhost:", "[::1]:"];
-        let is_loopback =
-            own.starts_with("http://") && loopback.iter().any(|at| addr.starts_with(at));
-        is_loopback.then(|| format!("http://{addr}"))
+    /// The servers whose web addresses are known, each with that address.
+    fn reachable_by_web(&self, servers: Vec<ServerAddr>) -> Vec<ServerAddr> {
+        servers
+            .into_iter()
+            .filter_map(|server| {
+                let addr = self.web_address_of(&server.addr)?;
+                Some(ServerAddr { addr, ..server })
+            })
+            .collect()
     }
+
+    /// The web address of the server at the native address `addr`, if known.
+    fn web_address_of(&self, addr: &str) -> Option<String> {
+        for page in &self.pages {
+            if page.split_once("://").is_some_and(|(_, host)| host == addr) {
+                return Some(page.clone());
+            }
+        }
+
+        // If only this page's address is known, a server on loopback is taken to have its default web address, which is
+        // the same as its native one.
+        let [own_page] = self.pages.as_slice() else { return None };
+        let is_loopback =
+            ["127.0.0.1:", "localhost:", "[::1]:"].iter().any(|host| addr.starts_with(host));
+        (own_page.starts_with("http://") && is_loopback).then(|| format!("http://{addr}"))
+    }
+}
+
+/// Merges the saved outboxes into one journal, which belongs to the token's account unless it already has an owner.
+fn restore_journal(outboxes: &[Vec<u8>], token: &[u8]) -> Journal {
+    let mut journal = outbox::merge_journals(outboxes);
+
+    // What is written before a server has answered must not be sent by whoever logs in next.
+    if journal.account().is_none()
+        && let Some(token) = Token::unverified(token)
+    {
+        journal.apply(JournalRecord::Account(token.account));
+    }
+    journal
+}
+
+/// Configures a view for the visitor's device, and for the link that they have opened.
+fn with_visitor(mut view: View, visitor: Visitor) -> View {
+    if !visitor.device.is_empty() {
+        view = view.on_device(visitor.device);
+    }
+    if visitor.checks_name {
+        view = view.checking_name();
+    }
+    if let Some((_, purpose, secret)) = parts(&format!("#{}", visitor.link)) {
+        view = view.by_link(purpose, secret);
+    }
+    view
 }
 
 /// Converts a counter to a number that JavaScript can represent. These counters never approach the
 /// limit.
-fn number(n: u64) -> u32 {
-    u32::try_from(n).unwrap_or(u32::MAX)
+fn js_number(counter: u64) -> u32 {
+    u32::try_from(counter).unwrap_or(u32::MAX)
 }
 
 /// The web app's timeouts.

@@ -59,7 +59,8 @@ pub fn set_translator(
     TRANSLATOR.set(Some(translator));
     chatty_view::translation::set_translator(|id, args| {
         let translator = TRANSLATOR.with_borrow(Clone::clone)?;
-        translator.call2(&JsValue::NULL, &id.into(), &text_arguments(args).into()).ok()?.as_string()
+        let args = JsValue::from(text_arguments(args));
+        translator.call2(&JsValue::NULL, &id.into(), &args).ok()?.as_string()
     });
 }
 
@@ -111,10 +112,10 @@ impl Machine {
     ) -> Result<Self, JsError> {
         // A panic ends the state machine, so at least log it.
         std::panic::set_hook(Box::new(|panic| log_error(&panic.to_string())));
-        let copy = |all: Vec<Uint8Array>| all.iter().map(Uint8Array::to_vec).collect();
-        let left = left.map(copy);
-        let changes = copy(changes);
-        let cache = copy(cache);
+
+        let left = left.map(from_js_arrays);
+        let changes = from_js_arrays(changes);
+        let cache = from_js_arrays(cache);
         let visitor = read(visitor).map_err(|error| JsError::new(&error.to_string()))?;
         let config = Config { pages, seed, token, drafts, left, changes, cache, visitor };
         Ok(Self(machine::Machine::new(config)))
@@ -164,7 +165,7 @@ impl Machine {
 
     /// Takes all of the account's stored drafts.
     pub fn merge_drafts(&mut self, records: Vec<Uint8Array>) {
-        self.0.merge_drafts(&records.into_iter().map(|record| record.to_vec()).collect::<Vec<_>>());
+        self.0.merge_drafts(&from_js_arrays(records));
     }
 
     /// Saves the drafts at once, because the user may go on in another tab.
@@ -244,49 +245,62 @@ impl Machine {
 
     /// Returns the next command for the web app.
     pub fn poll(&mut self) -> Option<Step> {
-        let bytes = |bytes: Vec<u8>| JsValue::from(Uint8Array::from(bytes.as_slice()));
-        let (what, with): (&str, Vec<JsValue>) = match self.0.poll()? {
+        let (name, arguments): (&str, Vec<JsValue>) = match self.0.poll()? {
             HostCommand::Dial(conn, page) => ("dial", vec![conn.into(), page.into()]),
-            HostCommand::Send(conn, message) => ("send", vec![conn.into(), bytes(message)]),
+            HostCommand::Send(conn, message) => ("send", vec![conn.into(), to_js_bytes(message)]),
             HostCommand::HangUp(conn) => ("hang_up", vec![conn.into()]),
             HostCommand::KeepDrafts(state) => {
                 let drafts = std::iter::from_fn(|| self.0.poll_draft_write())
-                    .map(|(key, record)| Array::of2(&key.into(), &bytes(record)));
-                ("keep_drafts", vec![bytes(state), Array::from_iter(drafts).into()])
+                    .map(|(key, record)| Array::of2(&key.into(), &to_js_bytes(record)));
+                ("keep_drafts", vec![to_js_bytes(state), Array::from_iter(drafts).into()])
             }
             HostCommand::KeepOutbox(batch, messages, changes) => {
-                ("keep_outbox", vec![batch.into(), bytes(messages), bytes(changes)])
+                ("keep_outbox", vec![batch.into(), to_js_bytes(messages), to_js_bytes(changes)])
             }
             HostCommand::Cache(CacheWrite::Put { key, bytes: record, days }) => {
-                ("cache_put", vec![key.into(), bytes(record), days.into()])
+                ("cache_put", vec![key.into(), to_js_bytes(record), days.into()])
             }
             HostCommand::Cache(CacheWrite::Retain(keys)) => {
                 ("cache_retain", vec![Array::from_iter(keys.into_iter().map(JsValue::from)).into()])
             }
+            // `CacheWrite` is non-exhaustive. Skip a kind of write that JavaScript doesn't know.
             HostCommand::Cache(_) => return self.poll(),
-            HostCommand::KeepToken(token) => ("keep_token", vec![bytes(token)]),
+            HostCommand::KeepToken(token) => ("keep_token", vec![to_js_bytes(token)]),
             HostCommand::Changed => ("changed", vec![]),
             HostCommand::ComposerChanged => ("composer_changed", vec![]),
             HostCommand::PickFile => ("pick_file", vec![]),
             HostCommand::Notify(notification) => ("call", vec![notification.into()]),
-            HostCommand::Ended(end) => {
-                let (how, reason) = match end {
-                    EndReason::Goodbye => ("goodbye", String::new()),
-                    EndReason::Refused(reason) => ("refused", reason),
-                    EndReason::Stranger(reason) => ("stranger", reason),
-                    EndReason::Locked(reason) => ("locked", reason),
-                    EndReason::Unrecorded(reason) => ("unrecorded", reason),
-                    EndReason::Deleted(reason) => ("deleted", reason),
-                    EndReason::NameTaken(reason) => ("name_taken", reason),
-                    EndReason::Expired(reason) => ("expired", reason),
-                    EndReason::FactorRequired(reason) => ("factor_required", reason),
-                };
-                ("ended", vec![how.into(), reason.into()])
-            }
+            HostCommand::Ended(end) => ("ended", end_arguments(end)),
         };
 
         let step: Array =
-            std::iter::once(JsValue::from(JsString::from(what))).chain(with).collect();
+            std::iter::once(JsValue::from(JsString::from(name))).chain(arguments).collect();
         Some(JsValue::from(step).unchecked_into())
     }
+}
+
+/// The arguments of the step `ended`: the kind of ending, and the text for the user.
+fn end_arguments(end: EndReason) -> Vec<JsValue> {
+    let (kind, text) = match end {
+        EndReason::Goodbye => ("goodbye", String::new()),
+        EndReason::Refused(text) => ("refused", text),
+        EndReason::Stranger(text) => ("stranger", text),
+        EndReason::Locked(text) => ("locked", text),
+        EndReason::Unrecorded(text) => ("unrecorded", text),
+        EndReason::Deleted(text) => ("deleted", text),
+        EndReason::NameTaken(text) => ("name_taken", text),
+        EndReason::Expired(text) => ("expired", text),
+        EndReason::FactorRequired(text) => ("factor_required", text),
+    };
+    vec![kind.into(), text.into()]
+}
+
+/// Copies bytes into a new `Uint8Array`.
+fn to_js_bytes(bytes: Vec<u8>) -> JsValue {
+    JsValue::from(Uint8Array::from(bytes.as_slice()))
+}
+
+/// Copies JavaScript's byte arrays into this module's memory.
+fn from_js_arrays(arrays: Vec<Uint8Array>) -> Vec<Vec<u8>> {
+    arrays.iter().map(Uint8Array::to_vec).collect()
 }
