@@ -1,4 +1,7 @@
-//! Command-line arguments and their help texts.
+//! The command-line arguments, and how they become a cluster and the options of a session.
+//!
+//! Clap turns the doc comments on the argument types into `--help`, and `docs/reference/commands.md` is generated from
+//! them too. Many commands declare their arguments in their own module under `commands`.
 
 mod help;
 
@@ -540,6 +543,7 @@ pub struct PasswordFrom {
 }
 
 impl PasswordFrom {
+    /// The file given with `--password-file`, if any.
     pub fn file(&self) -> Option<&Path> {
         self.password_file.as_deref()
     }
@@ -584,16 +588,19 @@ impl From<Safety> for Level {
     }
 }
 
-/// A room's name, which may be written with a leading `#`. Invalid names are reported by the command.
+/// Parses a room's name, which may be written with a leading `#`. Invalid names are reported by the command.
 pub fn room_name(text: &str) -> Result<String, Infallible> {
+    // An invalid name keeps its `#`, so that `#@bob` doesn't turn into a direct message.
     let bare = text.strip_prefix('#').filter(|name| check_room(name).is_ok());
     Ok(bare.unwrap_or(text).to_owned())
 }
 
+/// Parses a message ID.
 pub fn mid(text: &str) -> Result<Mid, &'static str> {
     text.parse().map_err(|_| "not a message ID; see `mid` in `chatty history --json`")
 }
 
+/// Parses a message's key, which is its position in a timeline.
 pub fn key(text: &str) -> Result<Key, &'static str> {
     text.parse().map_err(|_| "not a message's key; see `key` in `chatty search --json`")
 }
@@ -602,10 +609,11 @@ fn device(text: &str) -> Result<DeviceId, &'static str> {
     text.parse().map_err(|_| "not a device ID; `chatty devices` lists them")
 }
 
+/// Parses a duration in seconds, which may have a fraction.
 pub fn seconds(text: &str) -> Result<Duration, String> {
     let seconds = text.parse::<f64>().ok();
-    let seconds = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
-    seconds.ok_or_else(|| "expected a number of seconds, such as 30 or 0.5".to_owned())
+    let duration = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
+    duration.ok_or_else(|| "expected a number of seconds, such as 30 or 0.5".to_owned())
 }
 
 /// Which servers may respond to a command when `--server` is given.
@@ -618,25 +626,29 @@ pub enum Answers {
 }
 
 impl Args {
+    /// The cluster that `--cluster` names, or else the default one.
     pub fn cluster(&self) -> Result<Cluster, Trouble> {
-        let default = if matches!(self.command, Some(Command::Health)) {
-            Cluster::of_this_machine
-        } else {
-            Cluster::usual
+        let cluster = match (&self.cluster, &self.command) {
+            (Some(folder_or_url), _) => Cluster::open(folder_or_url)?,
+            (None, Some(Command::Health)) => Cluster::of_this_machine()?,
+            (None, _) => Cluster::usual()?,
         };
-        Ok(self.cluster.as_deref().map_or_else(default, Cluster::open)?)
+        Ok(cluster)
     }
 
     /// Asks the cluster for its servers, if `--server` names one that is not known yet.
     pub async fn with_named_server(&self, mut cluster: Cluster) -> Result<Cluster, Trouble> {
-        if let Some(server) = self.server.as_ref().filter(|name| cluster.address_of(name).is_err())
+        if let Some(server) = &self.server
+            && cluster.address_of(server).is_err()
         {
             cluster = cluster.discover().await;
+            // Fail if the name is still unknown.
             cluster.address_of(server)?;
         }
         Ok(cluster)
     }
 
+    /// The options of a session, according to the global arguments.
     pub fn options(&self, answers: Answers, timeout: Duration) -> Result<Options, Trouble> {
         if let Some(nick) = &self.nick {
             chatty_protocol::session::check_nick(nick).map_err(Trouble::Usage)?;
@@ -651,7 +663,10 @@ impl Args {
             Some(file) => IdentityAt::File(file.clone()),
             None => IdentityAt::StateFolder,
         };
-        if self.nick.is_none() && self.identity.is_none() && identity::known_nick().is_none() {
+
+        let is_nameless =
+            self.nick.is_none() && self.identity.is_none() && identity::known_nick().is_none();
+        if is_nameless {
             printer::note(
                 "You have no login name here, so you appear as a guest. Choose a name with --nick.",
             );

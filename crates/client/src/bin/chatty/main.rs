@@ -1,4 +1,7 @@
 //! The `chatty` program: interactive chat in a terminal, and commands for scripts. See `docs/use/terminal.md`.
+//!
+//! A subcommand is handled in `commands` or `bench`. Without one, the program chats: full screen in `terminal`, line by
+//! line in `plain`, or in `piped` if its input or output is not a terminal.
 
 mod commands;
 mod args;
@@ -21,11 +24,15 @@ use crate::commands::run::target;
 use args::{Args, Command, InRoom};
 use chatty_client::Target;
 use commands::run::CommandContext;
+use output::printer::Printer;
 
 /// With the system allocator, a busy server spent a fifth of its time allocating.
 /// See `docs/internals/decisions/0039-allocator.md`.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+/// The exit code for invalid arguments, which clap uses too.
+const USAGE_EXIT_CODE: u8 = 2;
 
 /// An error that ends the program.
 #[derive(Debug)]
@@ -48,6 +55,7 @@ fn main() -> ExitCode {
     // With transparent huge pages, an upload needs about twice the memory. Failure is harmless.
     #[cfg(target_os = "linux")]
     let _ = nix::sys::prctl::set_thp_disable(true);
+
     let args = Args::parse();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let result = match runtime {
@@ -69,7 +77,7 @@ fn main() -> ExitCode {
         }
         Err(Trouble::Usage(text)) => {
             output::printer::print_error(&text);
-            ExitCode::from(2)
+            ExitCode::from(USAGE_EXIT_CODE)
         }
     }
 }
@@ -79,21 +87,23 @@ fn has_person() -> bool {
     std::io::stdin().is_terminal() && std::io::stdout().is_terminal()
 }
 
+/// Finds the cluster, executes the command and ends its session.
 async fn run(mut args: Args) -> Result<(), Trouble> {
+    // This rejects `--outbox` for a command that sends no messages.
     args.outbox()?;
+
+    // This command needs no cluster.
     if let Some(Command::App(commands::apps::AppCommand::Preload { language })) = args.command {
-        return commands::apps::print_preload(output::printer::Printer::new(args.json), language);
+        return commands::apps::print_preload(Printer::new(args.json), language);
     }
 
-    // A server that waits for its peers has no cluster yet.
-    if let (Some(Command::Health), Err(_)) = (&args.command, args.cluster())
+    // A server that waits for its peers has no cluster yet, so `health` reports the problem that it left on disk.
+    let has_cluster = args.cluster().is_ok();
+    if matches!(args.command, Some(Command::Health))
+        && !has_cluster
         && let Some(problem) = commands::health::local_problem(&args)
     {
-        return commands::health::report(
-            output::printer::Printer::new(args.json),
-            vec![problem],
-            Vec::new(),
-        );
+        return commands::health::report(Printer::new(args.json), vec![problem], Vec::new());
     }
 
     // A link includes its cluster's address.
@@ -103,14 +113,14 @@ async fn run(mut args: Args) -> Result<(), Trouble> {
     };
     let cluster = args.with_named_server(cluster).await?;
     if let Some(Command::Accept { yes, .. }) = args.command
-        && commands::password_reset::target(&secret).is_err()
+        && !is_reset_link(&secret)
     {
         commands::personal_invitations::prepare(&mut args, &cluster, &secret, yes).await?;
     }
 
     let context = CommandContext::new(args, cluster);
     match &context.args.command {
-        Some(Command::Accept { from, .. }) if commands::password_reset::target(&secret).is_ok() => {
+        Some(Command::Accept { from, .. }) if is_reset_link(&secret) => {
             return commands::password_reset::accept(&context, secret, from.file()).await;
         }
         Some(Command::Accept { .. } | Command::Own { .. }) if has_person() => {
@@ -125,10 +135,17 @@ async fn run(mut args: Args) -> Result<(), Trouble> {
     Ok(())
 }
 
+/// Whether a link's secret resets a password. `accept` opens both such links and invitations.
+fn is_reset_link(secret: &Secret) -> bool {
+    commands::password_reset::target(secret).is_ok()
+}
+
+/// Passes the command to its handler. `secret` is that of the link given to `own` or `accept`.
 async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble> {
     let args = &context.args;
     let cluster = &context.cluster;
     let out = context.out;
+
     match &args.command {
         None if !has_person() => piped::run(args, cluster).await,
         None if args.plain => plain::run(args, cluster).await,
@@ -170,24 +187,13 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
             commands::delete_account::run(context, arguments).await
         }
         Some(Command::Send { room, text, at: Some(at), extras, .. }) => {
-            commands::scheduled::schedule(
-                context,
-                target(room)?,
-                text.as_deref().unwrap_or_default(),
-                *at,
-                extras,
-            )
-            .await
+            let to = target(room)?;
+            let text = text.as_deref().unwrap_or_default();
+            commands::scheduled::schedule(context, to, text, *at, extras).await
         }
-        Some(Command::Dm { whom, text, at: Some(at), extras }) => {
-            commands::scheduled::schedule(
-                context,
-                Target::Nick(whom.trim_start_matches('@').into()),
-                text,
-                *at,
-                extras,
-            )
-            .await
+        Some(Command::Dm { whom: nick, text, at: Some(at), extras }) => {
+            let to = Target::Nick(nick.trim_start_matches('@').into());
+            commands::scheduled::schedule(context, to, text, *at, extras).await
         }
         Some(Command::Scheduled { cancel }) => commands::scheduled::run(context, *cancel).await,
         Some(Command::UserGroup(command)) => commands::user_groups::run(context, command).await,
@@ -288,8 +294,8 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
         }
         Some(Command::Health) => commands::health::run(args, &cluster.discover().await, out).await,
         Some(Command::Verify { skip_away }) => {
-            commands::verify::run(&commands::routes::discover(cluster, *skip_away).await.0, out)
-                .await
+            let (cluster, _away) = commands::routes::discover(cluster, *skip_away).await;
+            commands::verify::run(&cluster, out).await
         }
         Some(Command::Bench(plan)) => bench::run(cluster, out, plan, args.server.as_deref()).await,
     }

@@ -71,6 +71,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Servers", &["status", "health", "verify", "bench"]),
 ];
 
+/// A clap command that has all the subcommands. `Args::command` can't be used, because it calls [`template`].
 fn commands() -> clap::Command {
     Command::augment_subcommands(clap::Command::new("chatty"))
 }
@@ -79,10 +80,12 @@ fn commands() -> clap::Command {
 pub fn template() -> String {
     let commands = commands();
     let styles = commands.get_styles();
+    // Formatting a style with `{style}` switches it on, and `{style:#}` switches it off.
     let header = styles.get_header();
     let literal = styles.get_literal();
-    let width = commands.get_subcommands().map(|command| command.get_name().len()).max();
-    let width = width.unwrap_or_default();
+    let name_lengths = commands.get_subcommands().map(|command| command.get_name().len());
+    let width = name_lengths.max().unwrap_or_default();
+
     let mut text = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
     for (heading, names) in GROUPS {
         text += &format!("\n{header}{heading}:{header:#}\n");
@@ -92,6 +95,7 @@ pub fn template() -> String {
             text += &format!("  {literal}{name:width$}{literal:#}  {about}\n");
         }
     }
+
     text += &format!("\n{header}Options:{header:#}\n{{options}}\n\n");
     text + "Run `chatty help COMMAND` for details on a command."
 }
