@@ -1,5 +1,7 @@
-//! Key bindings. Navigation keys are handled here. All others go to the composer, or to whatever is
-//! open over it.
+//! Key bindings, which translate keys and pastes into [`UiAction`]s.
+//!
+//! Shortcuts and navigation keys are handled here. All other keys go to the composer, which is the field in which the
+//! user types a message. While the quick switcher or a similar panel is open, it gets every key except Ctrl-Z.
 
 use chatty_view::{Action, ConversationId, ConversationSummary, EntryId};
 use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
@@ -82,7 +84,7 @@ pub struct KeyContext<'a> {
     pub open: Open,
 }
 
-/// What is open, and so is closed by Esc.
+/// What is open at the moment. Esc closes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Open {
     /// Nothing.
@@ -102,19 +104,19 @@ pub enum Open {
 /// Whether the user was asked to press Ctrl-C again to quit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum QuitPrompt {
-    /// No.
+    /// The user was not asked.
     #[default]
     No,
-    /// Yes. The hint line says so, and any other key cancels.
+    /// The hint line shows the prompt, and any other key cancels it.
     Asked,
 }
 
 /// The keys for one action, as listed in the help.
 #[derive(Clone, Copy, Debug)]
 pub struct KeyBinding {
-    /// Their names.
+    /// The names of the keys, such as `Ctrl-K`.
     pub keys: &'static [&'static str],
-    /// What they do.
+    /// What the keys do.
     pub description: &'static str,
 }
 
@@ -122,7 +124,7 @@ const fn key(keys: &'static [&'static str], description: &'static str) -> KeyBin
     KeyBinding { keys, description }
 }
 
-/// All key bindings.
+/// The key bindings that the help lists. [`on_key`] doesn't read this table, so change both together.
 pub const KEYS: &[KeyBinding] = &[
     key(&["Ctrl-K"], "go to any conversation, or join a room"),
     key(&["Alt-A"], "go to the next unread conversation, then back to where you were"),
@@ -159,55 +161,86 @@ pub const KEYS: &[KeyBinding] = &[
     key(&["Ctrl-D"], "quit, if the input is empty"),
 ];
 
-/// Desktop modifiers. Keys pressed with them are ignored.
-const DESKTOP: KeyModifiers =
+/// The modifiers that belong to the desktop's own shortcuts. Keys pressed with them are ignored.
+const DESKTOP_MODIFIERS: KeyModifiers =
     KeyModifiers::SUPER.union(KeyModifiers::HYPER).union(KeyModifiers::META);
 
-/// Handles a key.
+/// Handles a key, and returns the actions that it requests. An ignored key requests none.
 pub fn on_key(
     key: KeyEvent,
     editor: &mut Editor,
     context: KeyContext<'_>,
     quit_prompt: &mut QuitPrompt,
 ) -> Vec<UiAction> {
-    if key.kind == KeyEventKind::Release || key.modifiers.intersects(DESKTOP) {
+    if key.kind == KeyEventKind::Release || key.modifiers.intersects(DESKTOP_MODIFIERS) {
         return Vec::new();
     }
-    let key = latin(key);
-    let was_prompted = std::mem::take(quit_prompt);
-    let control = key.modifiers.contains(KeyModifiers::CONTROL);
 
-    // In every state, or the `fg` that the user types next would end up here.
-    if control && key.code == KeyCode::Char('z') {
+    let key = with_latin_letter(key);
+    let was_prompted = std::mem::take(quit_prompt) == QuitPrompt::Asked;
+
+    // Ctrl-Z works in every state. Otherwise the `fg` that the user types next would end up in chatty.
+    if is_ctrl(key, 'z') {
         return vec![UiAction::Suspend];
     }
     if context.open == Open::Switcher {
         return vec![UiAction::Switcher(SwitcherKey::of(key))];
     }
 
-    let alt = key.modifiers.contains(KeyModifiers::ALT);
-    let shift = key.modifiers.contains(KeyModifiers::SHIFT);
-    let is_empty = editor.text().is_empty();
-    let is_composing = matches!(context.open, Open::Edit | Open::Reply);
+    let is_plain_enter = key.code == KeyCode::Enter
+        && !key.modifiers.intersects(KeyModifiers::ALT.union(KeyModifiers::SHIFT));
+    if is_plain_enter || is_ctrl(key, 'm') {
+        return submit(editor);
+    }
+    if is_ctrl(key, 'c') {
+        return vec![on_ctrl_c(editor, context.open, was_prompted, quit_prompt)];
+    }
 
-    // Without mouse reporting, terminals send arrow keys for the wheel.
-    let is_wheel = context.open == Open::SelectionMode && is_empty && !control;
-    let what = match key.code {
-        KeyCode::Enter if !alt && !shift => return submit(editor),
-        KeyCode::Char('m') if control => return submit(editor),
-        KeyCode::Char('c') if control && context.open == Open::Edit => {
-            UiAction::Act(Action::CancelComposerMode)
-        }
-        KeyCode::Char('c') if control && !is_empty => {
-            editor.finish();
-            draft(editor)
-        }
-        KeyCode::Char('c') if control && was_prompted == QuitPrompt::No => {
-            *quit_prompt = QuitPrompt::Asked;
-            UiAction::Nothing
-        }
-        KeyCode::Char('c' | 'd') if control && is_empty => UiAction::Act(Action::Quit),
-        // Elsewhere it cuts the rest of the line, as in a shell.
+    let action = shortcut(key, editor, context.list)
+        .or_else(|| navigation(key, editor, context))
+        .or_else(|| edit(key, editor));
+    match action {
+        Some(action) => vec![action],
+        // The key still cancels the quit prompt, which changes the hint line.
+        None if was_prompted => vec![UiAction::Nothing],
+        None => Vec::new(),
+    }
+}
+
+/// Whether the key is this letter, pressed with Ctrl.
+fn is_ctrl(key: KeyEvent, letter: char) -> bool {
+    key.modifiers.contains(KeyModifiers::CONTROL) && key.code == KeyCode::Char(letter)
+}
+
+/// Ctrl-C cancels an edit, or else clears the composer. With an empty composer, pressing it twice quits.
+fn on_ctrl_c(
+    editor: &mut Editor,
+    open: Open,
+    was_prompted: bool,
+    quit_prompt: &mut QuitPrompt,
+) -> UiAction {
+    if open == Open::Edit {
+        UiAction::Act(Action::CancelComposerMode)
+    } else if !editor.text().is_empty() {
+        editor.finish();
+        set_draft(editor)
+    } else if was_prompted {
+        UiAction::Act(Action::Quit)
+    } else {
+        *quit_prompt = QuitPrompt::Asked;
+        UiAction::Nothing
+    }
+}
+
+/// The action of F1, or of a letter or digit with Ctrl or Alt, if it has one.
+fn shortcut(key: KeyEvent, editor: &Editor, list: &[ConversationSummary]) -> Option<UiAction> {
+    let control = key.modifiers.contains(KeyModifiers::CONTROL);
+    let alt = key.modifiers.contains(KeyModifiers::ALT);
+    let is_empty = editor.text().is_empty();
+
+    let action = match key.code {
+        KeyCode::Char('d') if control && is_empty => UiAction::Act(Action::Quit),
+        // Before the end of the text, Ctrl-K cuts the rest of the line, as in a shell.
         KeyCode::Char('k') if control && editor.is_at_end() => {
             UiAction::Switcher(SwitcherKey::Open)
         }
@@ -215,7 +248,7 @@ pub fn on_key(
         KeyCode::Char('l') if alt => UiAction::ToggleSidebars,
         KeyCode::F(1) => UiAction::Help,
         KeyCode::Char('s') if control => UiAction::Search,
-        // Elsewhere it moves the cursor, as in a shell.
+        // If there is text, Ctrl-F moves the cursor, as in a shell.
         KeyCode::Char('f') if control && is_empty => UiAction::Search,
         KeyCode::Char('s') if alt => UiAction::StartSelection,
         KeyCode::Char('a') if alt => UiAction::Act(Action::NextUnread),
@@ -225,41 +258,61 @@ pub fn on_key(
         KeyCode::Char('o') if alt => UiAction::ToggleAlsoSend,
         KeyCode::Char('0') if alt => UiAction::Activity(ActivityKey::Toggle),
         KeyCode::Char(digit @ '1'..='9') if alt => {
-            let nth = context.list.iter().zip('1'..='9').find(|(_, nth)| *nth == digit);
-            go(nth.map(|(entry, _)| entry.id))
+            let numbered = list.iter().zip('1'..='9').find(|(_, number)| *number == digit);
+            open_conversation(numbered.map(|(conversation, _)| conversation.id))
         }
-        KeyCode::Up if alt => go(neighbour(context.list, -1)),
-        KeyCode::Down if alt => go(neighbour(context.list, 1)),
+        _ => return None,
+    };
+    Some(action)
+}
+
+/// The action of an arrow, a paging key, Esc or Tab. Returns `None` for a key that is left to the composer.
+fn navigation(key: KeyEvent, editor: &Editor, context: KeyContext<'_>) -> Option<UiAction> {
+    let control = key.modifiers.contains(KeyModifiers::CONTROL);
+    let alt = key.modifiers.contains(KeyModifiers::ALT);
+    let shift = key.modifiers.contains(KeyModifiers::SHIFT);
+    let is_empty = editor.text().is_empty();
+    let is_edit_or_reply = matches!(context.open, Open::Edit | Open::Reply);
+    // Without mouse reporting, terminals send arrow keys for the wheel.
+    let is_wheel = context.open == Open::SelectionMode && is_empty && !control;
+
+    let action = match key.code {
+        KeyCode::Up if alt => open_conversation(neighbour(context.list, -1)),
+        KeyCode::Down if alt => open_conversation(neighbour(context.list, 1)),
         KeyCode::Up if shift || is_wheel => UiAction::Scroll(Scroll::Up(1)),
         KeyCode::Down if shift || is_wheel => UiAction::Scroll(Scroll::Down(1)),
-        KeyCode::Up if is_empty && !control && !is_composing => {
+        KeyCode::Up if is_empty && !control && !is_edit_or_reply => {
             UiAction::Act(Action::StartEditLast)
         }
         KeyCode::PageUp => UiAction::Scroll(Scroll::PageUp),
         KeyCode::PageDown => UiAction::Scroll(Scroll::PageDown),
         KeyCode::Home if is_empty => UiAction::Scroll(Scroll::Oldest),
         KeyCode::End if is_empty => UiAction::Scroll(Scroll::Newest),
-        KeyCode::Esc if is_composing => UiAction::Act(Action::CancelComposerMode),
+        KeyCode::Esc if is_edit_or_reply => UiAction::Act(Action::CancelComposerMode),
         KeyCode::Esc if context.open == Open::Thread => UiAction::Act(Action::CloseThread),
         KeyCode::Esc if context.open == Open::SelectionMode => UiAction::ToggleSidebars,
         KeyCode::Esc => UiAction::Scroll(Scroll::Newest),
         KeyCode::BackTab => UiAction::Complete(CycleDirection::Previous),
         KeyCode::Tab if shift => UiAction::Complete(CycleDirection::Previous),
         KeyCode::Tab => UiAction::Complete(CycleDirection::Next),
-        _ => match editor.key(key) {
-            Edited::Text => {
-                if key.code == KeyCode::Char(':') {
-                    emoji::expand(editor);
-                }
-                draft(editor)
-            }
-            Edited::Cursor => UiAction::Nothing,
-            // The key still cancels the quit prompt.
-            Edited::Nothing if was_prompted == QuitPrompt::Asked => UiAction::Nothing,
-            Edited::Nothing => return Vec::new(),
-        },
+        _ => return None,
     };
-    vec![what]
+    Some(action)
+}
+
+/// Passes a key to the composer. Returns `None` if the composer ignores it.
+fn edit(key: KeyEvent, editor: &mut Editor) -> Option<UiAction> {
+    match editor.key(key) {
+        Edited::Text => {
+            // A colon may complete an emoji's `:name:`.
+            if key.code == KeyCode::Char(':') {
+                emoji::expand(editor);
+            }
+            Some(set_draft(editor))
+        }
+        Edited::Cursor => Some(UiAction::Nothing),
+        Edited::Nothing => None,
+    }
 }
 
 /// Sends a paste to the focused input.
@@ -268,57 +321,70 @@ pub fn on_paste(text: String, editor: &mut Editor, context: KeyContext<'_>) -> V
         return vec![UiAction::Switcher(SwitcherKey::Paste(text))];
     }
     editor.insert(&text);
-    vec![draft(editor)]
+    vec![set_draft(editor)]
 }
 
-fn draft(editor: &Editor) -> UiAction {
+/// The action that passes the composer's text to the view.
+fn set_draft(editor: &Editor) -> UiAction {
     UiAction::Act(Action::SetDraft(editor.text().to_owned()))
 }
 
 /// Submits the composer's text.
 fn submit(editor: &mut Editor) -> Vec<UiAction> {
-    let draft_text = draft(editor);
+    let draft = set_draft(editor);
     editor.finish();
-    vec![draft_text, UiAction::Act(Action::Submit)]
+    vec![draft, UiAction::Act(Action::Submit)]
 }
 
-fn go(conv: Option<ConversationId>) -> UiAction {
-    conv.map_or(UiAction::Nothing, |conv| UiAction::Act(Action::Open(conv)))
+fn open_conversation(conversation: Option<ConversationId>) -> UiAction {
+    conversation.map_or(UiAction::Nothing, |id| UiAction::Act(Action::Open(id)))
 }
 
-/// The conversation at this offset from the active one.
-fn neighbour(list: &[ConversationSummary], by: isize) -> Option<ConversationId> {
-    let to = match list.iter().position(|entry| entry.is_active) {
-        Some(active) => active.checked_add_signed(by)?,
+/// The conversation at this offset from the active one, or the first if none is active.
+fn neighbour(list: &[ConversationSummary], offset: isize) -> Option<ConversationId> {
+    let index = match list.iter().position(|conversation| conversation.is_active) {
+        Some(active) => active.checked_add_signed(offset)?,
         None => 0,
     };
-    list.get(to).map(|entry| entry.id)
+    list.get(index).map(|conversation| conversation.id)
 }
 
-/// The letters of a Latin keyboard by position, and the Russian, Greek and Hebrew letters at the
-/// same positions.
+/// The letters of a Latin keyboard, by position.
 const LATIN: &str = "qwertyuiopasdfghjklzxcvbnm";
-const OTHERS: [&str; 3] =
+/// What the Russian, Greek and Hebrew layouts have at the positions of [`LATIN`].
+const OTHER_LAYOUTS: [&str; 3] =
     ["йцукенгшщзфывапролдячсмить", ";ςερτυθιοπασδφγηξκλζχψωβνμ", "/'קראטוןםפשדגכעיחלךזסבהנמצ"];
 
 /// Maps a key pressed with Ctrl or Alt to its Latin equivalent. Terminals with kitty's keyboard
 /// protocol send Ctrl-С (the Russian letter) where others send Ctrl-C, so the user could not quit
 /// otherwise.
-fn latin(key: KeyEvent) -> KeyEvent {
-    let is_typed = !key.modifiers.intersects(KeyModifiers::CONTROL.union(KeyModifiers::ALT));
-    let KeyCode::Char(c) = key.code else { return key };
-    if is_typed {
-        return key;
+fn with_latin_letter(key: KeyEvent) -> KeyEvent {
+    let is_shortcut = key.modifiers.intersects(KeyModifiers::CONTROL.union(KeyModifiers::ALT));
+    match key.code {
+        KeyCode::Char(letter) if is_shortcut => {
+            KeyEvent { code: KeyCode::Char(latin_letter(letter)), ..key }
+        }
+        _ => key,
     }
-    KeyEvent { code: KeyCode::Char(latin_letter(c)), ..key }
 }
 
-/// The lowercase Latin letter on the same key.
-pub fn latin_letter(c: char) -> char {
-    let c = c.to_lowercase().next().unwrap_or(c);
-    let on = |keys: &&str| keys.chars().zip(LATIN.chars()).find(|(other, _)| *other == c);
-    let found = if c.is_ascii() { None } else { OTHERS.iter().find_map(on) };
-    found.map_or(c, |(_, latin)| latin)
+/// The lowercase Latin letter on the same key. A character on no known layout is only lowercased.
+pub fn latin_letter(letter: char) -> char {
+    let lowercase = letter.to_lowercase().next().unwrap_or(letter);
+
+    // The other layouts have ASCII punctuation on some of these keys, which must stay as it is.
+    if lowercase.is_ascii() {
+        return lowercase;
+    }
+
+    for layout in OTHER_LAYOUTS {
+        for (foreign, latin) in layout.chars().zip(LATIN.chars()) {
+            if foreign == lowercase {
+                return latin;
+            }
+        }
+    }
+    lowercase
 }
 
 #[cfg(test)]
@@ -518,7 +584,7 @@ mod tests {
             let cleared = [UiAction::Act(Action::SetDraft(String::new()))];
             assert_eq!(press("x", &[name]), cleared, "{name}");
         }
-        assert!(OTHERS.iter().all(|keys| keys.chars().count() == LATIN.len()));
+        assert!(OTHER_LAYOUTS.iter().all(|keys| keys.chars().count() == LATIN.len()));
     }
 
     #[test]
