@@ -1,4 +1,7 @@
 //! The session API for programs: async calls that return their answer, and a stream of events.
+//!
+//! A [`Chat`] is only a handle. It sends calls over a channel to a background task (`chat/task.rs`), which owns the
+//! connection, replies to each call and feeds [`Events`]. Most child modules add the methods of one feature to `Chat`.
 
 pub(crate) mod stored_account;
 mod shared_restrictions;
@@ -43,7 +46,6 @@ use std::time::Duration;
 
 use chatty_protocol::client::{
     Answer, ClientRequest, DRAFTS_MAX, Failure, Journal, LostWhy, Refusals, Ticket, WINDOW_MAX,
-    Waiting,
 };
 use chatty_protocol::features::Feature;
 use chatty_protocol::features::account::approval::AwaitApproval;
@@ -66,7 +68,13 @@ pub(crate) use connect::{Prepared, prepare};
 pub use messages::{DetailedHistory, History};
 use removals::Removals;
 pub use search::{SearchMatch, SearchMatches};
+use stored_account::Account;
 use task::{Call, Task};
+
+/// How many calls can wait for the session's task.
+const CALL_CHANNEL_CAPACITY: usize = 64;
+/// How many events can wait in the channel to the program. The task queues further ones itself.
+const EVENT_CHANNEL_CAPACITY: usize = 256;
 
 /// Who reads the messages that a session receives.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -89,6 +97,33 @@ enum SignIn {
     Invited(Secret),
 }
 
+impl SignIn {
+    const fn ignores_stored_account(&self) -> bool {
+        matches!(self, Self::Login(_) | Self::Approval(_) | Self::Reset { .. })
+    }
+
+    /// Makes a new driver authenticate in this way. `identity` is the account's file, if it has one.
+    fn apply(self, mut driver: Driver, identity: Option<&IdentityFile>) -> Result<Driver, Failure> {
+        let device = || accounts::device_name(identity);
+        match self {
+            Self::Stored => {}
+            Self::Login(credentials) => {
+                credentials.submit(&mut driver, device())?;
+            }
+            Self::Approval(secret) => {
+                let request = AwaitApproval::new(secret, device());
+                driver.log_in_with(&request)?;
+            }
+            Self::Reset { secret, password } => {
+                let reset = ResetPassword { secret, password, device: device() };
+                driver.log_in_with(&reset)?;
+            }
+            Self::Invited(secret) => driver = driver.invited(secret),
+        }
+        Ok(driver)
+    }
+}
+
 /// A session. Clones share it. It ends on [`Chat::leave_cluster`] or when all clones are dropped.
 ///
 /// Methods accept a room's name, or its ID as formatted by [`by_id`](chatty_protocol::session::by_id).
@@ -96,16 +131,20 @@ enum SignIn {
 #[derive(Clone, Debug)]
 pub struct Chat {
     calls: mpsc::Sender<Call>,
+    /// The last ticket that was issued. A ticket ties a request or message to its answer.
     tickets: Arc<AtomicU64>,
+    /// Limits the number of unanswered messages, each of which holds one permit.
     window: Arc<Semaphore>,
     state: watch::Receiver<State>,
     refusals: watch::Receiver<Refusals>,
     removals: watch::Receiver<Removals>,
     is_cut_off: watch::Receiver<bool>,
     may_reach_majority: watch::Receiver<bool>,
+    /// The timeout of a call, including failovers.
     patience: Duration,
+    /// The messages that an earlier process left in the outbox.
     left: Arc<Vec<Left>>,
-    keeps: bool,
+    has_outbox: bool,
     /// The file in which the account is stored.
     identity: Option<IdentityFile>,
 }
@@ -135,7 +174,7 @@ pub struct State {
     pub servers: Vec<ServerAddr>,
     /// Why servers were unreachable or accepted no writes, newest last.
     pub troubles: Vec<(String, LostWhy)>,
-    /// Whether the session has ended, and why.
+    /// `None` while the session runs. Once it has ended, this holds the failure that ended it, if there was one.
     pub ended: Option<Option<Failure>>,
 }
 
@@ -147,7 +186,7 @@ impl State {
 
     /// Records the latest error of a server, identified by name or address.
     fn record_error(&mut self, server: &str, reason: &LostWhy) {
-        self.troubles.retain(|(other, _)| other != server);
+        self.troubles.retain(|(recorded, _)| recorded != server);
         self.troubles.push((server.to_owned(), reason.clone()));
     }
 }
@@ -232,21 +271,21 @@ impl Chat {
     async fn start_with(
         cluster: &Cluster,
         options: Options,
-        reader: Audience,
-        entry: SignIn,
+        audience: Audience,
+        sign_in: SignIn,
     ) -> Result<(Self, Events), ConnectError> {
         let Prepared { trust, mut account, mut config, outbox, learned } =
             prepare(cluster, &options).await?;
-        if matches!(entry, SignIn::Login(_) | SignIn::Approval(_) | SignIn::Reset { .. }) {
+        if sign_in.ignores_stored_account() {
             // The previously stored account is not used, even if the password is rejected.
             config.token = Vec::new();
             config.nick = None;
         }
 
-        let waiting = config.journal.iter().flat_map(Journal::messages);
-        let left: Vec<Left> = waiting.map(|(nth, message)| left(*nth, message)).collect();
+        let left = config.journal.as_ref().map(restored_messages).unwrap_or_default();
         let drafts = config.journal.as_ref().map(drafts).unwrap_or_default();
-        let keeps = outbox.is_some();
+        let has_outbox = outbox.is_some();
+
         let mut driver = Driver::new(Sockets::Own, trust, config, seed()?)
             .with_listeners(account.listeners_path())
             .with_learned_servers(learned)
@@ -254,62 +293,54 @@ impl Chat {
         if let Some(restrictions) = account.take_new_restrictions() {
             driver.with(|client, now| drop(client.adopt_journal(now, &restrictions)));
         }
-        if reader == Audience::Program {
+        if audience == Audience::Program {
             driver = driver.unattended();
         }
         if let Some(outbox) = outbox {
             driver = driver.keeping(outbox);
         }
 
+        let driver =
+            sign_in.apply(driver, account.file().as_ref()).map_err(ConnectError::Refused)?;
+        Ok(Self::spawn_task(driver, account, left, drafts, has_outbox, options.patience))
+    }
+
+    /// Spawns the task that owns the driver, and returns the program's ends of its channels.
+    fn spawn_task(
+        driver: Driver,
+        account: Account,
+        left: Vec<Left>,
+        drafts: BTreeSet<Ticket>,
+        has_outbox: bool,
+        patience: Duration,
+    ) -> (Self, Events) {
+        let (call_sender, call_receiver) = mpsc::channel(CALL_CHANNEL_CAPACITY);
+        let (event_sender, event_receiver) = mpsc::channel(EVENT_CHANNEL_CAPACITY);
+        let (state_sender, state) = watch::channel(State::default());
+        let (refusal_sender, refusals) = watch::channel(Refusals::default());
+
+        // The restored drafts already hold their permits.
+        let window_size = if has_outbox { DRAFTS_MAX } else { WINDOW_MAX };
+        let window = Arc::new(Semaphore::new(window_size.saturating_sub(drafts.len())));
+
         let identity = account.file();
-        let device = || accounts::device_name(identity.as_ref());
-        match entry {
-            SignIn::Stored => {}
-            SignIn::Login(credentials) => {
-                credentials.submit(&mut driver, device()).map_err(ConnectError::Refused)?;
-            }
-            SignIn::Approval(secret) => {
-                let request = AwaitApproval::new(secret, device());
-                driver.log_in_with(&request).map_err(ConnectError::Refused)?;
-            }
-            SignIn::Reset { secret, password } => {
-                let reset = ResetPassword { secret, password, device: device() };
-                driver.log_in_with(&reset).map_err(ConnectError::Refused)?;
-            }
-            SignIn::Invited(secret) => driver = driver.invited(secret),
-        }
-
-        let (calls, called) = mpsc::channel(64);
-        let (events, receiver) = mpsc::channel(256);
-        let (state, watched) = watch::channel(State::default());
-        let (refused, refusals) = watch::channel(Refusals::default());
-        let window = if keeps { DRAFTS_MAX } else { WINDOW_MAX };
-        let window = Arc::new(Semaphore::new(window.saturating_sub(drafts.len())));
-        let task = Task::new(driver, account, state, refused, window.clone(), drafts);
-        let removals = task.removals();
-        let is_cut_off = task.watch_cut_off();
-        let may_reach_majority = task.watch_majority();
-        tokio::spawn(task.run(called, events));
-
-        let tickets = Arc::new(AtomicU64::new(0));
-        let timeout = options.patience;
-        let left = Arc::new(left);
-        let state = watched;
+        let task = Task::new(driver, account, state_sender, refusal_sender, window.clone(), drafts);
         let chat = Self {
-            calls,
-            tickets,
+            calls: call_sender,
+            tickets: Arc::new(AtomicU64::new(0)),
             window,
             state,
             refusals,
-            removals,
-            is_cut_off,
-            may_reach_majority,
-            patience: timeout,
-            left,
-            keeps,
+            removals: task.removals(),
+            is_cut_off: task.watch_cut_off(),
+            may_reach_majority: task.watch_majority(),
+            patience,
+            left: Arc::new(left),
+            has_outbox,
             identity,
         };
-        Ok((chat, Events(receiver)))
+        tokio::spawn(task.run(call_receiver, event_sender));
+        (chat, Events(event_receiver))
     }
 
     /// The messages that an earlier process left in the outbox, in the order they were sent.
@@ -319,7 +350,7 @@ impl Chat {
 
     /// Whether there is an outbox, so that pending messages outlive this process.
     pub const fn keeps(&self) -> bool {
-        self.keeps
+        self.has_outbox
     }
 
     /// Waits until a server has answered.
@@ -328,14 +359,16 @@ impl Chat {
     /// [`ConnectError::Refused`], or [`ConnectError::NoServer`] on timeout.
     pub async fn attached(&self) -> Result<(), ConnectError> {
         let mut state = self.state.clone();
-        let reached = state.wait_for(|state| state.server.is_some() || state.ended.is_some());
-        let reached = tokio::time::timeout(self.patience, reached).await;
-        let reached = reached.ok().and_then(Result::ok).map(|state| state.ended.clone());
-        match reached {
-            Some(None) => Ok(()),
-            Some(Some(Some(failure))) => Err(ConnectError::Refused(failure)),
-            Some(Some(None)) => Err(ConnectError::Refused(Failure::Ended)),
-            None => Err(ConnectError::NoServer(self.troubles())),
+        let attached_or_ended =
+            state.wait_for(|state| state.server.is_some() || state.ended.is_some());
+        let ended = match tokio::time::timeout(self.patience, attached_or_ended).await {
+            Ok(Ok(state)) => state.ended.clone(),
+            _ => return Err(ConnectError::NoServer(self.troubles())),
+        };
+
+        match ended {
+            None => Ok(()),
+            Some(failure) => Err(ConnectError::Refused(failure.unwrap_or(Failure::Ended))),
         }
     }
 
@@ -367,7 +400,8 @@ impl Chat {
         let _ = self.may_reach_majority.clone().wait_for(|may_reach| !may_reach).await;
     }
 
-    /// A human-readable description of why no server was reached.
+    /// A human-readable description of why no server was reached. It is empty, or starts with a colon so that it can
+    /// be appended to an error message.
     pub fn troubles(&self) -> String {
         let reasons = self.state.borrow().reasons();
         if reasons.is_empty() { String::new() } else { format!(": {}", reasons.join("; ")) }
@@ -386,23 +420,25 @@ impl Chat {
     /// As [`Self::attached`].
     pub async fn clock_ms(&self) -> Result<u64, ConnectError> {
         self.attached().await?;
-        let over = || ConnectError::Refused(Failure::Ended);
+        let ended = || ConnectError::Refused(Failure::Ended);
         let (reply, clock) = oneshot::channel();
-        self.calls.send(Call::Clock(reply)).await.map_err(|_| over())?;
-        clock.await.map_err(|_| over())
+        self.calls.send(Call::Clock(reply)).await.map_err(|_| ended())?;
+        clock.await.map_err(|_| ended())
     }
 
     /// Waits until this session's changes, such as bans and deletions, are replicated. If that takes
     /// more than about two seconds, it returns [`Level::Stored`]: a change can still be lost with its
-    /// server. Servers before 0.3.0 don't report that.
+    /// server. Servers before 0.3.0 don't report when a change is replicated.
     ///
     /// # Errors
     /// [`Failure::Ended`] if the session has ended.
     pub async fn change_level(&self) -> Result<Level, Failure> {
         let (reply, level) = oneshot::channel();
         self.calls.send(Call::ChangeLevel(reply)).await.map_err(|_| Failure::Ended)?;
-        let level = tokio::time::timeout(self.patience, level).await;
-        level.unwrap_or(Ok(Level::Stored)).map_err(|_| Failure::Ended)
+        match tokio::time::timeout(self.patience, level).await {
+            Ok(level) => level.map_err(|_| Failure::Ended),
+            Err(_timed_out) => Ok(Level::Stored),
+        }
     }
 
     /// Why a message was refused, in more detail than its [`Code`]. Available once
@@ -412,6 +448,7 @@ impl Chat {
         self.refusals.borrow().why(ticket, failure)
     }
 
+    /// Issues a new ticket. They start at 1, because 0 stands for the session as a whole.
     fn ticket(&self) -> Ticket {
         Ticket(self.tickets.fetch_add(1, Ordering::Relaxed) + 1)
     }
@@ -447,14 +484,18 @@ impl Chat {
     }
 }
 
-fn left(nth: u64, message: &Waiting) -> Left {
-    let to = message.to.clone();
-    let text = message.text.clone();
-    Left { ticket: Ticket::restored(nth), to, text }
+/// The messages that an earlier process left in the outbox's journal.
+fn restored_messages(journal: &Journal) -> Vec<Left> {
+    let messages = journal.messages().iter().map(|(nth, message)| Left {
+        ticket: Ticket::restored(*nth),
+        to: message.to.clone(),
+        text: message.text.clone(),
+    });
+    messages.collect()
 }
 
-/// The restored messages that have no ID yet. They count against the limit on new messages, which
-/// the client enforces. There can be many more restored messages that do have an ID.
+/// The tickets of the drafts: the restored messages that have no ID yet. They count against the client's limit on new
+/// messages. Restored messages that do have an ID don't count, and there can be many more of them.
 fn drafts(journal: &Journal) -> BTreeSet<Ticket> {
     let drafts = journal.messages().iter().filter(|(_, message)| message.mid.is_none());
     drafts.map(|(nth, _)| Ticket::restored(*nth)).collect()

@@ -2,7 +2,10 @@
 //! manages the connection, deadlines and canary packets. The only decision it makes is the choice
 //! of transport.
 //!
-//! While attached over QUIC and otherwise idle, it sends a one-byte canary every 110 ms. If the
+//! The state machine does no I/O. The driver performs its outputs, such as dials and requests, then waits for a frame,
+//! a finished write or a timer, and passes that back as an input.
+//!
+//! While attached over QUIC and otherwise idle, it sends a one-byte packet, the canary, every 110 ms. If the
 //! server's process has died, its kernel answers that the port is closed, and the client probes
 //! immediately.
 
@@ -21,7 +24,7 @@ use std::collections::VecDeque;
 use std::future::Future;
 use std::path::PathBuf;
 use std::pin::Pin;
-use std::task::Poll;
+use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use bytes::BufMut as _;
@@ -77,15 +80,19 @@ pub struct Driver<M = Client> {
     custom_transport: Option<Door>,
     /// The endpoint of the last connection, kept until its close frame has been sent.
     closed_endpoint: Option<Endpoint>,
+    /// The zero point of the state machine's [`Time`].
     started: Instant,
     /// The timer of [`Self::wait`], which is cheaper to postpone than to create for each message.
     timer: Option<Pin<Box<Sleep>>>,
-    /// Dials in progress. While there is a connection, only later ones are polled, which look for a better server.
-    dials: Vec<(Conn, String, Dial)>,
+    /// The dials in progress.
+    dials: Vec<PendingDial>,
+    /// The session's connection.
     link: Option<Box<ServerConnection>>,
-    /// The last dial that began without a connection.
+    /// The number of the last dial that began without a connection. While there is a connection, only later dials are
+    /// polled, which look for a better server.
     last_unconnected_dial: u64,
     side_connections: SideConnections,
+    /// See [`Self::allow_background`].
     allows_background: bool,
     /// How long to wait for QUIC before also trying TCP.
     head_start: Duration,
@@ -94,8 +101,10 @@ pub struct Driver<M = Client> {
     learned: LearnedServers,
     /// The address of the last connection, as it was dialled.
     reached: String,
+    /// A reused buffer for encoding requests.
     scratch: Vec<u8>,
     outbox_writer: Option<OutboxWriter>,
+    /// Holds back the rejection of a token, in case another process saves a newer one.
     renewal: Option<Renewal>,
     /// Updates for a program that collects them with an answer.
     updates: VecDeque<RawUpdate>,
@@ -103,17 +112,31 @@ pub struct Driver<M = Client> {
 
 type Dial = Pin<Box<dyn Future<Output = Result<Box<ServerConnection>, DialFailure>> + Send>>;
 
+/// A dial in progress.
+struct PendingDial {
+    conn: Conn,
+    addr: String,
+    future: Dial,
+}
+
 /// What ended a wait.
 enum Wakeup {
+    /// A dial has succeeded or failed.
     Dialed(Conn, Result<Box<ServerConnection>, DialFailure>),
+    /// A frame on the session's connection. Anything but `Ok(Some(_))` means that the connection has ended.
     Frame(Result<Option<RawFrame>, FrameError>),
-    /// A frame on a connection beside the session's, or why that has ended.
+    /// A frame on a connection beside the session's, or why that connection has ended.
     SideFrame(Conn, Result<RawFrame, String>),
+    /// The queued requests were written to the session's connection, or the write failed.
     Flushed(Result<(), String>),
-    Hint,
+    /// The kernel reports that the server's port is closed.
+    PortClosed,
+    /// It is time to send a canary.
     Canary,
+    /// The state machine's deadline has passed.
     Timer,
-    Kept(Result<u64, String>),
+    /// The outbox has all batches up to this one on disk, or its write failed.
+    OutboxWritten(Result<u64, String>),
     /// A QUIC connection is ready to replace the TCP one.
     QuicReady,
 }
@@ -151,8 +174,8 @@ impl Driver {
     pub(crate) fn take_matching<T: Response>(&mut self, matches: impl Fn(&T) -> bool) -> Vec<T> {
         let mut taken = Vec::new();
         self.updates.retain(|update| match T::from_update(update).filter(&matches) {
-            Some(output) => {
-                taken.push(output);
+            Some(decoded) => {
+                taken.push(decoded);
                 false
             }
             None => true,
@@ -257,11 +280,8 @@ impl<M: Machine> Driver<M> {
 
     /// Whether the connection survives rare pings. Over TCP, the server expects frequent ones.
     pub fn can_rest(&self) -> bool {
-        self.allows_background
-            && self
-                .link
-                .as_ref()
-                .is_some_and(|link| matches!(link.transport, LinkTransport::Quic(_)))
+        let Some(link) = &self.link else { return false };
+        self.allows_background && matches!(link.transport, LinkTransport::Quic(_))
     }
 
     /// The state machine.
@@ -270,9 +290,9 @@ impl<M: Machine> Driver<M> {
     }
 
     /// Runs a closure on the state machine. Its results come from [`Self::next`].
-    pub fn with(&mut self, does: impl FnOnce(&mut M, Time)) {
+    pub fn with(&mut self, action: impl FnOnce(&mut M, Time)) {
         let now = self.now();
-        does(&mut self.machine, now);
+        action(&mut self.machine, now);
     }
 
     fn now(&self) -> Time {
@@ -292,23 +312,27 @@ impl<M: Machine> Driver<M> {
 
     /// Waits for one input or timer, and passes it to the state machine. Cancel-safe.
     async fn advance(&mut self) {
+        // If the rejection of a token is being held back, nothing else is read until that is resolved.
         if let Some(renewal) = &mut self.renewal
             && let Some((conn, items)) = renewal.resolve().await
         {
             let now = self.now();
-            items.into_iter().for_each(|item| self.machine.handle(now, Input::Item(conn, item)));
+            for item in items {
+                self.machine.handle(now, Input::Item(conn, item));
+            }
             return;
         }
-        let happened = self.wait().await;
 
-        // These wakeups come before the check for incoming frames, so timeouts wait for the next
-        // call.
-        let looked =
-            !matches!(happened, Wakeup::Flushed(_) | Wakeup::Kept(_) | Wakeup::SideFrame(..));
-        self.handle_wakeup(happened);
+        let wakeup = self.wait().await;
+        // `wait` reports these wakeups before it checks for incoming frames. The server's answer may already be there,
+        // so timeouts wait for the next call.
+        let may_have_unread_frames =
+            matches!(wakeup, Wakeup::Flushed(_) | Wakeup::OutboxWritten(_) | Wakeup::SideFrame(..));
+        self.handle_wakeup(wakeup);
         self.offer_quic_upgrade();
+
         let now = self.now();
-        if looked && self.machine.next_deadline().is_some_and(|at| at <= now) {
+        if !may_have_unread_frames && self.machine.next_deadline().is_some_and(|at| at <= now) {
             self.check_liveness();
             self.machine.handle_timeout(now);
         }
@@ -337,7 +361,7 @@ impl<M: Machine> Driver<M> {
     pub fn next_ready(&mut self) -> Option<M::Told> {
         loop {
             match self.machine.poll()? {
-                Step::Tell(ready) => return Some(ready),
+                Step::Tell(event) => return Some(event),
                 Step::Do(output) => self.perform(output),
             }
         }
@@ -346,18 +370,20 @@ impl<M: Machine> Driver<M> {
     /// Waits at most `limit` for the close frame to be sent to the last server.
     pub async fn settle(mut self, limit: Duration) {
         // Record completed messages, so that they are not resent next time.
-        if let Some(keeper) = self.outbox_writer.take() {
-            keeper.finish().await;
+        if let Some(writer) = self.outbox_writer.take() {
+            writer.finish().await;
         }
 
-        let left = self.link.and_then(|link| link.close("")).or(self.closed_endpoint);
-        if let (Some(endpoint), Sockets::Own) = (left, &self.sockets) {
+        let last_endpoint = self.link.and_then(|link| link.close("")).or(self.closed_endpoint);
+        // A shared endpoint stays open for the other clients.
+        if let (Some(endpoint), Sockets::Own) = (last_endpoint, &self.sockets) {
             endpoint.close("");
             // A server that misses the close frame times out instead.
             let _ = endpoint.wait_idle(limit).await;
         }
     }
 
+    /// Executes an output of the state machine.
     fn perform(&mut self, output: Output) {
         match output {
             // Handled by the caller.
@@ -368,32 +394,15 @@ impl<M: Machine> Driver<M> {
                 }
                 self.updates.push_back(update);
             }
-            Output::Dial(conn, addr) => {
-                let mut upgrade = None;
-                if self.link.is_none() {
-                    self.last_unconnected_dial = conn.0;
-                    upgrade = self.quic_upgrade.take(&addr);
-                }
-
-                let dial: Dial = match (&self.custom_transport, upgrade) {
-                    (Some(transport), _) => {
-                        Box::pin(dial::dial_custom(conn, transport(addr.clone())))
-                    }
-                    (None, Some(quic)) => Box::pin(dial::open(conn, quic)),
-                    (None, None) => {
-                        Box::pin(dial::dial(self.dial_target(addr.clone()), conn, self.head_start))
-                    }
-                };
-                self.dials.push((conn, addr, dial));
-            }
-            Output::Request(conn, request) => self.push(conn, &request),
-            Output::Keep(batch, notes) => {
-                if let Some(keeper) = &mut self.outbox_writer {
-                    keeper.enqueue(batch, notes);
+            Output::Dial(conn, addr) => self.start_dial(conn, addr),
+            Output::Request(conn, request) => self.queue_request(conn, &request),
+            Output::Keep(batch, records) => {
+                if let Some(writer) = &mut self.outbox_writer {
+                    writer.enqueue(batch, records);
                 }
             }
             Output::Hangup(conn) => {
-                self.dials.retain(|(dialing, ..)| *dialing != conn);
+                self.dials.retain(|dial| dial.conn != conn);
                 if let Some(link) = self.link.take_if(|link| link.conn == conn) {
                     self.closed_endpoint = link.close("left");
                 }
@@ -402,7 +411,25 @@ impl<M: Machine> Driver<M> {
         }
     }
 
-    /// The servers that `client` knows, for transferring files.
+    /// Starts connecting to `addr`. If a QUIC upgrade to that server is ready, its connection is used.
+    fn start_dial(&mut self, conn: Conn, addr: String) {
+        let mut upgrade = None;
+        if self.link.is_none() {
+            self.last_unconnected_dial = conn.0;
+            upgrade = self.quic_upgrade.take(&addr);
+        }
+
+        let future: Dial = match (&self.custom_transport, upgrade) {
+            (Some(transport), _) => Box::pin(dial::dial_custom(conn, transport(addr.clone()))),
+            (None, Some(quic)) => Box::pin(dial::open(conn, quic)),
+            (None, None) => {
+                Box::pin(dial::dial(self.dial_target(addr.clone()), conn, self.head_start))
+            }
+        };
+        self.dials.push(PendingDial { conn, addr, future });
+    }
+
+    /// The servers that `client` knows, for transferring files. The session's server comes first.
     pub(crate) fn file_servers(&self, client: &Client) -> FileServers {
         let mut servers = client.servers();
         let current = servers.iter().position(|server| Some(&server.name) == client.server());
@@ -417,7 +444,8 @@ impl<M: Machine> Driver<M> {
         DialTarget { sockets: self.sockets.clone(), trust: self.trust.clone(), addr, listeners }
     }
 
-    fn push(&mut self, conn: Conn, request: &Request) {
+    /// Queues a request on a connection, for [`Self::wait`] to write. It is dropped if the connection has closed.
+    fn queue_request(&mut self, conn: Conn, request: &Request) {
         if matches!(request, Request::Attach(_)) {
             self.move_session_to(conn);
         }
@@ -427,6 +455,7 @@ impl<M: Machine> Driver<M> {
         if let (Some(renewal), Request::Attach(attach)) = (&mut self.renewal, request) {
             renewal.note_token(&attach.token);
         }
+
         self.scratch.clear();
         request.encode_body(&mut self.scratch);
         let scratch = &self.scratch;
@@ -442,17 +471,18 @@ impl<M: Machine> Driver<M> {
     fn move_session_to(&mut self, conn: Conn) {
         let Some((link, addr)) = self.side_connections.take(conn) else { return };
 
-        // Only the state machine hangs up, and it may still want the other connection.
-        if let Some(other) = self.link.take() {
-            self.side_connections.add(other, std::mem::take(&mut self.reached));
+        // Only the state machine hangs up, and it may still want the previous connection.
+        if let Some(previous) = self.link.take() {
+            self.side_connections.add(previous, std::mem::take(&mut self.reached));
         }
 
-        // Any upgrade that is under way leads to the previous server.
+        // Any upgrade that is under way leads to the previous server, so discard it.
         self.quic_upgrade.take(&addr);
         self.reached = addr;
         self.on_connected(link);
     }
 
+    /// Closes a connection that has failed, and tells the state machine why.
     fn disconnect(&mut self, conn: Conn, reason: String) {
         if let Some(link) = self.link.take_if(|link| link.conn == conn) {
             link.close(&reason);
@@ -461,24 +491,18 @@ impl<M: Machine> Driver<M> {
         self.machine.handle(self.now(), Input::Disconnected(conn, reason));
     }
 
+    /// Waits for whatever happens next, and writes the queued requests meanwhile.
     async fn wait(&mut self) -> Wakeup {
         let deadline = self.machine.next_deadline();
         let deadline = deadline.map(|at| self.started + Duration::from_micros(at.as_micros()));
-        let dials = &mut self.dials;
-        let polled_from = self.link.as_ref().map_or(0, |_| self.last_unconnected_dial + 1);
-        let dialing = std::future::poll_fn(|context| {
-            let done = dials.iter_mut().filter(|(conn, ..)| conn.0 >= polled_from).find_map(
-                |(conn, _, dial)| match dial.as_mut().poll(context) {
-                    Poll::Ready(dialed) => Some(Wakeup::Dialed(*conn, dialed)),
-                    Poll::Pending => None,
-                },
-            );
-            done.map_or(Poll::Pending, Poll::Ready)
-        });
 
-        let written = async {
+        let dials = &mut self.dials;
+        let first_polled = if self.link.is_some() { self.last_unconnected_dial + 1 } else { 0 };
+        let dialing = std::future::poll_fn(|context| poll_dials(dials, first_polled, context));
+
+        let outbox_written = async {
             match &mut self.outbox_writer {
-                Some(keeper) => keeper.written().await,
+                Some(writer) => writer.written().await,
                 None => std::future::pending().await,
             }
         };
@@ -488,14 +512,13 @@ impl<M: Machine> Driver<M> {
             return tokio::select! {
                 (conn, frame) = side_frame => Wakeup::SideFrame(conn, frame),
                 dialed = dialing => dialed,
-                result = written => Wakeup::Kept(result),
+                result = outbox_written => Wakeup::OutboxWritten(result),
                 () = until(&mut self.timer, deadline) => Wakeup::Timer,
             };
         };
 
-        let found = self.quic_upgrade.wait_ready();
+        let quic_ready = self.quic_upgrade.wait_ready();
         let ServerConnection { reader, writer, transport, .. } = &mut **link;
-        let canary_at = transport.canary_at().filter(|_| !self.machine.is_resting());
         let flush = async {
             if writer.waiting() == 0 {
                 std::future::pending::<()>().await;
@@ -503,52 +526,39 @@ impl<M: Machine> Driver<M> {
             writer.flush().await.map_err(|error| error.to_string())
         };
 
-        let wake = [deadline, canary_at].into_iter().flatten().min();
-        let canary = canary_at.is_some() && wake == canary_at;
+        // One timer serves both the state machine's deadline and the canary.
+        let canary_at = if self.machine.is_resting() { None } else { transport.canary_at() };
+        let wake_at = [deadline, canary_at].into_iter().flatten().min();
+        let is_canary_next = canary_at.is_some() && wake_at == canary_at;
+
+        // `advance` relies on which branches come before the one for incoming frames.
         tokio::select! { biased;
             flushed = flush => Wakeup::Flushed(flushed),
-            result = written => Wakeup::Kept(result),
+            result = outbox_written => Wakeup::OutboxWritten(result),
             (conn, frame) = side_frame => Wakeup::SideFrame(conn, frame),
             frame = reader.next() => Wakeup::Frame(frame),
-            () = transport.hint() => Wakeup::Hint,
+            () = transport.hint() => Wakeup::PortClosed,
             dialed = dialing => dialed,
-            () = found => Wakeup::QuicReady,
-            () = until(&mut self.timer, wake) => if canary { Wakeup::Canary } else { Wakeup::Timer },
+            () = quic_ready => Wakeup::QuicReady,
+            () = until(&mut self.timer, wake_at) => {
+                if is_canary_next { Wakeup::Canary } else { Wakeup::Timer }
+            }
         }
     }
 
     fn handle_wakeup(&mut self, wakeup: Wakeup) {
         match wakeup {
-            Wakeup::Dialed(conn, dialed) => {
-                let done = self.dials.extract_if(.., |(dialing, ..)| *dialing == conn).next();
-                let input = match dialed {
-                    Ok(link) => {
-                        let addr = done.map(|(_, addr, _)| addr).unwrap_or_default();
-                        if self.link.is_some() {
-                            self.side_connections.add(link, addr);
-                        } else {
-                            self.reached = addr;
-                            self.on_connected(link);
-                        }
-                        Input::Connected(conn)
-                    }
-                    Err(DialFailure::WrongCluster(reason)) => Input::Stranger(conn, reason),
-                    Err(DialFailure::Refused(reason) | DialFailure::NoAnswer(reason)) => {
-                        Input::Disconnected(conn, reason)
-                    }
-                };
-                self.machine.handle(self.now(), input);
-            }
+            Wakeup::Dialed(conn, result) => self.on_dialed(conn, result),
             Wakeup::Frame(Ok(Some(frame))) => {
                 if let Some(link) = &mut self.link {
                     link.transport.postpone_canary();
                 }
                 self.on_frames(frame);
             }
-            Wakeup::Frame(none) => {
+            Wakeup::Frame(end_or_error) => {
                 let Some(link) = &self.link else { return };
                 let conn = link.conn;
-                let reason = link.describe_close(none);
+                let reason = link.describe_close(end_or_error);
                 self.disconnect(conn, reason);
             }
             Wakeup::SideFrame(conn, Ok(frame)) => self.on_side_frame(conn, &frame),
@@ -561,7 +571,7 @@ impl<M: Machine> Driver<M> {
                     self.disconnect(conn, reason);
                 }
             }
-            Wakeup::Hint => {
+            Wakeup::PortClosed => {
                 let Some(link) = &self.link else { return };
                 let conn = link.conn;
                 self.machine.handle(self.now(), Input::Hint(conn));
@@ -572,23 +582,51 @@ impl<M: Machine> Driver<M> {
                 }
                 self.check_liveness();
             }
+            Wakeup::OutboxWritten(result) => self.on_outbox_written(result),
+            // `advance` fires the timers and offers the upgrade afterwards.
             Wakeup::Timer | Wakeup::QuicReady => {}
-            Wakeup::Kept(result) => {
-                let input = match result {
-                    Ok(upto) => Input::Kept(upto),
-                    Err(reason) => {
-                        self.outbox_writer = None;
-                        Input::Unkept(reason)
-                    }
-                };
-                self.machine.handle(self.now(), input);
-                if let Some(keeper) = &mut self.outbox_writer {
-                    keeper.start_write();
-                }
-            }
         }
     }
 
+    /// Reports the result of a dial. A new connection becomes the session's, unless the session already has one.
+    fn on_dialed(&mut self, conn: Conn, result: Result<Box<ServerConnection>, DialFailure>) {
+        let finished = self.dials.extract_if(.., |dial| dial.conn == conn).next();
+        let input = match result {
+            Ok(link) => {
+                let addr = finished.map(|dial| dial.addr).unwrap_or_default();
+                if self.link.is_some() {
+                    self.side_connections.add(link, addr);
+                } else {
+                    self.reached = addr;
+                    self.on_connected(link);
+                }
+                Input::Connected(conn)
+            }
+            Err(DialFailure::WrongCluster(reason)) => Input::Stranger(conn, reason),
+            Err(DialFailure::Refused(reason) | DialFailure::NoAnswer(reason)) => {
+                Input::Disconnected(conn, reason)
+            }
+        };
+        self.machine.handle(self.now(), input);
+    }
+
+    /// Reports the result of a write to the outbox, and starts the next. After a failure, the outbox is no longer used.
+    fn on_outbox_written(&mut self, result: Result<u64, String>) {
+        let input = match result {
+            Ok(last_batch) => Input::Kept(last_batch),
+            Err(reason) => {
+                self.outbox_writer = None;
+                Input::Unkept(reason)
+            }
+        };
+        self.machine.handle(self.now(), input);
+
+        if let Some(writer) = &mut self.outbox_writer {
+            writer.start_write();
+        }
+    }
+
+    /// Makes a connection the session's. If it is over TCP, attempts to return to QUIC begin.
     fn on_connected(&mut self, link: Box<ServerConnection>) {
         self.head_start = match &link.transport {
             LinkTransport::Tcp(Tcp { addr: Some(addr), .. }) => {
@@ -607,7 +645,8 @@ impl<M: Machine> Driver<M> {
             Ok(item) => Input::Item(conn, item),
             Err(DecodeError::Unknown(_)) => Input::Heard(conn),
             Err(error @ DecodeError::Malformed(_)) => {
-                return self.disconnect(conn, error.to_string());
+                self.disconnect(conn, error.to_string());
+                return;
             }
         };
         self.machine.handle(self.now(), input);
@@ -617,14 +656,17 @@ impl<M: Machine> Driver<M> {
     fn on_frames(&mut self, first: RawFrame) {
         let now = self.now();
         let mut next = Some(first);
-        for left in (0..ITEMS_AT_ONCE).rev() {
-            let (Some(frame), Some(link)) = (next.take(), &mut self.link) else { return };
+        for count in 1..=ITEMS_AT_ONCE {
+            let Some(frame) = next.take() else { return };
+            let Some(link) = &mut self.link else { return };
             let conn = link.conn;
+
             match Item::decode(frame.kind, &frame.body) {
-                // Only the next dial needs this.
+                // An announcement of TCP listeners matters only to the next dial.
                 Ok(item) if self.listeners.handle_item(&item) => {
                     self.machine.handle(now, Input::Heard(conn));
                 }
+                // The token was rejected. `advance` resolves that before any further frame is handled.
                 Ok(item)
                     if self.renewal.as_mut().is_some_and(|renewal| renewal.holds(conn, &item)) =>
                 {
@@ -639,21 +681,42 @@ impl<M: Machine> Driver<M> {
                 // An item from a newer version is still a sign of life.
                 Err(DecodeError::Unknown(_)) => self.machine.handle(now, Input::Heard(conn)),
                 Err(error @ DecodeError::Malformed(_)) => {
-                    return self.disconnect(conn, error.to_string());
+                    self.disconnect(conn, error.to_string());
+                    return;
                 }
             }
 
             // The last iteration must not take a frame that it won't handle.
-            if left > 0 {
+            if count < ITEMS_AT_ONCE {
                 match link.reader.next_ready() {
                     Ok(frame) => next = frame,
-                    Err(error) => return self.disconnect(conn, error.to_string()),
+                    Err(error) => {
+                        self.disconnect(conn, error.to_string());
+                        return;
+                    }
                 }
             }
         }
     }
 }
 
+/// Polls the dials whose connection numbers are at least `first_polled`, until one is found that has finished.
+fn poll_dials(
+    dials: &mut [PendingDial],
+    first_polled: u64,
+    context: &mut Context<'_>,
+) -> Poll<Wakeup> {
+    for dial in dials {
+        if dial.conn.0 >= first_polled
+            && let Poll::Ready(result) = dial.future.as_mut().poll(context)
+        {
+            return Poll::Ready(Wakeup::Dialed(dial.conn, result));
+        }
+    }
+    Poll::Pending
+}
+
+/// Sleeps until `deadline`, or forever if there is none. It reuses `timer`.
 async fn until(timer: &mut Option<Pin<Box<Sleep>>>, deadline: Option<Instant>) {
     let Some(at) = deadline else { return std::future::pending().await };
     let timer = timer.get_or_insert_with(|| Box::pin(sleep_until(at.into())));

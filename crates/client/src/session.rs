@@ -69,11 +69,12 @@ impl Machine for View {
 
     fn poll(&mut self) -> Option<Step<view::Output>> {
         Some(match self.poll_output()? {
+            // The client's events and updates are for the session. Its other outputs are for the driver.
             view::Output::Net(output @ (Output::Emit(_) | Output::Tell(_))) => {
                 Step::Tell(view::Output::Net(output))
             }
             view::Output::Net(output) => Step::Do(output),
-            ready => Step::Tell(ready),
+            output => Step::Tell(output),
         })
     }
 }
@@ -82,6 +83,7 @@ impl Machine for View {
 pub struct ViewSession {
     driver: Driver<View>,
     account: Account,
+    /// `None` if the account has no file, or once a write has failed.
     drafts: Option<Drafts>,
     /// Whether pending messages are persisted in an outbox file.
     has_outbox: bool,
@@ -89,18 +91,29 @@ pub struct ViewSession {
     is_hidden: bool,
     /// The value of [`View::renewals`] when all copies of the account's file were last updated.
     renewals: u64,
+    /// The profiles and quoted messages that were already requested.
     details: Details,
 }
 
 /// The drafts file. It is written in the background, so that typing never waits for the disk.
 struct Drafts {
     file: PathBuf,
+    /// The write in progress.
     writing: Option<JoinHandle<io::Result<()>>>,
-    /// The contents to write next.
+    /// The contents to write next. Newer ones replace them.
     next: Option<Vec<u8>>,
 }
 
 impl Drafts {
+    const fn new(file: PathBuf) -> Self {
+        Self { file, writing: None, next: None }
+    }
+
+    /// What the last session saved. An unreadable file is treated as empty, because losing drafts is not fatal.
+    fn read(&self) -> Vec<u8> {
+        std::fs::read(&self.file).unwrap_or_default()
+    }
+
     /// Starts the next write, unless one is in progress.
     fn start_write(&mut self) {
         if self.writing.is_none()
@@ -112,7 +125,7 @@ impl Drafts {
         }
     }
 
-    /// Waits for the write in progress. Cancel-safe.
+    /// Waits for the write in progress, and starts the next. Without one, it waits forever. Cancel-safe.
     async fn written(&mut self) -> io::Result<()> {
         let Some(writing) = &mut self.writing else { return std::future::pending().await };
         let written = writing.await;
@@ -175,13 +188,15 @@ impl ViewSession {
     ) -> Result<Self, ConnectError> {
         let Prepared { trust, mut account, config, outbox, learned } =
             prepare(cluster, &options).await?;
-        let file = account.drafts_path();
 
-        // An unreadable file is treated as missing. Losing drafts is not fatal.
-        let saved = file.as_ref().and_then(|file| std::fs::read(file).ok()).unwrap_or_default();
-        let drafts = file.map(|file| Drafts { file, writing: None, next: None });
-        let landing = DEFAULT_ROOM.to_owned();
-        let view = View::new(view::Config { client: config, seed: seed()?, landing, kept: saved });
+        let drafts = account.drafts_path().map(Drafts::new);
+        let saved_drafts = drafts.as_ref().map(Drafts::read).unwrap_or_default();
+        let view = View::new(view::Config {
+            client: config,
+            seed: seed()?,
+            landing: DEFAULT_ROOM.to_owned(),
+            kept: saved_drafts,
+        });
         let mut view = configure(view).on_device(device_name(account.file().as_ref()));
         if let Some(restrictions) = account.take_new_restrictions() {
             view.adopt_restrictions(Time::default(), &restrictions);
@@ -214,6 +229,7 @@ impl ViewSession {
 
     /// Handles something that the user did.
     pub fn act(&mut self, action: Action) {
+        // Restrictions that the account's other programs have left must be adopted before anything else is sent.
         if let Some(restrictions) = self.account.take_new_restrictions() {
             self.driver.with(|view, now| view.adopt_restrictions(now, &restrictions));
         }
@@ -248,6 +264,7 @@ impl ViewSession {
     /// # Errors
     /// Why the user can't send a message now.
     pub fn take_destination(&mut self) -> Result<Destination, String> {
+        // `Driver::with` returns nothing, so the closure overwrites this placeholder.
         let mut destination = Err(String::new());
         self.driver.with(|view, _| destination = view.take_destination());
         destination
@@ -271,9 +288,9 @@ impl ViewSession {
             return;
         }
 
-        // A name with a suffix cannot be registered.
-        let name =
-            Some(view.client().called()).filter(|name| !name.contains('~')).unwrap_or("NAME");
+        // A name with a `~` suffix cannot be registered.
+        let nick = view.client().called();
+        let name = if nick.contains('~') { "NAME" } else { nick };
         let text =
             format!("To keep your account if you lose this computer: /register {name} PASSWORD");
         self.has_offered_password = true;
@@ -287,12 +304,13 @@ impl ViewSession {
         self.update_background();
     }
 
-    /// Saves traffic while the front end is hidden, at the price of noticing a failed server only after half a minute. Call it before
-    /// the first [`Self::next`].
+    /// Saves traffic while the front end is hidden, at the price of noticing a failed server only after half a
+    /// minute. Call it before the first [`Self::next`].
     pub fn rest_while_hidden(&mut self) {
         self.driver.allow_background();
     }
 
+    /// Puts the view in the background while the front end is hidden, if the current connection allows it.
     fn update_background(&mut self) {
         let is_background = self.is_hidden && self.driver.can_rest();
         self.driver.with(|view, now| view.set_background(now, is_background));
@@ -343,29 +361,35 @@ impl ViewSession {
         self.driver.machine().complete(before)
     }
 
-    /// The numbers of messages that are not acknowledged, and not replicated.
+    /// The number of unacknowledged messages, and the number that are not yet known to be replicated.
     pub fn outstanding(&self) -> (usize, usize) {
         self.driver.machine().client().outstanding()
     }
 
     /// Whether every message is acknowledged, including those that waited for a user lookup.
     pub fn is_all_sent(&self) -> bool {
-        self.outstanding().0 == 0 && !self.driver.machine().has_more_to_say()
+        let (unacknowledged, _) = self.outstanding();
+        unacknowledged == 0 && !self.driver.machine().has_more_to_say()
     }
 
     /// The number of unacknowledged messages, also after the session has ended, and how many of them the next session
     /// will send.
     pub fn unacknowledged(&self) -> (usize, usize) {
         let view = self.driver.machine();
-        let count = self.outstanding().0 + view.cut_short();
-        (count + view.unsaid(), if self.has_outbox { count } else { 0 })
+        let (pending, _) = self.outstanding();
+        let submitted = pending + view.cut_short();
+
+        // A text whose recipient was still being looked up never reached the outbox.
+        let total = submitted + view.unsaid();
+        let saved = if self.has_outbox { submitted } else { 0 };
+        (total, saved)
     }
 
     /// Waits for the next update. Cancel-safe.
     pub async fn next(&mut self) -> Update {
         self.update_background();
         loop {
-            let written = async {
+            let drafts_written = async {
                 match &mut self.drafts {
                     Some(drafts) => drafts.written().await,
                     None => std::future::pending().await,
@@ -373,12 +397,12 @@ impl ViewSession {
             };
             tokio::select! {
                 output = self.driver.next() => {
-                    if let Some(news) = self.update(output) {
-                        return news;
+                    if let Some(update) = self.handle_output(output) {
+                        return update;
                     }
                 }
-                written = written => {
-                    if let Err(error) = written {
+                result = drafts_written => {
+                    if let Err(error) = result {
                         self.disable_drafts(&error);
                     }
                 }
@@ -390,16 +414,17 @@ impl ViewSession {
     pub fn next_ready(&mut self) -> Option<Update> {
         loop {
             let output = self.driver.next_ready()?;
-            if let Some(news) = self.update(output) {
-                return Some(news);
+            if let Some(update) = self.handle_output(output) {
+                return Some(update);
             }
         }
     }
 
-    fn update(&mut self, output: view::Output) -> Option<Update> {
-        let news = match output {
+    /// Handles an output of the view. Returns the update for the front end, if it causes one.
+    fn handle_output(&mut self, output: view::Output) -> Option<Update> {
+        let update = match output {
             view::Output::Changed => Update::Changed,
-            view::Output::Notify(call) => Update::Notification(call),
+            view::Output::Notify(notification) => Update::Notification(notification),
             view::Output::Keep(saved) => {
                 self.save_drafts(saved);
                 return None;
@@ -412,14 +437,17 @@ impl ViewSession {
         if self.account.is_save_due() {
             self.save();
         }
-        Some(news)
+        Some(update)
     }
 
-    /// Keeps the account's file up to date during the session.
+    /// Keeps the account's file up to date during the session. Returns an update only when the session ends.
     fn handle_event(&mut self, event: ClientEvent) -> Option<Update> {
         self.account.forget_if_deleted(&event, self.driver.machine().client());
+
+        // A new password or name invalidates the account's older tokens, wherever they are stored.
         let renewals = self.driver.machine().renewals();
-        if std::mem::replace(&mut self.renewals, renewals) != renewals {
+        if renewals != self.renewals {
+            self.renewals = renewals;
             self.save();
             self.account.renew_copies();
         }
@@ -433,19 +461,25 @@ impl ViewSession {
             ClientEvent::Unkept(_) => self.has_outbox = false,
             ClientEvent::Ended(reason) => {
                 self.save();
-                let outbox = match self.driver.machine().client().end_reason() {
-                    Some(ErrorReason::LoginExpired | ErrorReason::SecondFactorRequired)
-                        if self.has_outbox =>
-                    {
-                        ". Then start chatty again; any unsent messages are saved"
-                    }
-                    _ => "",
-                };
-                return Some(Update::Ended(reason.map(|reason| format!("{reason}{outbox}"))));
+                let advice = self.advice_after_end();
+                return Some(Update::Ended(reason.map(|reason| format!("{reason}{advice}"))));
             }
             _ => {}
         }
         None
+    }
+
+    /// What to append to the reason why the session ended. It is empty unless a new login lets unsent messages go out.
+    fn advice_after_end(&self) -> &'static str {
+        let needs_login = matches!(
+            self.driver.machine().client().end_reason(),
+            Some(ErrorReason::LoginExpired | ErrorReason::SecondFactorRequired)
+        );
+        if needs_login && self.has_outbox {
+            ". Then start chatty again; any unsent messages are saved"
+        } else {
+            ""
+        }
     }
 
     fn save_drafts(&mut self, saved: Vec<u8>) {
@@ -462,6 +496,7 @@ impl ViewSession {
         self.show_error(text);
     }
 
+    /// Saves the account's newest token. Tells the user if that fails, or moves another account to a backup file.
     fn save(&mut self) {
         match self.account.save(self.driver.machine().client()) {
             Ok(None) => {}
@@ -480,11 +515,14 @@ impl ViewSession {
     /// Saves the drafts, and waits briefly for the last request to be sent.
     pub async fn close(mut self) {
         self.driver.with(|view, _| view.keep());
+        // The drafts arrive as one of the view's outputs.
         while self.next_ready().is_some() {}
         if let Some(drafts) = self.drafts {
             drafts.finish().await;
         }
+
         self.driver.settle(CLOSE_TIMEOUT).await;
+        // The last writes to the drafts and the outbox may have recreated a deleted account's files.
         self.account.remove_deleted_files();
     }
 }

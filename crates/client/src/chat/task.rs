@@ -1,4 +1,8 @@
 //! The task that owns a session's driver. It receives calls and produces answers and events.
+//!
+//! Each request or message has a ticket. The task remembers which caller waits for which ticket, and replies when the
+//! client reports a result for it. Other events are queued for the program. The task also publishes the session's
+//! [`State`], and keeps the account's file up to date.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -26,6 +30,9 @@ use crate::transfer::FileServers;
 /// unless a call awaits its answer, and the server later reports the gap.
 const EVENTS_MAX: usize = 8192;
 
+/// How long to wait for the connection to close.
+const CLOSE_TIMEOUT: Duration = Duration::from_millis(200);
+
 /// The ticket under which the refusal of the whole session is recorded. No request has it.
 pub(super) const SESSION: Ticket = Ticket(0);
 
@@ -36,6 +43,7 @@ type CompletionFn = Box<dyn FnOnce(&mut Driver, Result<Answer, Failure>) + Send>
 
 /// A call from the program to its session.
 pub(super) enum Call {
+    /// Sends a message. Without `reply`, the result is reported only as an event.
     Send {
         ticket: Ticket,
         to: Target,
@@ -44,30 +52,25 @@ pub(super) enum Call {
         extras: Extras,
         reply: Option<oneshot::Sender<Result<MessageState, Failure>>>,
     },
+    /// One of the client's built-in requests, as opposed to a feature's.
     Request {
         ticket: Ticket,
         request: ClientRequest,
         reply: oneshot::Sender<Result<Answer, Failure>>,
     },
     /// A feature request with this ticket.
-    Feature {
-        ticket: Ticket,
-        request: RequestFn,
-        reply: oneshot::Sender<Result<Answer, Failure>>,
-    },
+    Feature { ticket: Ticket, request: RequestFn, reply: oneshot::Sender<Result<Answer, Failure>> },
     /// A feature request whose result is the updates that the server sends for it.
-    Query {
-        ticket: Ticket,
-        request: RequestFn,
-        done: CompletionFn,
-    },
+    Query { ticket: Ticket, request: RequestFn, done: CompletionFn },
     /// The password has changed, so older tokens are invalid.
     Renewed,
     /// Asks for the servers' current time.
     Clock(oneshot::Sender<u64>),
     /// Waits until the durability of the session's changes is known.
     ChangeLevel(oneshot::Sender<Level>),
+    /// Asks for the servers to transfer files with.
     FileServers(oneshot::Sender<FileServers>),
+    /// Ends the session. The reply comes once the connection is closed.
     Detach(oneshot::Sender<()>),
 }
 
@@ -81,16 +84,19 @@ pub(super) struct Task {
     removals: watch::Sender<Removals>,
     is_cut_off: watch::Sender<bool>,
     may_reach_majority: watch::Sender<bool>,
+    /// The send window, which limits the number of unanswered messages.
     window: Arc<Semaphore>,
     /// Events that the program has not taken yet.
-    waiting: VecDeque<Activity>,
+    queued_events: VecDeque<Activity>,
     decoder: ActivityDecoder,
     requests: BTreeMap<Ticket, oneshot::Sender<Result<Answer, Failure>>>,
     queries: BTreeMap<Ticket, CompletionFn>,
     sends: BTreeMap<Ticket, oneshot::Sender<Result<MessageState, Failure>>>,
     /// Messages that hold a permit of the send window.
     unanswered: BTreeSet<Ticket>,
+    /// The callers of [`Call::Detach`].
     detach_waiters: Vec<oneshot::Sender<()>>,
+    /// The callers of [`Call::ChangeLevel`].
     level_waiters: Vec<oneshot::Sender<Level>>,
 }
 
@@ -119,7 +125,7 @@ impl Task {
             is_cut_off: watch::Sender::new(false),
             may_reach_majority: watch::Sender::new(true),
             window,
-            waiting: VecDeque::new(),
+            queued_events: VecDeque::new(),
             decoder: ActivityDecoder::default(),
             requests: BTreeMap::new(),
             queries: BTreeMap::new(),
@@ -142,94 +148,102 @@ impl Task {
         self.may_reach_majority.subscribe()
     }
 
+    /// Runs the session until it ends, then closes the connection and delivers the remaining events.
     pub(super) async fn run(
         mut self,
         mut calls: mpsc::Receiver<Call>,
         events: mpsc::Sender<Activity>,
     ) {
-        let mut listening = true;
-        let mut calling = true;
+        // These become false when the program drops its `Events`, and its last `Chat`, respectively.
+        let mut is_listening = true;
+        let mut has_callers = true;
         loop {
-            let awaits = !(self.requests.is_empty()
-                && self.queries.is_empty()
-                && self.sends.is_empty()
-                && self.level_waiters.is_empty());
-            let reads = self.waiting.len() < EVENTS_MAX || awaits;
+            // A waiting call's answer may be behind any number of events, so the limit doesn't apply then.
+            let may_read = self.queued_events.len() < EVENTS_MAX || self.has_waiting_calls();
+            let has_events = is_listening && !self.queued_events.is_empty();
 
-            let waits = listening && !self.waiting.is_empty();
             tokio::select! {
-                permit = events.reserve(), if waits => match permit {
+                permit = events.reserve(), if has_events => match permit {
                     Ok(permit) => {
-                        if let Some(event) = self.waiting.pop_front() {
+                        if let Some(event) = self.queued_events.pop_front() {
                             permit.send(event);
                         }
                     }
                     Err(_) => {
-                        listening = false;
-                        self.waiting.clear();
+                        is_listening = false;
+                        self.queued_events.clear();
                     }
                 },
-                call = calls.recv(), if calling => match call {
+                call = calls.recv(), if has_callers => match call {
                     Some(call) => self.on_call(call),
                     None => {
-                        calling = false;
+                        has_callers = false;
                         self.driver.command(Command::Detach);
                     }
                 },
-                received = self.driver.receive(), if reads => match received {
-                    Received::Event(event) => {
-                        if self.on_event(event, listening) == Flow::Stop {
-                            break;
-                        }
+                received = self.driver.receive(), if may_read => {
+                    if self.on_received(received, is_listening) == Flow::Stop {
+                        break;
                     }
-                    Received::Update(update) if listening => {
-                        self.waiting.push_back(self.decoder.update(update, self.driver.client()));
-                    }
-                    Received::Majority(status) => {
-                        self.is_cut_off.send_replace(!status.has_majority);
-                    }
-                    Received::Update(_) | Received::ChangeLevel => {}
-                },
+                }
             }
+
             self.may_reach_majority.send_replace(self.driver.client().may_reach_majority());
-
-            if !self.level_waiters.is_empty()
-                && let Some(level) = self.driver.client().change_level()
-            {
-                // A caller may have given up.
-                self.level_waiters.drain(..).for_each(|reply| _ = reply.send(level));
-            }
-
+            self.answer_level_waiters();
             if self.account.is_save_due() {
                 self.save();
             }
         }
 
         self.save();
+        // This fails the calls that wait for a permit.
         self.window.close();
-        self.driver.settle(Duration::from_millis(200)).await;
+        self.driver.settle(CLOSE_TIMEOUT).await;
+        // The last write to the outbox may have recreated a deleted account's file.
         self.account.remove_deleted_files();
         for done in self.detach_waiters {
             // An error means that the caller has stopped waiting.
             let _ = done.send(());
         }
 
-        for event in self.waiting {
+        for event in self.queued_events {
             if events.send(event).await.is_err() {
                 break;
             }
         }
     }
 
+    /// Whether any call waits for an answer from the server.
+    fn has_waiting_calls(&self) -> bool {
+        !self.requests.is_empty()
+            || !self.queries.is_empty()
+            || !self.sends.is_empty()
+            || !self.level_waiters.is_empty()
+    }
+
+    /// Replies to [`Call::ChangeLevel`], if the durability of the session's changes is known by now.
+    fn answer_level_waiters(&mut self) {
+        if !self.level_waiters.is_empty()
+            && let Some(level) = self.driver.client().change_level()
+        {
+            for reply in self.level_waiters.drain(..) {
+                // The caller may have given up.
+                let _ = reply.send(level);
+            }
+        }
+    }
+
+    /// Saves the account's newest token. A failure is reported to the program as a notice.
     fn save(&mut self) {
         if let Err(error) = self.account.save(self.driver.client()) {
-            self.waiting.push_back(Activity::Event(Event::Notice(error.to_string())));
+            self.queued_events.push_back(Activity::Event(Event::Notice(error.to_string())));
             // Report the error only once.
             self.account.stop_saving();
         }
     }
 
     fn on_call(&mut self, call: Call) {
+        // Restrictions that the account's other programs have left must be adopted before anything else is sent.
         if let Some(restrictions) = self.account.take_new_restrictions() {
             self.driver.with(|client, now| drop(client.adopt_journal(now, &restrictions)));
         }
@@ -265,6 +279,7 @@ impl Task {
                 let _ = reply.send(client.clock_ms(now));
             }),
             Call::ChangeLevel(reply) => {
+                // Forget the callers that have given up, so that the list stays short.
                 self.level_waiters.retain(|earlier| !earlier.is_closed());
                 self.level_waiters.push(reply);
             }
@@ -279,14 +294,30 @@ impl Task {
         }
     }
 
-    fn on_event(&mut self, event: ClientEvent, listening: bool) -> Flow {
+    fn on_received(&mut self, received: Received, is_listening: bool) -> Flow {
+        match received {
+            Received::Event(event) => return self.on_event(event, is_listening),
+            Received::Update(update) if is_listening => {
+                self.queued_events.push_back(self.decoder.update(update, self.driver.client()));
+            }
+            Received::Majority(status) => {
+                self.is_cut_off.send_replace(!status.has_majority);
+            }
+            // `ChangeLevel` only wakes the loop, which then calls `answer_level_waiters`.
+            Received::Update(_) | Received::ChangeLevel => {}
+        }
+        Flow::Continue
+    }
+
+    fn on_event(&mut self, event: ClientEvent, is_listening: bool) -> Flow {
         let flow = match &event {
             ClientEvent::Ended(_) => Flow::Stop,
             _ => Flow::Continue,
         };
         self.account.forget_if_deleted(&event, self.driver.client());
 
-        // A missing restriction refuses only one message, also if the program then exits at once.
+        // If a restriction, such as a ban, has gone missing, the client refuses one message to warn the user. Record
+        // that refusal now, because the program may exit at once.
         if matches!(event, ClientEvent::Failed { .. }) {
             self.account.save_restrictions(self.driver.client());
         }
@@ -299,57 +330,67 @@ impl Task {
             self.removals.send_modify(|removals| removals.note(&event, self.driver.client()));
         }
 
-        let event = match event {
-            ClientEvent::Answered { ticket, answer } => {
-                if let Answer::Named(named) = &answer {
-                    self.set_nick(&named.nick, named.taken.is_none());
-                }
-                if let Some(done) = self.queries.remove(&ticket) {
-                    done(&mut self.driver, Ok(answer));
-                    return flow;
-                }
+        let Some(event) = self.reply_to_caller(event) else { return flow };
+        if is_listening && let Some(activity) = self.decoder.event(event, self.driver.client()) {
+            self.queued_events.push_back(activity);
+        }
+        flow
+    }
 
-                if let Some(reply) = self.requests.remove(&ticket) {
-                    // The caller may have given up.
-                    let _ = reply.send(Ok(answer));
-                }
-                return flow;
+    /// Passes a result to the call that waits for it. Returns the event if it also belongs in the program's stream.
+    fn reply_to_caller(&mut self, event: ClientEvent) -> Option<ClientEvent> {
+        match event {
+            ClientEvent::Answered { ticket, answer } => {
+                self.on_answer(ticket, answer);
+                None
             }
             ClientEvent::Message(state) => {
                 self.release_permit(state.ticket);
                 if let Some(reply) = self.sends.remove(&state.ticket) {
                     let _ = reply.send(Ok(state.clone()));
                 }
-                ClientEvent::Message(state)
+                Some(ClientEvent::Message(state))
             }
-            ClientEvent::Failed { ticket, failure } => {
-                self.release_permit(ticket);
-                if let Some(reply) = self.sends.remove(&ticket) {
-                    let _ = reply.send(Err(failure));
-                    return flow;
-                }
-
-                if let Some(reply) = self.requests.remove(&ticket) {
-                    let _ = reply.send(Err(failure));
-                    return flow;
-                }
-                if let Some(done) = self.queries.remove(&ticket) {
-                    done(&mut self.driver, Err(failure));
-                    return flow;
-                }
-
-                if let Some(reason) = self.driver.client().refusals().why(ticket, &failure) {
-                    self.refusals.send_modify(|refusals| refusals.note(ticket, reason));
-                }
-                ClientEvent::Failed { ticket, failure }
-            }
-            event => event,
-        };
-
-        if listening && let Some(event) = self.decoder.event(event, self.driver.client()) {
-            self.waiting.push_back(event);
+            ClientEvent::Failed { ticket, failure } => self.on_failure(ticket, failure),
+            event => Some(event),
         }
-        flow
+    }
+
+    fn on_answer(&mut self, ticket: Ticket, answer: Answer) {
+        if let Answer::Named(named) = &answer {
+            self.set_nick(&named.nick, named.taken.is_none());
+        }
+
+        if let Some(done) = self.queries.remove(&ticket) {
+            done(&mut self.driver, Ok(answer));
+        } else if let Some(reply) = self.requests.remove(&ticket) {
+            // The caller may have given up.
+            let _ = reply.send(Ok(answer));
+        }
+    }
+
+    /// Passes a failure to the call that waits for it. If there is none, returns it as an event for the program.
+    fn on_failure(&mut self, ticket: Ticket, failure: Failure) -> Option<ClientEvent> {
+        self.release_permit(ticket);
+
+        if let Some(reply) = self.sends.remove(&ticket) {
+            let _ = reply.send(Err(failure));
+            return None;
+        }
+        if let Some(reply) = self.requests.remove(&ticket) {
+            let _ = reply.send(Err(failure));
+            return None;
+        }
+        if let Some(done) = self.queries.remove(&ticket) {
+            done(&mut self.driver, Err(failure));
+            return None;
+        }
+
+        // The program can ask for the detailed reason with `Chat::why`.
+        if let Some(reason) = self.driver.client().refusals().why(ticket, &failure) {
+            self.refusals.send_modify(|refusals| refusals.note(ticket, reason));
+        }
+        Some(ClientEvent::Failed { ticket, failure })
     }
 
     /// Frees an answered message's slot in the send window.
@@ -359,13 +400,15 @@ impl Task {
         }
     }
 
-    fn set_nick(&mut self, nick: &str, is_wish: bool) {
+    /// Publishes the account's name. `is_requested_name` is false if another user holds the name that was asked for.
+    fn set_nick(&mut self, nick: &str, is_requested_name: bool) {
         self.state.send_modify(|state| nick.clone_into(&mut state.nick));
-        if is_wish {
+        if is_requested_name {
             self.account.renamed(nick);
         }
     }
 
+    /// Updates the published [`State`], and saves the account on attaching.
     fn update_state(&mut self, event: &ClientEvent) {
         match event {
             ClientEvent::Attached(Attached { server, account, nick, .. }) => {
@@ -390,6 +433,7 @@ impl Task {
             }),
             ClientEvent::Lost { server, why: reason } => self.state.send_modify(|state| {
                 state.server = None;
+                // `Looking` means that the client left to try other servers. `Held` has recorded the real error.
                 if *reason != LostWhy::Looking {
                     state.record_error(server.as_str(), reason);
                 }
@@ -397,9 +441,13 @@ impl Task {
             ClientEvent::Unreachable { addr, why: reason } => self.state.send_modify(|state| {
                 state.record_error(addr, reason);
             }),
+            // A server has accepted a message, so earlier errors no longer matter.
             ClientEvent::Message(_) => {
-                self.state
-                    .send_if_modified(|state| !std::mem::take(&mut state.troubles).is_empty());
+                self.state.send_if_modified(|state| {
+                    let had_errors = !state.troubles.is_empty();
+                    state.troubles.clear();
+                    had_errors
+                });
             }
             ClientEvent::Named { nick, taken } => self.set_nick(nick, taken.is_none()),
             ClientEvent::Ended(reason) => self.state.send_modify(|state| {
