@@ -1,4 +1,7 @@
 //! Locating a cluster: its initial servers and its certificate authority.
+//!
+//! They come from a `chatty://` URL, from the `client.toml` in a cluster's folder, or from the files of a server on
+//! this machine. [`Cluster::usual`] lists where the client looks if the user names no cluster.
 
 mod discover;
 mod learned;
@@ -20,7 +23,7 @@ pub(crate) use learned::LearnedServers;
 /// What a client needs to know about a cluster. None of it is secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cluster {
-    /// Its id, if it was read from a folder.
+    /// The cluster's ID. A `client.toml` contains it, but a URL doesn't.
     pub id: Option<ClusterId>,
     /// The fingerprint of the certificate authority.
     pub authority: Fingerprint,
@@ -28,7 +31,7 @@ pub struct Cluster {
     pub servers: Vec<ServerAddr>,
     /// Addresses of servers whose names are not known yet.
     pub seeds: Vec<String>,
-    /// The folder it was read from.
+    /// The folder that this description was read from, if any.
     pub folder: Option<PathBuf>,
 }
 
@@ -71,10 +74,12 @@ pub enum ClusterError {
 
 /// Advice for a user who has no cluster. In a checkout of chatty, a script can create one.
 fn advice(file: &Path) -> &'static str {
-    let here = std::env::current_dir().unwrap_or_default();
-    let file = here.join(file);
-    let mut folders = file.ancestors().chain(here.ancestors());
-    if folders.any(|folder| folder.join("scripts/cluster").is_file()) {
+    let current_dir = std::env::current_dir().unwrap_or_default();
+    let file = current_dir.join(file);
+    let mut folders = file.ancestors().chain(current_dir.ancestors());
+    let is_in_checkout = folders.any(|folder| folder.join("scripts/cluster").is_file());
+
+    if is_in_checkout {
         "start one with `scripts/cluster up`, or name one with --cluster"
     } else if Path::new(SERVICE_UNIT).exists() {
         "this machine has a server, so run this with sudo, or pass the URL from `sudo chatty-server url` as --cluster"
@@ -89,28 +94,33 @@ const SCHEME: &str = "chatty://";
 const FILE: &str = "client.toml";
 /// The cluster folder within the current directory.
 const LOCAL_FOLDER: &str = ".chatty";
-/// Where a server keeps the cluster's URL, within its folder. Since 0.4.0, another file has one for its own machine.
+/// Where a server keeps the cluster's URL, within its folder.
 const SERVER_FILE: &str = "data/cluster-url.json";
+/// Since 0.4.0, a server keeps a URL for its own machine here. It is preferred to the one in [`SERVER_FILE`].
 const PLACEMENT_FILE: &str = "data/placement.json";
+/// Where a server leaves the reason why it isn't serving.
 const PROBLEM_FILE: &str = "data/problem.json";
-/// The folder and the unit of the system service.
+/// The folder of the server that runs as a system service.
 const SERVICE_FOLDER: &str = "/var/lib/chatty";
+/// The systemd unit of that service.
 const SERVICE_UNIT: &str = "/etc/systemd/system/chatty.service";
 
+/// The part of [`PLACEMENT_FILE`] that a client needs.
 #[derive(Deserialize)]
 struct Placement {
     url: String,
 }
 
+/// Reads a JSON file. Returns `None` if it is missing, unreadable or invalid.
 fn read_json<T: DeserializeOwned>(file: &Path) -> Option<T> {
     serde_json::from_slice(&std::fs::read(file).ok()?).ok()
 }
 
-/// Where this machine's server may be.
+/// The folders in which this machine's server may be, in order of preference.
 fn server_folders() -> impl Iterator<Item = PathBuf> {
-    let of_user = private_files::data_folder().map(|folder| folder.join("chatty-server"));
-    let named = std::env::var_os("CHATTY_DIR").map(PathBuf::from);
-    [named, Some(SERVICE_FOLDER.into()), of_user].into_iter().flatten()
+    let user_folder = private_files::data_folder().map(|folder| folder.join("chatty-server"));
+    let configured = std::env::var_os("CHATTY_DIR").map(PathBuf::from);
+    [configured, Some(SERVICE_FOLDER.into()), user_folder].into_iter().flatten()
 }
 
 /// Where `chatty-server up` creates a user's own cluster.
@@ -121,19 +131,30 @@ fn own_folder() -> Option<PathBuf> {
 /// Cleans up a pasted URL or link. Email wraps it across lines, and users copy the surrounding
 /// punctuation.
 pub fn unbroken(pasted: &str) -> String {
-    let is_foreign = |c: char| {
-        c.is_whitespace() || matches!(c, '<' | '>' | '"' | '\'' | '\u{200b}' | '\u{feff}')
-    };
-    let text: String = pasted.chars().filter(|c| !is_foreign(*c)).collect();
+    let text: String = pasted.chars().filter(|c| !is_paste_artifact(*c)).collect();
     let text = text.trim_matches(['(', ')', '.', ',', ';']);
+
+    // The scheme may have been capitalized.
     match text.split_at_checked(SCHEME.len()) {
         Some((scheme, rest)) if scheme.eq_ignore_ascii_case(SCHEME) => format!("{SCHEME}{rest}"),
         _ => text.to_owned(),
     }
 }
 
+/// Whether a character is one that wrapping and quoting add to a URL. The last two are zero-width spaces.
+fn is_paste_artifact(c: char) -> bool {
+    c.is_whitespace() || matches!(c, '<' | '>' | '"' | '\'' | '\u{200b}' | '\u{feff}')
+}
+
+/// Cuts a link after the authority's fingerprint, which leaves the cluster's URL.
+fn without_link_suffix(link: &str) -> &str {
+    let suffix_start = link.find('#').and_then(|hash| Some(hash + link.get(hash..)?.find('/')?));
+    suffix_start.and_then(|end| link.get(..end)).unwrap_or(link)
+}
+
 const NOT_UTF8: &str = "it is not in UTF-8; save it in that encoding, or copy it again from where the cluster was made";
 
+/// The contents of `client.toml`, before validation.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct RawCluster {
@@ -179,42 +200,48 @@ impl Cluster {
         }
 
         let remembered = remembered::read().and_then(|url| Self::parse_url(&url).ok());
-        let of_server = server_folders().find_map(|folder| Self::of_server(&folder));
-
-        // The server's own addresses are the ones that work from here.
-        let found = match (remembered, of_server) {
-            (Some(remembered), Some(local)) if remembered.authority == local.authority => {
-                Some(local)
-            }
-            (remembered, local) => remembered.or(local),
-        };
-        found.map_or_else(|| Self::load(here), Ok)
+        match (remembered, Self::of_local_server()) {
+            // Both are the same cluster, and the server's own addresses are the ones that work from here.
+            (Some(remembered), Some(local)) if remembered.authority == local.authority => Ok(local),
+            (Some(remembered), _) => Ok(remembered),
+            (None, Some(local)) => Ok(local),
+            // Unless `.chatty` is a server's folder, this fails with advice for the user.
+            (None, None) => Self::load(here),
+        }
     }
 
     /// Like [`Self::usual`], but this machine's server comes before the cluster that was last saved.
     #[doc(hidden)]
     pub fn of_this_machine() -> Result<Self, ClusterError> {
         let usual = Self::usual()?;
+        // Only the saved cluster has no folder.
         if usual.folder.is_some() {
             return Ok(usual);
         }
-        Ok(server_folders().find_map(|folder| Self::of_server(&folder)).unwrap_or(usual))
+        Ok(Self::of_local_server().unwrap_or(usual))
+    }
+
+    /// The cluster of this machine's server, if there is one.
+    fn of_local_server() -> Option<Self> {
+        server_folders().find_map(|folder| Self::of_server(&folder))
     }
 
     /// The cluster of the server that `new` or `join` set up in a folder.
     fn of_server(folder: &Path) -> Option<Self> {
-        let placement = read_json::<Placement>(&folder.join(PLACEMENT_FILE));
-        let url = placement
-            .map(|placement| placement.url)
-            .or_else(|| read_json(&folder.join(SERVER_FILE)))?;
+        let url = match read_json::<Placement>(&folder.join(PLACEMENT_FILE)) {
+            Some(placement) => placement.url,
+            None => read_json::<String>(&folder.join(SERVER_FILE))?,
+        };
         Some(Self { folder: Some(folder.to_owned()), ..Self::parse_url(&url).ok()? })
     }
 
-    /// Why the server in this folder, or else in a usual one, isn't serving, if it has left a reason.
+    /// The reason that a server has left for not serving, if any. Without `folder`, it looks for this machine's server.
     #[doc(hidden)]
     pub fn local_problem(folder: Option<&Path>) -> Option<Problem> {
-        let read = |folder: &Path| read_json(&folder.join(PROBLEM_FILE));
-        folder.map_or_else(|| server_folders().find_map(|folder| read(&folder)), read)
+        match folder {
+            Some(folder) => read_json(&folder.join(PROBLEM_FILE)),
+            None => server_folders().find_map(|folder| read_json(&folder.join(PROBLEM_FILE))),
+        }
     }
 
     /// Saves this cluster as the default for a user who names none and has none of their own.
@@ -239,12 +266,16 @@ impl Cluster {
     ///
     /// # Errors
     /// See [`ClusterError`].
-    pub fn load(folder: &Path) -> Result<Self, ClusterError> {
-        let (folder, file) = match folder.parent().filter(|_| folder.is_file()) {
-            Some(parent) if parent.as_os_str().is_empty() => (Path::new("."), folder.to_owned()),
-            Some(parent) => (parent, folder.to_owned()),
-            None => (folder, folder.join(FILE)),
+    pub fn load(path: &Path) -> Result<Self, ClusterError> {
+        let (folder, file) = match path.parent() {
+            Some(parent) if path.is_file() => {
+                // A bare file name has an empty parent.
+                let folder = if parent.as_os_str().is_empty() { Path::new(".") } else { parent };
+                (folder, path.to_owned())
+            }
+            _ => (path, path.join(FILE)),
         };
+
         match std::fs::read(&file) {
             Ok(bytes) => match decode_text(bytes) {
                 Ok(text) => Self::parse(folder, file, &text),
@@ -266,11 +297,13 @@ impl Cluster {
         let bad = |what: String| ClusterError::BadFile { file: file.clone(), what };
         let raw: RawCluster =
             toml::from_str(text).map_err(|error| bad(error.message().replace('\n', ", ")))?;
-        let authority = raw.authority.parse().map_err(|e| bad(format!("authority: {e}")))?;
+        let authority =
+            raw.authority.parse().map_err(|error| bad(format!("authority: {error}")))?;
+
         let mut servers = Vec::new();
         for RawServer { name, addr } in raw.servers {
             let name = ServerName::new(name)
-                .map_err(|n| bad(format!("{n:?} is not a valid server name")))?;
+                .map_err(|name| bad(format!("{name:?} is not a valid server name")))?;
             if !is_address(&addr) {
                 return Err(bad(format!("the addr {addr:?} of {name} is not host:port")));
             }
@@ -292,10 +325,10 @@ impl Cluster {
     /// # Errors
     /// See [`ClusterError`].
     pub fn parse_url(url: &str) -> Result<Self, ClusterError> {
-        // That suffix holds a link's secret, which must not appear in errors.
-        let link = url.find('#').and_then(|hash| Some(hash + url.get(hash..)?.find('/')?));
-        let url = link.and_then(|end| url.get(..end)).unwrap_or(url);
+        // A link's suffix holds its secret, which must not appear in errors.
+        let url = without_link_suffix(url);
         let bad = |what| ClusterError::BadUrl { url: url.to_owned(), what };
+
         let rest = url.strip_prefix(SCHEME).ok_or(bad("it does not start with chatty://"))?;
         let Some((hosts, hash)) = rest.split_once('#') else {
             return Err(bad(

@@ -3,6 +3,9 @@
 //! Several processes may share the file. It is replaced atomically. While the account is first
 //! being created, a lock file admits one process at a time, so two processes that find no account
 //! end up with the same one.
+//!
+//! By default, each cluster has a folder with one `NICK.id` file for each nick. This module also chooses the nick of a
+//! user who gives none.
 
 use std::fs::File;
 use std::io::{self, Write as _};
@@ -19,6 +22,14 @@ use crate::private_files;
 
 /// An upper bound on the size of an account's file.
 const ACCOUNT_BYTES_MAX: usize = 4096;
+/// How often a process checks whether another one has finished creating the account.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// The suffix of the file that reserves disk space until a new account is saved.
+const RESERVATION_SUFFIX: &str = "room";
+/// The number of random bytes in a device tag. Each is written as two hexadecimal digits.
+const DEVICE_TAG_BYTES: usize = 3;
+/// How many digits of the authority's fingerprint name a cluster's state folder.
+const FOLDER_NAME_DIGITS: usize = 32;
 
 /// Where the account is stored.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
@@ -49,7 +60,9 @@ impl Kept {
 
     /// Parses an account's file. Returns `None` if it is invalid.
     pub fn parse(text: &str) -> Option<Self> {
-        serde_json::from_str(text).ok().filter(|stored: &Self| hex::decode(&stored.token).is_some())
+        let stored: Self = serde_json::from_str(text).ok()?;
+        let is_token_valid = hex::decode(&stored.token).is_some();
+        is_token_valid.then_some(stored)
     }
 
     /// The token.
@@ -108,6 +121,7 @@ pub enum Found {
 #[derive(Debug)]
 pub struct Minting {
     _lock: File,
+    /// The file that reserves disk space for the account.
     reserved_file: PathBuf,
 }
 
@@ -152,8 +166,10 @@ impl IdentityFile {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             Err(error) => return Err(self.error(error)),
         };
-        let broken = || IdentityError::Broken { file: self.0.clone() };
-        Kept::parse(&text).map(Some).ok_or_else(broken)
+        match Kept::parse(&text) {
+            Some(stored) => Ok(Some(stored)),
+            None => Err(IdentityError::Broken { file: self.0.clone() }),
+        }
     }
 
     /// Returns the account, or the lock to create one. Waits if another process is creating it.
@@ -169,37 +185,39 @@ impl IdentityFile {
 
             if let Some(lock) = self.try_lock()? {
                 // The account may have been created between the check and the lock.
-                return Ok(match self.load()? {
-                    Some(stored) => Found::Account(stored),
-                    None => {
-                        let minting = Minting { _lock: lock, reserved_file: self.beside("room") };
-                        self.reserve_space(&minting.reserved_file)?;
-                        Found::None(minting)
-                    }
-                });
+                if let Some(stored) = self.load()? {
+                    return Ok(Found::Account(stored));
+                }
+
+                let minting =
+                    Minting { _lock: lock, reserved_file: self.beside(RESERVATION_SUFFIX) };
+                self.reserve_space(&minting.reserved_file)?;
+                return Ok(Found::None(minting));
             }
 
             if began.elapsed() >= timeout {
                 return Err(IdentityError::Busy { file: self.0.clone() });
             }
-            tokio::time::sleep(Duration::from_millis(20)).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
+    /// Takes the lock for creating the account. Returns `None` if another process holds it.
     fn try_lock(&self) -> Result<Option<File>, IdentityError> {
         private_files::lock(&self.beside("lock")).map_err(|error| self.error(error))
     }
 
     /// Reserves disk space for [`Self::save`]. An account that cannot be saved is lost along with
-    /// its name, so none is requested if the disk is full.
-    fn reserve_space(&self, room: &Path) -> Result<(), IdentityError> {
-        let taken = File::create(room).and_then(|mut file| {
+    /// its name, so the server is not asked for an account if the disk is full.
+    fn reserve_space(&self, reserved_file: &Path) -> Result<(), IdentityError> {
+        let written = File::create(reserved_file).and_then(|mut file| {
             file.write_all(&[b' '; ACCOUNT_BYTES_MAX])?;
             file.sync_all()
         });
-        taken.map_err(|error| self.error(error))
+        written.map_err(|error| self.error(error))
     }
 
+    /// This file's path, with a dot and `suffix` appended.
     fn beside(&self, suffix: &str) -> PathBuf {
         private_files::beside(&self.0, suffix)
     }
@@ -212,14 +230,16 @@ impl IdentityFile {
         // Serializing plain strings cannot fail.
         let text = serde_json::to_string(stored).unwrap_or_default();
         // The reservation exists only before the first save.
-        let _ = std::fs::remove_file(self.beside("room"));
+        let _ = std::fs::remove_file(self.beside(RESERVATION_SUFFIX));
         private_files::write(&self.0, format!("{text}\n").as_bytes())
             .map_err(|error| self.error(error))
     }
 
     /// Copies the account to another nick's file, unless that file exists.
     pub fn copy_to(&self, other: &Self) {
-        if let (Ok(Some(stored)), false) = (self.load(), other.0.exists()) {
+        if let Ok(Some(stored)) = self.load()
+            && !other.exists()
+        {
             // Failure is ignored: the new nick just starts as a new guest.
             let _ = other.save(&stored);
         }
@@ -232,34 +252,34 @@ impl IdentityFile {
 
     /// The backup file for this account: the first one that holds no other account.
     pub fn before_for(&self, account: AccountId) -> Self {
-        let others = (2..u32::MAX).map(|nth| Self(self.beside(&format!("before{nth}"))));
-        let mut candidates = std::iter::once(self.before()).chain(others);
+        let numbered = (2..u32::MAX).map(|nth| Self(self.beside(&format!("before{nth}"))));
+        let mut candidates = std::iter::once(self.before()).chain(numbered);
         candidates
             .find(|candidate| !candidate.stores_other_account(account))
             .unwrap_or_else(|| self.before())
     }
 
-    /// Backs up the stored account, unless it is `next`, which is about to be stored here. A guest
-    /// account is lost with its file. Returns the backup's path.
+    /// Backs up the stored account before `next` replaces it, because a guest account is lost with its file. Returns
+    /// the backup's path, or `None` if the file holds no account or already holds `next`.
     pub(crate) fn back_up(&self, next: AccountId) -> Result<Option<PathBuf>, IdentityError> {
         let Some(stored) = self.load()?.filter(|stored| stored.account != next) else {
             return Ok(None);
         };
-        let before = self.before_for(stored.account);
-        before.save(&stored)?;
-        Ok(Some(before.0))
+        let backup = self.before_for(stored.account);
+        backup.save(&stored)?;
+        Ok(Some(backup.0))
     }
 
     /// Writes this file's token to the neighbouring files that store the same account under other
     /// names.
     pub(crate) fn renew_copies(&self) {
-        let (Ok(Some(stored)), Some(folder)) = (self.load(), self.0.parent()) else { return };
-        let files = std::fs::read_dir(folder).into_iter().flatten().flatten();
-        for file in files.map(|file| Self(file.path())).filter(|file| file != self) {
-            let is_stored = file.0.extension().is_some_and(|end| end == "id");
-            if is_stored
-                && file.load().is_ok_and(|held| held.is_some_and(|h| h.account == stored.account))
-            {
+        let Ok(Some(stored)) = self.load() else { return };
+        let Some(folder) = self.0.parent() else { return };
+
+        for entry in readable_entries(folder) {
+            let file = Self(entry.path());
+            let is_account_file = file.0.extension().is_some_and(|extension| extension == "id");
+            if file != *self && is_account_file && file.stores_account(stored.account) {
                 // A copy that can't be written keeps its old token.
                 let _ = file.save(&stored);
             }
@@ -270,13 +290,17 @@ impl IdentityFile {
     /// stored beside the account. Returns `None` if it cannot be stored.
     pub(crate) fn device_tag(&self) -> Option<String> {
         let file = self.0.with_extension("device");
-        let stored = std::fs::read_to_string(&file).ok();
-        if let Some(tag) = stored.filter(|tag| tag.len() == 6 && hex::decode(tag).is_some()) {
+        if let Ok(tag) = std::fs::read_to_string(&file)
+            && tag.len() == 2 * DEVICE_TAG_BYTES
+            && hex::decode(&tag).is_some()
+        {
             return Some(tag);
         }
-        let [a, b, c, ..] = crate::chat::seed().ok()?.to_be_bytes();
-        let tag = hex::encode(&[a, b, c]);
-        private_files::write(&file, tag.as_bytes()).ok().map(|()| tag)
+
+        let random = crate::chat::seed().ok()?.to_be_bytes();
+        let tag = hex::encode(&random[..DEVICE_TAG_BYTES]);
+        private_files::write(&file, tag.as_bytes()).ok()?;
+        Some(tag)
     }
 
     /// Whether the file exists. It may have been deleted in the meantime.
@@ -284,9 +308,13 @@ impl IdentityFile {
         self.0.exists()
     }
 
+    fn stores_account(&self, account: AccountId) -> bool {
+        matches!(self.load(), Ok(Some(stored)) if stored.account == account)
+    }
+
     /// Whether the file stores a different account than this one.
     pub(crate) fn stores_other_account(&self, account: AccountId) -> bool {
-        self.load().is_ok_and(|stored| stored.is_some_and(|stored| stored.account != account))
+        matches!(self.load(), Ok(Some(stored)) if stored.account != account)
     }
 }
 
@@ -299,34 +327,43 @@ pub(crate) fn supersedes(newer: &[u8], older: &[u8]) -> bool {
 /// The folder for the user's accounts in a cluster. `None` if the user has no home.
 pub(crate) fn state_folder_of(cluster: &Cluster) -> Option<PathBuf> {
     let authority = cluster.authority.to_string();
-    let name = authority.get(..32).unwrap_or(&authority);
+    let name = authority.get(..FOLDER_NAME_DIGITS).unwrap_or(&authority);
     Some(private_files::state_folder()?.join("chatty").join(name))
 }
 
 /// The file of a nick in this folder. Nicks that differ only in case share one file with a
 /// lowercase name. An existing file with another spelling is still found.
 fn find_in(folder: &Path, nick: &str) -> PathBuf {
-    let name = file_name(&nick.to_lowercase());
-    let file = folder.join(&name);
-    let as_spelt = folder.join(file_name(nick));
-    if as_spelt.exists() || file.exists() {
-        return if as_spelt.exists() { as_spelt } else { file };
+    let exact_file = folder.join(file_name(nick));
+    if exact_file.exists() {
+        return exact_file;
     }
 
-    let found = std::fs::read_dir(folder).into_iter().flatten().flatten();
-    let same = |other: &String| other.to_lowercase() == name.to_lowercase();
-    let mut spelt = found.filter_map(|entry| entry.file_name().into_string().ok()).filter(same);
-    spelt.next().map_or(file, |spelt| folder.join(spelt))
+    let default_name = file_name(&nick.to_lowercase());
+    let default_file = folder.join(&default_name);
+    if default_file.exists() {
+        return default_file;
+    }
+
+    let other_spelling = readable_entries(folder)
+        .filter_map(|entry| entry.file_name().into_string().ok())
+        .find(|name| name.to_lowercase() == default_name.to_lowercase());
+    other_spelling.map_or(default_file, |name| folder.join(name))
+}
+
+/// The entries of a folder. Errors are skipped, so a missing folder has none.
+fn readable_entries(folder: &Path) -> impl Iterator<Item = std::fs::DirEntry> {
+    std::fs::read_dir(folder).into_iter().flatten().flatten()
 }
 
 /// A unique file name for each name. Characters that could escape the folder, and `%` itself, are
 /// percent-encoded.
 fn file_name(name: &str) -> String {
     let mut file = String::with_capacity(name.len() + 3);
-    for (at, c) in name.chars().enumerate() {
+    for (index, c) in name.chars().enumerate() {
         match c {
             '/' | '\0' | '%' => file.push_str(&format!("%{:02X}", u32::from(c))),
-            '.' if at == 0 => file.push_str("%2E"),
+            '.' if index == 0 => file.push_str("%2E"),
             c => file.push(c),
         }
     }
@@ -353,18 +390,23 @@ pub fn nick_in(cluster: &Cluster) -> String {
     if let Some(nick) = nick_of_environment() {
         return nick;
     }
-    let has = |nick: &str| IdentityFile::of(cluster, nick).is_ok_and(|file| file.exists());
-    let login = nick_of_user().filter(|nick| has(nick) || !has(GUEST));
-    login.unwrap_or_else(|| GUEST.into())
+
+    let has_account = |nick: &str| IdentityFile::of(cluster, nick).is_ok_and(|file| file.exists());
+    match nick_of_user() {
+        Some(login_name) if has_account(&login_name) || !has_account(GUEST) => login_name,
+        _ => GUEST.into(),
+    }
 }
 
+/// The nick from the first environment variable that yields a valid one.
 fn nick_of_environment() -> Option<String> {
-    let names = ["CHATTY_NICK", "USER", "LOGNAME"];
-    let mut given = names.iter().filter_map(|name| std::env::var(name).ok());
-    given.find_map(|name| fit_nick(&name))
+    let variables = ["CHATTY_NICK", "USER", "LOGNAME"];
+    let mut names = variables.iter().filter_map(|variable| std::env::var(variable).ok());
+    names.find_map(|name| fit_nick(&name))
 }
 
-/// Services, containers and `env -i` have no such variables but still have a login name.
+/// The nick from the system's user database. Services, containers and `env -i` set no `$USER`, but still have a login
+/// name.
 fn nick_of_user() -> Option<String> {
     let user = nix::unistd::User::from_uid(nix::unistd::getuid()).ok()??;
     fit_nick(&user.name)
@@ -379,7 +421,8 @@ fn fit_nick(name: &str) -> Option<String> {
     });
     let name: String = replaced.take(chatty_protocol::session::NICK_CHARS_MAX).collect();
     let name = name.trim_start_matches(['#', '@', '/', '-']);
-    chatty_protocol::session::check_nick(name).ok().map(|()| name.to_owned())
+    chatty_protocol::session::check_nick(name).ok()?;
+    Some(name.to_owned())
 }
 
 #[cfg(test)]

@@ -26,16 +26,17 @@ use owner::Contents;
 pub(crate) use owner::Owner;
 
 const MAGIC: &[u8; 16] = b"chatty outbox 1\n";
-/// Magic, cluster, checksum.
+/// The size of the header: the magic bytes, the cluster's ID and a checksum of both.
 const HEADER_BYTES: usize = 16 + 32 + CHECKSUM_BYTES;
 const CHECKSUM_BYTES: usize = 8;
 /// Precedes each frame, so that valid frames can be found after a corrupt one.
 const MARKER: &[u8; 4] = b"\xf0\x9fbx";
-/// Marker, length, checksum.
+/// The size of what precedes a frame's records: the marker, their length and the checksum.
 const FRAME_HEAD_BYTES: usize = 4 + 4 + CHECKSUM_BYTES;
-/// The file is compacted when it exceeds both this size and four times its size after the last
-/// compaction.
+/// A file of up to this size is not compacted while it is open.
 const REWRITE_BYTES_MIN: u64 = 64 * 1024;
+/// A larger file is compacted once it has grown by this factor since the last compaction.
+const REWRITE_GROWTH_FACTOR: u64 = 4;
 
 /// Where sent messages are stored until they are replicated.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
@@ -112,12 +113,14 @@ fn messages(count: usize) -> String {
 #[derive(Debug)]
 pub struct OutboxFile {
     path: PathBuf,
+    /// The cluster's ID, as it appears in the header.
     cluster: [u8; 32],
-    /// The current file at that path, locked.
+    /// The file that is currently at `path`, locked.
     file: File,
+    /// The file's length, which is the offset of the next frame.
     length: u64,
-    /// Its length after the last compaction.
-    base: u64,
+    /// The file's length after the last compaction.
+    compacted_length: u64,
     contents: Contents,
 }
 
@@ -127,7 +130,7 @@ impl OutboxFile {
     /// # Errors
     /// See [`OutboxError`].
     pub fn open(path: &Path, cluster: &Cluster) -> Result<Self, OutboxError> {
-        Self::find(path, cluster)?.compact()
+        Self::lock_and_read(path, cluster)?.compact()
     }
 
     /// Like [`Self::open`], but rejects a file with another owner's messages.
@@ -139,22 +142,24 @@ impl OutboxFile {
         cluster: &Cluster,
         owner: &Owner,
     ) -> Result<Self, OutboxError> {
-        let mut found = Self::find(path, cluster)?;
-        found.contents = std::mem::take(&mut found.contents)
+        let mut outbox = Self::lock_and_read(path, cluster)?;
+        outbox.contents = std::mem::take(&mut outbox.contents)
             .claim(owner)
-            .map_err(|count| OutboxError::OtherAccount { file: found.path.clone(), count })?;
-        found.compact()
+            .map_err(|count| OutboxError::OtherAccount { file: outbox.path.clone(), count })?;
+        outbox.compact()
     }
 
-    /// Locks and reads the file without writing to it.
-    fn find(path: &Path, cluster: &Cluster) -> Result<Self, OutboxError> {
+    /// Locks and reads the file without writing to it. The result can't be appended to until [`Self::compact`] has
+    /// dropped any torn frame and set the lengths.
+    fn lock_and_read(path: &Path, cluster: &Cluster) -> Result<Self, OutboxError> {
         let error = |source| OutboxError::File { file: path.to_owned(), source };
         let (path, mut file) = lock(path)?;
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes).map_err(error)?;
+
         let cluster = id(cluster);
-        let contents = read(&path, &cluster, &bytes)?;
-        Ok(Self { path, cluster, file, length: 0, base: 0, contents })
+        let contents = decode(&path, &cluster, &bytes)?;
+        Ok(Self { path, cluster, file, length: 0, compacted_length: 0, contents })
     }
 
     fn compact(mut self) -> Result<Self, OutboxError> {
@@ -178,12 +183,16 @@ impl OutboxFile {
     ///
     /// # Errors
     /// The I/O error. The file may or may not hold the records then: see [`Self::give_up`].
-    pub fn append(&mut self, notes: Vec<JournalRecord>) -> io::Result<()> {
-        let frame = frame(self.length, &notes)?;
-        for note in notes {
-            self.contents.apply(note);
+    pub fn append(&mut self, records: Vec<JournalRecord>) -> io::Result<()> {
+        let frame = frame(self.length, &records)?;
+        for record in records {
+            self.contents.apply(record);
         }
-        if self.length + frame.len() as u64 > REWRITE_BYTES_MIN.max(self.base.saturating_mul(4)) {
+
+        let grown_length = self.compacted_length.saturating_mul(REWRITE_GROWTH_FACTOR);
+        let length_limit = REWRITE_BYTES_MIN.max(grown_length);
+        if self.length + frame.len() as u64 > length_limit {
+            // The contents already include the new records, so the frame is not needed.
             return self.rewrite();
         }
 
@@ -205,20 +214,21 @@ impl OutboxFile {
     /// Replaces the file with one that holds the minimal equivalent records.
     fn rewrite(&mut self) -> io::Result<()> {
         let mut bytes = header(&self.cluster);
-        let notes = self.contents.notes();
-        if !notes.is_empty() {
-            let frame = frame(bytes.len() as u64, &notes)?;
+        let records = self.contents.notes();
+        if !records.is_empty() {
+            let frame = frame(bytes.len() as u64, &records)?;
             bytes.extend(frame);
         }
 
-        let draft = private_files::beside(&self.path, "new");
-        self.file = private_files::replace(&self.path, &draft, |file| {
-            // No other process opens the temporary file of a locked outbox.
+        let temporary = private_files::beside(&self.path, "new");
+        self.file = private_files::replace(&self.path, &temporary, |file| {
+            // The new file must be locked before it takes the old one's place. The lock is free, because no other
+            // process opens the temporary file of a locked outbox.
             file.try_lock()?;
             file.write_all(&bytes)
         })?;
         self.length = bytes.len() as u64;
-        self.base = self.length;
+        self.compacted_length = self.length;
         private_files::sync_parent(&self.path)
     }
 }
@@ -228,7 +238,7 @@ fn lock(path: &Path) -> Result<(PathBuf, File), OutboxError> {
     let error = |source| OutboxError::File { file: path.to_owned(), source };
     loop {
         // Don't open a pipe or a device: that alone could block or have side effects.
-        if std::fs::metadata(path).is_ok_and(|found| !found.is_file()) {
+        if std::fs::metadata(path).is_ok_and(|metadata| !metadata.is_file()) {
             return Err(OutboxError::Foreign { file: path.to_owned() });
         }
         let Some(file) = private_files::lock(path).map_err(error)? else {
@@ -236,10 +246,10 @@ fn lock(path: &Path) -> Result<(PathBuf, File), OutboxError> {
         };
 
         let path = path.canonicalize().map_err(error)?;
-        // Another process may have replaced the file between the open and the lock.
-        let mine = file.metadata().map_err(error)?;
-        let named = path.metadata().map_err(error)?;
-        if (mine.dev(), mine.ino()) == (named.dev(), named.ino()) {
+        // Another process may have replaced the file between the open and the lock. If so, try again.
+        let locked = file.metadata().map_err(error)?;
+        let at_path = path.metadata().map_err(error)?;
+        if locked.dev() == at_path.dev() && locked.ino() == at_path.ino() {
             return Ok((path, file));
         }
     }
@@ -247,14 +257,16 @@ fn lock(path: &Path) -> Result<(PathBuf, File), OutboxError> {
 
 /// A 32-byte cluster ID: the hash of its authority's fingerprint.
 fn id(cluster: &Cluster) -> [u8; 32] {
-    let whole = digest(&SHA256, cluster.authority.to_string().as_bytes());
-    first(whole.as_ref())
+    let hash = digest(&SHA256, cluster.authority.to_string().as_bytes());
+    hash_prefix(hash.as_ref())
 }
 
 /// The first `N` bytes of a hash, which must be at least that long.
-fn first<const N: usize>(hash: &[u8]) -> [u8; N] {
+fn hash_prefix<const N: usize>(hash: &[u8]) -> [u8; N] {
     let mut bytes = [0; N];
-    bytes.iter_mut().zip(hash).for_each(|(to, from)| *to = *from);
+    for (to, from) in bytes.iter_mut().zip(hash) {
+        *to = *from;
+    }
     bytes
 }
 
@@ -264,8 +276,9 @@ fn header(cluster: &[u8; 32]) -> Vec<u8> {
     bytes
 }
 
-fn frame(at: u64, notes: &Vec<JournalRecord>) -> io::Result<Vec<u8>> {
-    frame_of(at, &JournalRecord::encode(notes))
+/// Encodes records as a frame for this file offset.
+fn frame(offset: u64, records: &Vec<JournalRecord>) -> io::Result<Vec<u8>> {
+    frame_of(offset, &JournalRecord::encode(records))
 }
 
 /// Wraps encoded records in a frame for this file offset.
@@ -286,7 +299,7 @@ pub fn empty(cluster: &Cluster) -> Vec<u8> {
 }
 
 fn checksum(parts: &[&[u8]]) -> [u8; CHECKSUM_BYTES] {
-    first(digest(&SHA256, &parts.concat()).as_ref())
+    hash_prefix(digest(&SHA256, &parts.concat()).as_ref())
 }
 
 /// Parses an outbox of this cluster. `path` is only used in errors.
@@ -294,61 +307,67 @@ fn checksum(parts: &[&[u8]]) -> [u8; CHECKSUM_BYTES] {
 /// # Errors
 /// See [`OutboxError`].
 pub fn parse(path: &Path, cluster: &Cluster, bytes: &[u8]) -> Result<Journal, OutboxError> {
-    read(path, &id(cluster), bytes).map(|contents| contents.journal)
+    decode(path, &id(cluster), bytes).map(|contents| contents.journal)
 }
 
-fn read(path: &Path, cluster: &[u8; 32], bytes: &[u8]) -> Result<Contents, OutboxError> {
+/// Decodes a whole file, dropping a torn last frame. `path` is only used in errors.
+fn decode(path: &Path, cluster: &[u8; 32], bytes: &[u8]) -> Result<Contents, OutboxError> {
+    // The file has just been created, or was truncated by `give_up`.
     if bytes.is_empty() {
         return Ok(Contents::default());
     }
-
-    let file = || path.to_owned();
-    let Some((head, _)) = bytes.split_at_checked(HEADER_BYTES) else {
-        return Err(OutboxError::Foreign { file: file() });
-    };
-    if !head.starts_with(MAGIC) {
-        return Err(OutboxError::Foreign { file: file() });
-    }
-
-    if head != header(cluster) {
-        let (fields, stored_checksum) = head.split_at(HEADER_BYTES - CHECKSUM_BYTES);
-        if checksum(&[fields]) == stored_checksum {
-            return Err(OutboxError::OtherCluster { file: file() });
-        }
-        return Err(OutboxError::Damaged { file: file(), at: 0, count: 0 });
-    }
+    check_header(path, cluster, bytes)?;
 
     let mut contents = Contents::default();
-    let mut at = HEADER_BYTES;
-    while at < bytes.len() {
-        let Some((notes, next)) = frame_at(bytes, at) else {
-            let sound_one_follows = (at + 1..bytes.len()).any(|at| frame_at(bytes, at).is_some());
-            if sound_one_follows {
-                let count = contents.journal.messages().len();
-                return Err(OutboxError::Damaged { file: file(), at, count });
-            }
-            break;
-        };
-
-        for note in notes {
-            contents.apply(note);
+    let mut offset = HEADER_BYTES;
+    while let Some((records, next_offset)) = frame_at(bytes, offset) {
+        for record in records {
+            contents.apply(record);
         }
-        at = next;
+        offset = next_offset;
+    }
+
+    // A crash can only tear the last frame, so a valid frame after an invalid one means corruption.
+    let valid_frame_follows =
+        (offset + 1..bytes.len()).any(|later| frame_at(bytes, later).is_some());
+    if valid_frame_follows {
+        let count = contents.journal.messages().len();
+        return Err(OutboxError::Damaged { file: path.to_owned(), at: offset, count });
     }
     Ok(contents)
 }
 
-/// Returns the frame at this offset and the offset of the next, or `None` if there is no valid
+/// Checks that a file starts with the header of an outbox for this cluster.
+fn check_header(path: &Path, cluster: &[u8; 32], bytes: &[u8]) -> Result<(), OutboxError> {
+    let stored_header = match bytes.get(..HEADER_BYTES) {
+        Some(stored_header) if stored_header.starts_with(MAGIC) => stored_header,
+        _ => return Err(OutboxError::Foreign { file: path.to_owned() }),
+    };
+    if stored_header == header(cluster) {
+        return Ok(());
+    }
+
+    let (fields, stored_checksum) = stored_header.split_at(HEADER_BYTES - CHECKSUM_BYTES);
+    if checksum(&[fields]) == stored_checksum {
+        Err(OutboxError::OtherCluster { file: path.to_owned() })
+    } else {
+        Err(OutboxError::Damaged { file: path.to_owned(), at: 0, count: 0 })
+    }
+}
+
+/// Returns the records of the frame at this offset and the offset of the next, or `None` if there is no valid
 /// frame.
-fn frame_at(bytes: &[u8], at: usize) -> Option<(Vec<JournalRecord>, usize)> {
-    let rest = bytes.get(at..)?.strip_prefix(MARKER)?;
+fn frame_at(bytes: &[u8], offset: usize) -> Option<(Vec<JournalRecord>, usize)> {
+    let rest = bytes.get(offset..)?.strip_prefix(MARKER)?;
     let (length, rest) = rest.split_first_chunk::<4>()?;
     let (stored_checksum, rest) = rest.split_first_chunk::<CHECKSUM_BYTES>()?;
-    let body = rest.get(..usize::try_from(u32::from_le_bytes(*length)).ok()?)?;
-    if checksum(&[&(at as u64).to_le_bytes(), length, body]) != *stored_checksum {
+    let body_length = usize::try_from(u32::from_le_bytes(*length)).ok()?;
+    let body = rest.get(..body_length)?;
+
+    if checksum(&[&(offset as u64).to_le_bytes(), length, body]) != *stored_checksum {
         return None;
     }
-    Some((JournalRecord::decode(body)?, at + FRAME_HEAD_BYTES + body.len()))
+    Some((JournalRecord::decode(body)?, offset + FRAME_HEAD_BYTES + body.len()))
 }
 
 #[cfg(test)]
