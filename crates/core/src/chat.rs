@@ -2,7 +2,11 @@
 //! events, and is told what has been persisted. Where an answer depends on it, it asks the node which servers have an event.
 //!
 //! `registers`, `accounts` and `state` are the stored state, and import from nothing else here. `access` decides from
-//! that state who may do what, and `gate` applies that to every session and request. The other folders build on both, and share `Chat`.
+//! that state who may do what, and `gate` applies those decisions to every session and request. The other folders build
+//! on both, and share `Chat`.
+//!
+//! This file defines `Chat`, and passes timeouts, persisted events and the results of disk queries on to its
+//! subsystems.
 
 pub(crate) mod author;
 mod lists;
@@ -34,7 +38,7 @@ use std::time::Duration;
 use crate::bugs::bug;
 use crate::config::Limits;
 use crate::node::Node;
-use crate::store::{Batch, Committed, LoadedState, Outcome, Rows};
+use crate::store::{Batch, Committed, Entry, LoadedState, Outcome, Rows};
 use crate::types::id::{ReadToken, SessionId};
 use crate::types::time::{Now, Time};
 use crate::wire::frame::RawEphemeral;
@@ -104,7 +108,6 @@ pub(crate) struct Chat {
     /// The pages that the driver is to fetch.
     pub(crate) preview_requests: Vec<features::timeline::previews::PreviewRequest>,
     pub(crate) scheduler: scheduler::Scheduler,
-
     /// Ephemeral events to broadcast at the end of the tick.
     pub(crate) ephemeral_outbox: Vec<RawEphemeral>,
 }
@@ -114,6 +117,9 @@ impl Chat {
     pub(crate) fn new(node: &Node, loaded: &LoadedState, now: Now) -> Self {
         let config = &node.config;
         let state = ReplicatedState::load(loaded);
+        // The wall clock may be behind the last timestamp of this server's clock.
+        let sessions_now = Now { wall_ms: now.wall_ms.max(node.clock.last().ms()), ..now };
+
         Self {
             invitations: InvitationUses::of(&state),
             pushes: Pushes::load(&state, loaded, now.time),
@@ -126,11 +132,7 @@ impl Chat {
             away_statuses: AwayStatuses::default(),
             login_cache: LoginCache::default(),
             logins: Logins::default(),
-            sessions: Sessions::new(
-                config,
-                loaded,
-                Now { wall_ms: now.wall_ms.max(node.clock.last().ms()), ..now },
-            ),
+            sessions: Sessions::new(config, loaded, sessions_now),
             gateways: Gateways::default(),
             balance: Balance::default(),
             handover: Handover::new(node),
@@ -150,11 +152,11 @@ impl Chat {
             preview_requests: Vec::new(),
             site_batch: SiteBatch::default(),
             public_urls: Vec::new(),
-
             ephemeral_outbox: Vec::new(),
         }
     }
 
+    /// Lets each subsystem do the work that is due at `now`.
     pub(crate) fn handle_timeout(&mut self, node: &mut Node, now: Now) {
         availability::check(self, node, now.time);
         self.retention_timeout(node, now);
@@ -173,11 +175,13 @@ impl Chat {
 
         let Notifiers { emails, mut context, .. } = Notifiers::of(self);
         emails.handle_timeout(&mut context, node, now);
+
         GatewayContext::new(self, node, now).poll();
     }
 
+    /// The earliest time at which a subsystem needs [`Self::handle_timeout`].
     pub(crate) fn next_deadline(&self, grace: Duration) -> Option<Time> {
-        let parts = [
+        let deadlines = [
             self.presence.next_deadline(grace),
             self.sessions.next_deadline(),
             self.sessions.subscriptions.next_deadline(),
@@ -193,7 +197,7 @@ impl Chat {
             self.calls.next_deadline(),
             self.scheduler.next_deadline(),
         ];
-        parts.into_iter().flatten().min()
+        deadlines.into_iter().flatten().min()
     }
 
     /// Applies and delivers events that have reached this server's disk.
@@ -206,59 +210,14 @@ impl Chat {
     ) {
         self.sessions.verify_written(batch, committed);
         self.withheld.begin_batch(batch);
-        self.refresh_annotated(node, &committed.annotated);
-        for (room, sum) in &committed.sums {
-            self.state.set_sum(*room, *sum);
-            if sum.messages == 0 && committed.compacted.is_some() {
-                // A deleted account's messages were the last, which ends a direct conversation.
-                self.changed(now, *room);
-            }
-        }
-
-        if let Some(swept) = committed.swept {
-            self.on_swept(node, swept);
-        }
-        if let Some(tidied) = committed.compacted {
-            self.on_compacted(node, tidied);
-        }
+        self.apply_store_results(node, now, committed);
 
         for (entry, outcome) in batch.entries.iter().zip(&committed.outcomes) {
+            // Imported messages are history, so they update the caches but are not delivered as new.
             if entry.log.origin.is_import() && !bug!(ImportShownLive) {
                 imported_messages::on_persisted(self, node, now, entry, *outcome, committed);
-                continue;
-            }
-
-            let read = self.merged_read_state(&entry.event);
-            let before = GatewayContext::new(self, node, now).before_event(entry);
-            let modes = ModesBefore::of(self, node.clock.client_time_ms(now), &entry.event);
-            let applied = self.state.apply(entry.log, &entry.event);
-            if let Some(before) = before {
-                GatewayContext::new(self, node, now).after_event(entry, before);
-            }
-
-            // A thread's update goes first, because its reply advances the client's cursor.
-            self.show_updates(node, now, entry, *outcome, &committed.annotated);
-            let current = self.on_durable(node, now, entry, *outcome, &committed.annotated);
-            self.follow_event(node, now, current.as_ref().unwrap_or(entry), *outcome);
-            if let Some((marker, read)) = read {
-                self.recover_lost_read_state(node, now, marker, read);
-            }
-            for account in &applied.renamed {
-                self.sessions.subscriptions.account_changed(*account);
-            }
-            if let Some(modes) = modes {
-                modes.announce(self, node);
-            }
-
-            self.feature_changed(node, now, entry);
-            for room in applied.renamed_rooms {
-                self.changed(now, room);
-            }
-
-            self.retention.moved |= matches!(outcome, Outcome::Moved { .. });
-            for account in applied.renamed {
-                self.send_nick(node, account);
-                self.follow_name(now, account);
+            } else {
+                self.apply_and_deliver(node, now, entry, *outcome, committed);
             }
         }
 
@@ -266,6 +225,7 @@ impl Chat {
         restrictions::on_persisted(self, node, now, batch);
         self.show_withheld(node, now);
         activity::watchers::on_persisted(self, now, batch, committed);
+
         let Notifiers { pushes, context, .. } = Notifiers::of(self);
         for effect in pushes.on_persisted(&context, node, now, batch, committed) {
             effect.apply(self, node, now);
@@ -277,7 +237,75 @@ impl Chat {
         self.calls.on_persisted(now.time, batch);
     }
 
-    /// Handles the result of a disk query.
+    /// Takes over what the store has computed for a whole batch: the annotations of messages, the checksums of rooms,
+    /// and the progress of erasing.
+    fn apply_store_results(&mut self, node: &mut Node, now: Now, committed: &Committed) {
+        self.refresh_annotated(node, &committed.annotated);
+
+        for (room, sum) in &committed.sums {
+            self.state.set_sum(*room, *sum);
+            if sum.messages == 0 && committed.compacted.is_some() {
+                // Erasing a deleted account's messages has emptied the room, which ends a direct conversation.
+                self.changed(now, *room);
+            }
+        }
+
+        if let Some(swept) = committed.swept {
+            self.on_swept(node, swept);
+        }
+        if let Some(compacted) = committed.compacted {
+            self.on_compacted(node, compacted);
+        }
+    }
+
+    /// Applies one persisted event to the state, and tells the sessions that it concerns.
+    fn apply_and_deliver(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        entry: &Entry,
+        outcome: Outcome,
+        committed: &Committed,
+    ) {
+        // These three need the state from before the event.
+        let merged_read_state = self.merged_read_state(&entry.event);
+        let gateway_before = GatewayContext::new(self, node, now).before_event(entry);
+        let modes_before = ModesBefore::of(self, node.clock.client_time_ms(now), &entry.event);
+
+        let applied = self.state.apply(entry.log, &entry.event);
+        if let Some(before) = gateway_before {
+            GatewayContext::new(self, node, now).after_event(entry, before);
+        }
+
+        // A thread's update goes first, because its reply advances the client's cursor.
+        self.show_updates(node, now, entry, outcome, &committed.annotated);
+        // A message may already have been edited or reacted to. If so, this is its current form.
+        let annotated_entry = self.on_durable(node, now, entry, outcome, &committed.annotated);
+        self.follow_event(node, now, annotated_entry.as_ref().unwrap_or(entry), outcome);
+
+        if let Some((marker, read_state)) = merged_read_state {
+            self.recover_lost_read_state(node, now, marker, read_state);
+        }
+        for account in &applied.renamed {
+            self.sessions.subscriptions.account_changed(*account);
+        }
+        if let Some(modes) = modes_before {
+            modes.announce(self, node);
+        }
+
+        self.feature_changed(node, now, entry);
+        for room in applied.renamed_rooms {
+            self.changed(now, room);
+        }
+
+        self.retention.moved |= matches!(outcome, Outcome::Moved { .. });
+        for account in applied.renamed {
+            self.send_nick(node, account);
+            self.follow_name(now, account);
+        }
+    }
+
+    /// Passes the result of a disk query to the subsystem that is waiting for `token`.
     pub(crate) fn read_done(&mut self, node: &mut Node, now: Now, token: ReadToken, rows: Rows) {
         if self.retention.expects(token) {
             self.retention_read(node, now, rows);
@@ -329,10 +357,12 @@ impl Chat {
         self.withheld.assert_invariants();
         self.restrictions.assert_invariants();
 
+        // A session that watches Activity has one more presence entry, unless it belongs to the HTTP API.
         let watching =
             self.activity.watching_sessions().filter(|(_, id)| !self.sessions.is_api(*id));
         let notified = watching.map(|(account, _)| (account, presence::NOTIFIED));
         self.presence.assert_invariants(self.sessions.presence_entries().chain(notified));
+
         self.away_statuses.assert_invariants();
         self.addresses.assert_invariants();
         self.login_cache.assert_invariants();

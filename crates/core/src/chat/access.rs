@@ -1,10 +1,12 @@
 //! Room access control: one permission table, shown in `docs/reference/permissions.md`, and one function that
 //! checks it.
 //!
-//! What a user can do depends on their [`AccessLevel`] and the room's join policy. Posting also
-//! depends on the room's write policy, and its modes restrict more: see `access/modes.rs`. Only the server that receives a request checks it. The
-//! others apply the result unchecked: with different knowledge they could decide differently and
-//! diverge permanently.
+//! What a user can do depends on their [`AccessLevel`] and the room's join policy ([`Door`]), which makes it public or
+//! private. Posting also depends on the room's write policy ([`Writers`]). Modes, such as a key or a ban mask, restrict
+//! a room further: see `access/modes.rs`.
+//!
+//! Only the server that receives a request checks it. The others apply the result unchecked: with different knowledge
+//! they could decide differently and diverge permanently.
 //!
 //! State that features store about a user, such as a ban, is also read here, so that all access
 //! decisions are in one place.
@@ -77,6 +79,8 @@ impl AccessLevel {
     }
 }
 
+/// Declares [`Permission`] and its table. Each row is `Name = "description": PublicLevel, PrivateLevel;`, with the
+/// lowest access level that has the permission in a public and in a private room.
 macro_rules! permissions {
     ($($(#[$doc:meta])+ $permission:ident = $description:literal: $public:ident, $private:ident;)+) => {
         /// An action on a room that is subject to access control.
@@ -158,7 +162,7 @@ permissions! {
 }
 
 impl Permission {
-    /// Whether it adds something that the room's readers see.
+    /// Whether the action adds something that the room's readers see.
     const fn is_posting(self) -> bool {
         matches!(self, Self::Say | Self::React | Self::SetTopic)
     }
@@ -166,20 +170,25 @@ impl Permission {
 
 /// The tables of `docs/reference/permissions.md`.
 pub fn tables() -> String {
-    let permissions = TABLE.iter().map(|(description, open, invited)| {
-        format!("| {description} | {} | {} |", open.description(), invited.description())
-    });
-    let writers = [
+    let mut lines = vec![
+        "| who can … | in a public room | in a private room |".to_owned(),
+        "|---|---|---|".to_owned(),
+    ];
+    for (action, public, private) in TABLE {
+        lines.push(format!("| {action} | {} | {} |", public.description(), private.description()));
+    }
+
+    let write_policies = [
         ("all", "everyone who can post according to the table above"),
         ("members", "members"),
         ("registered", "registered users and moderators"),
         ("ops", "moderators and voiced members"),
     ];
-    let writers = writers.map(|(writers, who)| format!("| `{writers}` | {who} |"));
-    let head = ["| who can … | in a public room | in a private room |", "|---|---|---|"];
-    let next = ["", "| `--writers` | who can post |", "|---|---|"];
-    let lines = head.into_iter().map(String::from).chain(permissions);
-    lines.chain(next.map(String::from)).chain(writers).collect::<Vec<_>>().join("\n")
+    lines.extend(["", "| `--writers` | who can post |", "|---|---|"].map(String::from));
+    for (policy, who) in write_policies {
+        lines.push(format!("| `{policy}` | {who} |"));
+    }
+    lines.join("\n")
 }
 
 /// Checks that a user has a permission in an existing room.
@@ -208,16 +217,10 @@ pub(crate) fn check_permission(
     uncommitted: Option<Removal>,
     permission: Permission,
 ) -> Result<(), Denied> {
-    let is_cut_off = match permission {
-        Permission::Find => false,
-        Permission::Say => state.lacks_shared_room(room, by),
-        _ => state.is_cut_off(room, by),
-    };
-    if is_cut_off {
-        return Err(Denied::CutOff);
-    }
+    check_not_cut_off(state, by, room, permission)?;
 
     let rules = rules_for(state, room, by);
+    // An uncommitted ban overrides what is on disk. An uncommitted kick doesn't, because the disk may hold a ban.
     let removal = match uncommitted {
         Some(removal) if removal.ban.is_some() => Some(removal),
         uncommitted => removal_of(state, now_ms, by, room).or(uncommitted),
@@ -226,23 +229,9 @@ pub(crate) fn check_permission(
     // Computed lazily: it takes several lookups, and most requests do not need it.
     let level = || access_level(state, by, room, rules.door, removal.as_ref());
     let required = permission.least(rules.door);
-    let is_anybodys = removal.is_none() && required <= AccessLevel::Outside;
-    if !is_anybodys && level() < required && !bug!(AccessUnasked) {
-        let allowed = match permission {
-            // A banned user may later become the room's founder, and must then be able to lift the
-            // ban. Nor can a room's moderators keep an administrator out.
-            Permission::Ban => is_founder(state, room, by) || administers(state, room, by),
-            // An abandoned room would otherwise hold its name forever. The cluster's owner sees it
-            // in their room list.
-            Permission::Delete => {
-                owner(state) == Some(by)
-                    && state.members(room).next().is_none()
-                    && !room.is_conversation()
-            }
-            _ => false,
-        };
-
-        if allowed {
+    let any_level_suffices = removal.is_none() && required <= AccessLevel::Outside;
+    if !any_level_suffices && level() < required && !bug!(AccessUnasked) {
+        if is_allowed_despite_level(state, by, room, permission) {
             return Ok(());
         }
         return Err(denial_reason(state, by, room, rules, level(), required, removal));
@@ -252,20 +241,80 @@ pub(crate) fn check_permission(
         return Err(Denied::BelowLevel(required));
     }
 
-    // A founder who has stepped down can only appoint moderators, including themselves.
+    // A founder who has stepped down can only appoint moderators, including themselves. In all else they count as a
+    // member.
     let is_moderating = required == AccessLevel::Op && permission != Permission::Appoint;
     if is_moderating && has_stepped_down(state, room, by) {
         return Err(Denied::SteppedDown);
     }
+    let acting_level =
+        || if has_stepped_down(state, room, by) { AccessLevel::Member } else { level() };
 
-    let level = || if has_stepped_down(state, room, by) { AccessLevel::Member } else { level() };
-    modes::check(state, by, room, permission, level)?;
-    let is_kept_out =
-        |person| !state.is_member(room, person) && is_banned_by_mask(state, room, person);
-    if permission != Permission::Find && state.person_behind(by).is_some_and(is_kept_out) {
+    modes::check(state, by, room, permission, acting_level)?;
+    if permission != Permission::Find && is_bot_of_mask_banned_user(state, room, by) {
         return Err(Denied::MaskBanned);
     }
 
+    check_not_read_only(state, by, room, permission)?;
+
+    // Users who can't post in an announcement room can still react.
+    if permission.is_posting() && permission != Permission::React {
+        check_write_policy(state, by, room, rules.writers, acting_level)?;
+    }
+    Ok(())
+}
+
+/// Keeps an external member out of a conversation with someone with whom they no longer share a room.
+fn check_not_cut_off(
+    state: &ReplicatedState,
+    by: AccountId,
+    room: RoomId,
+    permission: Permission,
+) -> Result<(), Denied> {
+    let is_cut_off = match permission {
+        Permission::Find => false,
+        // This is stricter: an imported conversation between two people stays readable, but accepts no posts.
+        Permission::Say => state.lacks_shared_room(room, by),
+        _ => state.is_cut_off(room, by),
+    };
+    if is_cut_off { Err(Denied::CutOff) } else { Ok(()) }
+}
+
+/// The exceptions to the permission table: whether a user has a permission although their access level is too low.
+fn is_allowed_despite_level(
+    state: &ReplicatedState,
+    by: AccountId,
+    room: RoomId,
+    permission: Permission,
+) -> bool {
+    match permission {
+        // A banned user may later become the room's founder, and must then be able to lift the
+        // ban. Nor can a room's moderators keep an administrator out.
+        Permission::Ban => is_founder(state, room, by) || administers(state, room, by),
+        // An abandoned room would otherwise hold its name forever. The cluster's owner sees it
+        // in their room list.
+        Permission::Delete => {
+            owner(state) == Some(by)
+                && state.members(room).next().is_none()
+                && !room.is_conversation()
+        }
+        _ => false,
+    }
+}
+
+/// Whether an account is a bot, and a ban mask keeps the user who knows its secret out of the room.
+fn is_bot_of_mask_banned_user(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
+    let Some(person) = state.person_behind(account) else { return false };
+    !state.is_member(room, person) && is_banned_by_mask(state, room, person)
+}
+
+/// Denies writing if the room is archived, or if moderators have made the user read-only.
+fn check_not_read_only(
+    state: &ReplicatedState,
+    by: AccountId,
+    room: RoomId,
+    permission: Permission,
+) -> Result<(), Denied> {
     let is_writing =
         permission.is_posting() || matches!(permission, Permission::Pin | Permission::AddMember);
     if is_writing && is_archived(state, room) && !bug!(ArchivedWrites) {
@@ -278,37 +327,47 @@ pub(crate) fn check_permission(
         return Ok(());
     }
 
-    // The user may have become the founder since.
+    // The user may have become the founder since they were made read-only.
     let is_quiet = members::is_quiet(state, room, by) && !is_founder(state, room, by);
+    // What a bot posts counts as posted by the user who knows its secret.
     let is_person_silenced =
         state.person_behind(by).is_some_and(|person| is_silenced(state, room, person));
     if (is_quiet || is_person_silenced) && !bug!(QuietWrites) {
         return Err(Denied::Quiet);
     }
+    Ok(())
+}
 
-    let writes = match rules.writers {
-        // Users who can't post in an announcement room can still react.
-        _ if permission == Permission::React => true,
+/// Checks that a room's write policy lets a user post. `level` computes their access level when it is needed.
+fn check_write_policy(
+    state: &ReplicatedState,
+    by: AccountId,
+    room: RoomId,
+    writers: Writers,
+    level: impl Fn() -> AccessLevel,
+) -> Result<(), Denied> {
+    let may_post = match writers {
         Writers::All => true,
         Writers::Members => level() >= AccessLevel::Member,
-        Writers::Registered
-            if level() < AccessLevel::Member
-                && Posting::of(state, room).members_only == Some(true) =>
-        {
-            return Err(Denied::Writers(Writers::Members));
+        Writers::Registered => {
+            // A room can require both membership and registration.
+            if level() < AccessLevel::Member && Posting::of(state, room).members_only == Some(true)
+            {
+                return Err(Denied::Writers(Writers::Members));
+            }
+            level() >= AccessLevel::Op || state.has_registered(by)
         }
-        Writers::Registered => level() >= AccessLevel::Op || state.has_registered(by),
         Writers::Ops => {
             level() >= AccessLevel::Op || (state.is_member(room, by) && is_voiced(state, room, by))
         }
     };
-    if writes { Ok(()) } else { Err(Denied::Writers(rules.writers)) }
+    if may_post { Ok(()) } else { Err(Denied::Writers(writers)) }
 }
 
-/// Whether a permission is one that administrators have, or the user's own role in the room gives it.
+/// Whether a user has the role in the room itself that a few permissions need. It is true for all other permissions.
 ///
-/// Administrators can't change retention, or get a role that can and that would outlast theirs. Nor can the owner's
-/// app password.
+/// Administrators can't change retention. Nor can they give themselves a room role that allows it, which would outlast
+/// their own. The same holds for the owner's app password.
 pub(crate) fn role_suffices(
     state: &ReplicatedState,
     room: RoomId,
@@ -332,12 +391,12 @@ fn rules_for(state: &ReplicatedState, room: RoomId, account: AccountId) -> RoomR
     }
 }
 
-/// Whether roles count for a user in a room.
+/// Whether a user's roles count in a room. In a private room, they count only for members.
 fn is_inside(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
     state.is_member(room, account) || RoomRules::of(state, room).door == Door::Open
 }
 
-/// Whether a user has this role in the room itself, not only through one in the chat.
+/// Whether a user has this role in the room itself, not only as the cluster's owner or an administrator.
 pub(crate) fn has_room_role(
     state: &ReplicatedState,
     room: RoomId,
@@ -369,29 +428,24 @@ pub(crate) fn removal_of(
     room: RoomId,
 ) -> Option<Removal> {
     if let Some(ban) = StoredBan::of(state, room, account).filter(|ban| !ban.is_expired(now_ms)) {
-        let left = match ban.until_ms {
+        let remaining = match ban.until_ms {
             0 => BanRemaining::Permanent,
             until_ms => BanRemaining::Ms(until_ms.saturating_sub(now_ms)),
         };
         let by = state.nick(ban.by).unwrap_or_else(|| "a moderator".into());
-        return Some(Removal { by, reason: ban.reason, ban: Some(left) });
+        return Some(Removal { by, reason: ban.reason, ban: Some(remaining) });
     }
-    match state.membership(room, account) {
-        Some((_, Membership::Kicked { by, reason })) => {
-            Some(Removal { by: by.clone(), reason: reason.clone(), ban: None })
-        }
-        // That user could read the room with the app's token.
-        _ => removal_of(
-            state,
-            now_ms,
-            state.person_behind(account).filter(|_| account.is_app())?,
-            room,
-        )
-        .map(|removal| Removal {
-            reason: "this applies to the app's responsible user".into(),
-            ..removal
-        }),
+    if let Some((_, Membership::Kicked { by, reason })) = state.membership(room, account) {
+        return Some(Removal { by: by.clone(), reason: reason.clone(), ban: None });
     }
+
+    // An app shares the removal of its responsible user, who could otherwise read the room with the app's token.
+    if !account.is_app() {
+        return None;
+    }
+    let responsible_user = state.person_behind(account)?;
+    let removal = removal_of(state, now_ms, responsible_user, room)?;
+    Some(Removal { reason: "this applies to the app's responsible user".into(), ..removal })
 }
 
 /// Whether a user owns a room: its founder, or the cluster's owner, as a member if it is private.
@@ -427,6 +481,7 @@ fn is_invited(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool
             && !state.is_external(account))
 }
 
+/// A user's access level in a room. `removal` is the ban or kick in force against them.
 fn access_level(
     state: &ReplicatedState,
     by: AccountId,
@@ -441,27 +496,33 @@ fn access_level(
         Some(_) => return AccessLevel::Kicked,
         None => {}
     }
-    let is_in = state.is_member(room, by);
 
     // In a private room, no role counts without membership.
+    let is_member = state.is_member(room, by);
     let is_exempt = bug!(RoleWithoutMembership) && state.founder(room) == Some(by);
-    if join_policy == Door::Invited && !is_in && !is_exempt {
+    if join_policy == Door::Invited && !is_member && !is_exempt {
         let can_join = is_admitted() || state.is_unjoined_founder(room, by);
         return if can_join { AccessLevel::Admitted } else { AccessLevel::Outside };
     }
     role_level(state, room, by)
 }
 
+/// The access level that a user's roles give them, regardless of removals and of the room's join policy.
 fn role_level(state: &ReplicatedState, room: RoomId, by: AccountId) -> AccessLevel {
-    match state.rank(room, by) {
-        _ if room.is_conversation()
-            && state.is_member(room, by)
-            && !bug!(ConversationHasModerators) =>
-        {
-            AccessLevel::Member
+    // In a group conversation, all members are equal, and not even the cluster's owner has a role.
+    if room.is_conversation() {
+        if !state.is_member(room, by) {
+            return AccessLevel::Outside;
         }
-        _ if room.is_conversation() && !state.is_member(room, by) => AccessLevel::Outside,
-        _ if owner(state) == Some(by) => AccessLevel::Founder,
+        if !bug!(ConversationHasModerators) {
+            return AccessLevel::Member;
+        }
+    }
+
+    if owner(state) == Some(by) {
+        return AccessLevel::Founder;
+    }
+    match state.rank(room, by) {
         Rank::Founder => AccessLevel::Founder,
         Rank::Op => AccessLevel::Op,
         Rank::Member if administers(state, room, by) => AccessLevel::Op,
@@ -470,6 +531,7 @@ fn role_level(state: &ReplicatedState, room: RoomId, by: AccountId) -> AccessLev
     }
 }
 
+/// Explains why a user's level is too low, without revealing more of the room than they may know.
 fn denial_reason(
     state: &ReplicatedState,
     by: AccountId,
@@ -481,9 +543,9 @@ fn denial_reason(
 ) -> Denied {
     // A user who was never in a private room learns no more than a stranger does, even if banned
     // from it.
-    let knows = rules.door == Door::Open || state.membership(room, by).is_some();
+    let knows_room = rules.door == Door::Open || state.membership(room, by).is_some();
     match (level, removal) {
-        (AccessLevel::Banned | AccessLevel::Kicked, Some(removal)) if knows => {
+        (AccessLevel::Banned | AccessLevel::Kicked, Some(removal)) if knows_room => {
             Denied::Removal(removal, rules.door)
         }
         (AccessLevel::Admitted, _) => Denied::Unjoined,
@@ -500,8 +562,11 @@ fn denial_reason(
 /// How much of a room a user sees in a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DirectoryVisibility {
+    /// The room is not listed.
     Nothing,
+    /// Only the room's name is shown.
     Name,
+    /// The room is listed with its details.
     All,
 }
 
