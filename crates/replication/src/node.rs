@@ -1,8 +1,9 @@
 //! The replication layer, which keeps the logs equal on all servers: links, broadcast, clock and
 //! health. It knows nothing about rooms, users or clients.
 //!
-//! It reports upwards through the core's `Replica`. The chat layer writes and sends through
-//! `Node::append` and `Node::emit`.
+//! `Node` is a state machine. The core's `Replica` calls `Node::tick` with the host's clocks, passes it links, frames
+//! and completed writes, and ends with `Node::flush`. What must be sent, written or logged then comes out of
+//! `Node::poll_output`. The chat layer writes and sends through `Node::append` and `Node::emit`.
 
 pub mod availability;
 pub mod clock;
@@ -30,6 +31,7 @@ mod write;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
+use std::time::Duration;
 
 use chatty_protocol::types::file::FileKey;
 use chatty_protocol::types::id::{LinkId, Log, PersistToken, ServerName};
@@ -62,6 +64,9 @@ use startup::Startup;
 use version::ClusterVersion;
 #[doc(hidden)]
 pub use write::Unwritable;
+
+/// The cost in bytes that a control frame is assumed to have.
+const CONTROL_FRAME_COST: usize = 64;
 
 /// This server's replication state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -111,6 +116,7 @@ pub struct Node {
     lifecycle: Lifecycle,
     /// What this server held when a drain started.
     drained: Vector,
+    /// The files that it held whole at that moment.
     drained_files: BTreeSet<FileKey>,
     #[doc(hidden)]
     pub certificate_ends_ms: Option<u64>,
@@ -146,13 +152,20 @@ impl Node {
         let version = ClusterVersion::new(loaded, since);
         let mut broadcast = Broadcast::new(&config, loaded, rng.bits(), now);
         let membership = Membership::new(&config.me, loaded, &mut broadcast, now.time);
+
+        // Each clock builds on the one before: the host's clock is corrected for its drift, the cluster time follows the
+        // corrected clock, and timestamps follow the cluster time.
         let max_skew_ms = config.timing.max_skew_ms;
         let drift = drift::Drift::new(loaded.time.map_or(0, |time| time.offset_ms), now);
         let now = drift.correct(now);
         let time = ClusterTime::new(loaded, broadcast.members.voters().count(), max_skew_ms, now);
         let mut clock = Clock::load(loaded.last_stamps(), max_skew_ms, time.now(now.time));
         clock.allow_drift(timekeeping::allows_drift(&broadcast));
-        loaded.last_stamps().for_each(|stamp| clock.observe(time.now(now.time), stamp));
+
+        // `Clock::load` skipped the timestamps beyond the allowed skew. If drift is allowed, the limit is wider now.
+        for stamp in loaded.last_stamps() {
+            clock.observe(time.now(now.time), stamp);
+        }
 
         let start = Startup::new(&broadcast.members, now.time);
         Self {
@@ -205,15 +218,20 @@ impl Node {
     pub fn flush(&mut self, now: Now) {
         let time = self.time.to_save(now.time, self.clock.last());
         self.broadcast.save_time(SavedTime { offset_ms: self.drift.offset_ms(), ..time });
-        if self.date.needs_write(time) | self.drift.needs_write() {
+
+        // Both calls record that a write was requested, so neither may be skipped.
+        let is_date_due = self.date.needs_write(time);
+        let is_offset_due = self.drift.needs_write();
+        if is_date_due || is_offset_due {
             self.broadcast.write_time();
         }
+
         self.send_new_file_claims(now.time);
         self.membership.flush(&mut self.broadcast, now.time);
         self.broadcast.flush(now);
     }
 
-    /// This server's certificate is valid between these times, in unix milliseconds.
+    /// Records that this server's certificate is valid between these times, in Unix milliseconds.
     #[doc(hidden)]
     pub const fn certified(&mut self, begins_ms: u64, ends_ms: u64) {
         self.certificate_ends_ms = Some(ends_ms);
@@ -230,7 +248,7 @@ impl Node {
     /// When the next timer is due.
     #[doc(hidden)]
     pub fn next_deadline(&self) -> Option<Time> {
-        let parts = [
+        let deadlines = [
             self.health.next_deadline(),
             self.broadcast.next_deadline(),
             self.catch_up.next_deadline(),
@@ -239,7 +257,7 @@ impl Node {
             self.availability_deadline(),
             self.membership.next_deadline(),
         ];
-        parts.into_iter().flatten().min()
+        deadlines.into_iter().flatten().min()
     }
 
     /// Accepts a new link unless its server is not admitted. Returns whether it was accepted.
@@ -255,9 +273,13 @@ impl Node {
         self.link_records.away_since_ms.remove(&peer.slot);
         self.links.insert(link, peer.clone());
         self.watch_peer(link, &peer.slot, peer.origin);
+
+        // The membership goes first, so that the peer gets the roster before any acknowledgement.
         self.membership.link_up(&mut self.broadcast, link, peer);
         self.broadcast.link_up(peer.clone(), link);
         self.list_files(link);
+
+        // The peer's version may decide whether all servers can correct their clocks.
         self.clock.allow_drift(timekeeping::allows_drift(&self.broadcast));
         true
     }
@@ -275,6 +297,8 @@ impl Node {
         self.membership.link_down(link);
         self.settling.link_down(link);
         self.time.link_down(link);
+
+        // The link may have been needed for a majority of clocks, or startup may have been waiting for it.
         self.judge_clock(now);
         self.check_start(now);
         Some(peer)
@@ -283,8 +307,9 @@ impl Node {
     /// Closes a link on this server's own initiative.
     fn cut_off(&mut self, now: Now, link: LinkId, reason: String) {
         self.emit(Output::Close(link, reason));
-        let gone = self.link_down(now, link);
-        self.cut_off.extend(gone.map(|peer| (link, peer)));
+        if let Some(peer) = self.link_down(now, link) {
+            self.cut_off.push((link, peer));
+        }
     }
 
     /// The links that this server closed since the last call, with their peers.
@@ -293,11 +318,12 @@ impl Node {
         std::mem::take(&mut self.cut_off)
     }
 
-    /// Records traffic on a link and returns the peer's name.
+    /// Records traffic on a link. Returns the peer's name, or `None` if the link is gone.
     #[doc(hidden)]
     pub fn record_traffic(&mut self, now: Now, link: LinkId) -> Option<ServerName> {
         let server_name = self.links.get(&link)?.slot.clone();
-        if self.health.heard(now, link) {
+        let was_suspect = self.health.heard(now, link);
+        if was_suspect {
             self.update_link_health(now, link);
         }
         Some(server_name)
@@ -316,11 +342,7 @@ impl Node {
             Frame::OffsetPong(answer) => self.on_pong(now, link, answer.time, answer.offset_ms),
             Frame::FileRanges(ranges) => self.on_file_ranges(now.time, link, ranges),
             Frame::KnownFileRanges(ranges) => self.on_known_file_ranges(link, ranges),
-            Frame::Leaving(_) => {
-                let server_name =
-                    self.links.get(&link).map_or_else(String::new, |p| p.slot.to_string());
-                self.log(Severity::Info, format!("{server_name} is about to stop"));
-            }
+            Frame::Leaving(_) => self.log_peer_stopping(link),
             Frame::Settle(settle) => self.settling.add_waiter(now, link, settle),
             Frame::Settled(settled) => {
                 if let Some(peer) = self.links.get(&link) {
@@ -332,18 +354,28 @@ impl Node {
             }
             Frame::Files(claims) => self.on_file_claims(now.time, link, &claims),
             Frame::Hello(_) => return Err("a second Hello".into()),
-            frame => {
-                for change in version::changes(&frame) {
-                    self.use_change(now, change);
-                }
-                let taken = self.broadcast.frame(now, link, frame);
-                for stamp in self.broadcast.take_received() {
-                    self.clock.observe(now, stamp);
-                }
-                return taken;
-            }
+            frame => return self.on_broadcast_frame(now, link, frame),
         }
         Ok(())
+    }
+
+    fn log_peer_stopping(&mut self, link: LinkId) {
+        let server_name =
+            self.links.get(&link).map_or_else(String::new, |peer| peer.slot.to_string());
+        self.log(Severity::Info, format!("{server_name} is about to stop"));
+    }
+
+    /// Passes a frame to the broadcast layer. The cluster version and the clock follow the events in it.
+    fn on_broadcast_frame(&mut self, now: Now, link: LinkId, frame: Frame) -> Result<(), String> {
+        for change in version::changes(&frame) {
+            self.use_change(now, change);
+        }
+
+        let result = self.broadcast.frame(now, link, frame);
+        for stamp in self.broadcast.take_received() {
+            self.clock.observe(now, stamp);
+        }
+        result
     }
 
     /// Checks the progress of startup and catch-up.
@@ -353,7 +385,7 @@ impl Node {
         self.log_catch_up(now);
     }
 
-    /// Handles a completed write and returns its batch.
+    /// Handles a completed write. Returns its batch, or `None` if the token is unknown.
     #[doc(hidden)]
     pub fn persisted(&mut self, now: Now, token: PersistToken) -> Option<Arc<Batch>> {
         let batch = self.broadcast.persisted(now, token)?;
@@ -371,14 +403,17 @@ impl Node {
         let message =
             format!("the disk refused a write: {reason}; writes are rejected until it recovers");
         self.log(Severity::Error, message);
-        !std::mem::replace(&mut self.disk_failing, true)
+
+        let was_failing = std::mem::replace(&mut self.disk_failing, true);
+        !was_failing
     }
 
-    /// Records whether the disk has space for client writes. Returns whether it has just become
-    /// full.
+    /// Records whether the disk has space for client writes. If it has none, `space` has the reason for the log. Returns
+    /// whether the disk has just become full.
     #[doc(hidden)]
-    pub fn set_disk_space(&mut self, room: Result<(), String>) -> bool {
-        match (std::mem::replace(&mut self.has_disk_space, room.is_ok()), room) {
+    pub fn set_disk_space(&mut self, space: Result<(), String>) -> bool {
+        let had_space = std::mem::replace(&mut self.has_disk_space, space.is_ok());
+        match (had_space, space) {
             (true, Err(error)) => {
                 let message = "client writes are rejected until there is free space (reads and replication continue)";
                 self.log(Severity::Error, format!("{error}; {message}"));
@@ -395,24 +430,26 @@ impl Node {
     /// Stops accepting clients. Returns whether the state changed.
     #[doc(hidden)]
     pub fn drain(&mut self) -> bool {
-        let is_news = self.lifecycle == Lifecycle::Serving;
-        if is_news {
-            self.lifecycle = Lifecycle::Draining;
-            self.drained = self.broadcast.held();
-            self.start_draining_files();
+        if self.lifecycle != Lifecycle::Serving {
+            return false;
         }
-        is_news
+
+        self.lifecycle = Lifecycle::Draining;
+        self.drained = self.broadcast.held();
+        self.start_draining_files();
+        true
     }
 
     /// Accepts clients again. Returns whether the state changed.
     #[doc(hidden)]
     pub fn resume(&mut self) -> bool {
-        let is_news = self.lifecycle == Lifecycle::Draining;
-        if is_news {
-            self.lifecycle = Lifecycle::Serving;
-            self.drained_files.clear();
+        if self.lifecycle != Lifecycle::Draining {
+            return false;
         }
-        is_news
+
+        self.lifecycle = Lifecycle::Serving;
+        self.drained_files.clear();
+        true
     }
 
     /// Marks this run as stopping.
@@ -435,9 +472,9 @@ impl Node {
     /// load some are always in flight.
     #[doc(hidden)]
     pub fn drain_target(&self) -> Vector {
-        let mut all = self.drained.clone();
-        all.raise(self.own_log(), self.broadcast.next_seq() - 1);
-        all
+        let mut target = self.drained.clone();
+        target.raise(self.own_log(), self.broadcast.next_seq() - 1);
+        target
     }
 
     /// The cluster membership.
@@ -446,6 +483,7 @@ impl Node {
         &self.broadcast.members
     }
 
+    /// The log that this run writes.
     #[doc(hidden)]
     pub fn own_log(&self) -> Log {
         Log::of(self.config.me.origin)
@@ -485,16 +523,23 @@ impl Node {
     /// The other servers that respond, or all others if none does.
     #[doc(hidden)]
     pub fn other_servers(&self) -> Vec<ServerAddr> {
-        let answers = |server_name: &ServerName| {
-            let mut links = self.links.iter().filter(|(_, peer)| peer.slot == *server_name);
-            links.any(|(link, _)| self.health.link(*link).0 == LinkState::Up)
-        };
-        let is_other = |server: &&ServerAddr| server.name != self.members().me;
-        let others: Vec<&ServerAddr> = self.members().serving().filter(is_other).collect();
-        let up: Vec<&ServerAddr> =
-            others.iter().copied().filter(|server| answers(&server.name)).collect();
-        let named = if up.is_empty() { others } else { up };
-        named.into_iter().cloned().collect()
+        let members = self.members();
+        let others: Vec<&ServerAddr> =
+            members.serving().filter(|server| server.name != members.me).collect();
+        let responsive: Vec<&ServerAddr> = others
+            .iter()
+            .copied()
+            .filter(|server| self.has_responsive_link(&server.name))
+            .collect();
+
+        let chosen = if responsive.is_empty() { others } else { responsive };
+        chosen.into_iter().cloned().collect()
+    }
+
+    /// Whether the server has a link that is not suspect.
+    fn has_responsive_link(&self, server_name: &ServerName) -> bool {
+        let mut links = self.links.iter().filter(|(_, peer)| peer.slot == *server_name);
+        links.any(|(link, _)| matches!(self.health.link(*link), (LinkState::Up, _)))
     }
 
     /// The names of the servers that should be linked and are not, except newcomers, which have no clients.
@@ -524,6 +569,7 @@ impl Node {
         self.links.values().any(|peer| peer.slot == *server_name)
     }
 
+    /// Queues an output for the driver.
     #[doc(hidden)]
     pub fn emit(&mut self, output: Output) {
         self.out.push_back(output);
@@ -538,18 +584,20 @@ impl Node {
     pub fn send_control(&mut self, link: LinkId, frame: Frame) {
         let class = Class::Control;
         let frame = Arc::new(frame);
-        self.emit(Output::Send { links: vec![link], class, frame, cost: 64 });
+        self.emit(Output::Send { links: vec![link], class, frame, cost: CONTROL_FRAME_COST });
     }
 
     /// A link's round-trip time, or zero if it is not known yet.
-    pub fn round_trip(&self, link: LinkId) -> std::time::Duration {
-        std::time::Duration::from_micros(self.health.link(link).1)
+    pub fn round_trip(&self, link: LinkId) -> Duration {
+        let (_, rtt_micros) = self.health.link(link);
+        Duration::from_micros(rtt_micros)
     }
 
+    /// Tells the broadcast layer a link's state and round trip, so that it can reconsider its feeds.
     #[doc(hidden)]
     pub fn update_link_health(&mut self, now: Now, link: LinkId) {
-        let (state, rtt) = self.health.link(link);
-        self.broadcast.set_health(link, state, rtt);
+        let (state, rtt_micros) = self.health.link(link);
+        self.broadcast.set_health(link, state, rtt_micros);
         self.broadcast.set_response_time(link, self.health.response_time(link));
         self.broadcast.check_feeds(now);
     }
@@ -566,17 +614,16 @@ impl Node {
                 peer.slot
             ));
         }
-        if self.membership.roster().is_some() {
-            return self.membership.admits(peer).and_then(|()| self.version.admits(peer));
-        }
 
-        self.broadcast.admits(peer).map_err(|generation| {
-            format!(
+        if self.membership.roster().is_some() {
+            self.membership.admits(peer)?;
+        } else if let Err(generation) = self.broadcast.admits(peer) {
+            return Err(format!(
                 "fenced: {} is held by the certificate of generation {generation}, yours is {}. \
                  Wipe this server, or restore it as a new one.",
                 peer.slot, peer.generation
-            )
-        })?;
+            ));
+        }
         self.version.admits(peer)
     }
 

@@ -4,7 +4,9 @@
 //! - It is *cut off* if it is not part of a working majority. It keeps serving, because it may be the only server that its
 //!   users can reach, and its clients look for a better one.
 //!
-//! The servers of a site send each other a [`ProgressReport`], so that each can tell its own fault from a common one.
+//! Progress is measured as the *delay*: how long a write has waited for the disk, or an event that a peer holds has been
+//! missing. The servers of a site send each other their delay in a [`ProgressReport`], so that each can tell its own
+//! fault from a common one. See `docs/internals/decisions/0040-half-dead-servers.md`.
 
 mod delay;
 mod last_minute;
@@ -14,7 +16,7 @@ use std::time::Duration;
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::id::{LinkId, Origin, ServerName};
-use chatty_protocol::types::server::{LinkState, ServerState};
+use chatty_protocol::types::server::ServerState;
 use chatty_protocol::types::time::Time;
 use chatty_protocol::types::vector::Vector;
 use serde::{Deserialize, Serialize};
@@ -37,7 +39,7 @@ const STUCK_AFTER: Duration = Duration::from_secs(6);
 /// How many times shorter the peers' delay must be for a withdrawal. If all disks are equally slow, a server's delay can
 /// be twice that of its peers, because an event may just miss one of its writes.
 const WITHDRAW_RATIO: u32 = 4;
-/// The same for staying withdrawn.
+/// How many times shorter a peer's delay must be for a withdrawn server to stay withdrawn.
 const STAY_RATIO: u32 = 2;
 /// The interval between writes that only test the disk.
 const TEST_WRITE_PERIOD: Duration = Duration::from_secs(1);
@@ -46,7 +48,7 @@ const OVERLOAD_MEMORY: Duration = Duration::from_secs(5);
 
 /// How long the majority must be gone before clients are told. A silent link has already taken two seconds to notice.
 const CUT_OFF_AFTER: Duration = Duration::from_secs(2);
-/// How long it must be back. A flapping server stays cut off.
+/// How long the majority must be back before the server is no longer cut off. A flapping server thus stays cut off.
 const REJOIN_AFTER: Duration = Duration::from_secs(3);
 /// How long a server gets no clients by rebalancing after it was withdrawn or cut off.
 const UNSTEADY_FOR: Duration = Duration::from_mins(5);
@@ -58,12 +60,16 @@ const PROBLEM_SECONDS: usize = 10;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[doc(hidden)]
 pub struct ProgressReport {
-    /// Its longest delay of the last ten seconds. It is rounded down, so that it rarely changes.
+    /// The server's longest delay of the last ten seconds, rounded down so that the report rarely changes.
     delay: Duration,
+    /// Whether it accepts clients.
     is_ready: bool,
+    /// Whether its current write has taken [`STUCK_AFTER`].
     is_stuck: bool,
+    /// Whether it has held back a sender within [`OVERLOAD_MEMORY`].
     is_overloaded: bool,
     is_cut_off: bool,
+    /// Whether it has neither been withdrawn nor lost its majority within [`UNSTEADY_FOR`].
     is_steady: bool,
 }
 
@@ -74,7 +80,7 @@ struct LocalPeer {
     /// Its link, while it answers pings.
     link: Option<LinkId>,
     report: Option<ProgressReport>,
-    /// When it did not answer.
+    /// The seconds in which it did not answer.
     silence: LastMinute<bool>,
 }
 
@@ -84,6 +90,7 @@ impl LocalPeer {
         self.report.filter(|report| self.link.is_some() && report.is_ready)
     }
 
+    /// Whether it answers, and has not reported a stuck disk.
     fn is_working(&self) -> bool {
         self.link.is_some() && self.report.is_none_or(|report| !report.is_stuck)
     }
@@ -94,12 +101,13 @@ fn is_flapping(silence: &LastMinute<bool>) -> bool {
     silence.periods_at(true) > 1 && silence.seconds_at(true) >= PROBLEM_SECONDS
 }
 
+/// This server's measurements of itself and its peers, and what it has concluded from them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Availability {
     check_at: Time,
     delay: DelayMeter,
     peers: BTreeMap<ServerName, LocalPeer>,
-    /// When too few of them answered for a majority.
+    /// The seconds in which too few peers answered for a majority.
     isolation: LastMinute<bool>,
     test_write_at: Time,
     overloaded_until: Time,
@@ -112,7 +120,7 @@ pub(super) struct Availability {
     unsteady_until: Time,
     /// The result of the last check.
     report: Option<ProgressReport>,
-    /// Whether the links have changed since then.
+    /// Whether a link was lost since the last check.
     is_outdated: bool,
 }
 
@@ -120,6 +128,17 @@ impl Availability {
     pub(super) fn new(now: Time) -> Self {
         // Until then, a new run is still waiting for its links.
         Self { check_at: now + START_WAIT, ..Self::default() }
+    }
+
+    /// The reports of the peers that answer and accept clients.
+    fn ready_reports(&self) -> impl Iterator<Item = ProgressReport> {
+        self.peers.values().filter_map(LocalPeer::ready_report)
+    }
+
+    /// Whether a peer answers, and has reported that it is cut off.
+    fn is_peer_cut_off(&self, name: &ServerName) -> bool {
+        let Some(peer) = self.peers.get(name) else { return false };
+        peer.link.is_some() && peer.report.is_some_and(|report| report.is_cut_off)
     }
 }
 
@@ -138,8 +157,8 @@ pub struct RecentFaults {
 }
 
 impl Node {
-    /// The state that clients, peers and operators see. Unlike [`Self::state`], it includes a withdrawal, which must not stop
-    /// this server's own work, such as paging.
+    /// The state that clients, peers and operators see. Unlike [`Self::state`], it includes a withdrawal, which must
+    /// not stop this server's own work, such as paging.
     #[doc(hidden)]
     pub fn reported_state(&self) -> ServerState {
         match self.state() {
@@ -173,22 +192,18 @@ impl Node {
     /// Whether a write is taking long, and the disks of all ready peers are about as slow.
     #[doc(hidden)]
     pub fn is_slow_like_its_peers(&self) -> bool {
-        let Availability { delay, peers, .. } = &self.availability;
-        let quickest =
-            peers.values().filter_map(LocalPeer::ready_report).map(|report| report.delay).min();
-        delay.disk_wait >= CHECK_PERIOD
-            && quickest.is_some_and(|quickest| quickest > delay.disk_wait / WITHDRAW_RATIO)
+        let disk_wait = self.availability.delay.disk_wait;
+        let quickest = self.availability.ready_reports().map(|report| report.delay).min();
+        disk_wait >= CHECK_PERIOD
+            && quickest.is_some_and(|quickest| quickest > disk_wait / WITHDRAW_RATIO)
     }
 
     /// The servers of this site that may have a majority without this one.
     #[doc(hidden)]
     pub fn majority_candidates(&self) -> Vec<ServerName> {
         let members = self.members();
-        let is_known_cut_off = |name: &ServerName| {
-            let peer = self.availability.peers.get(name).filter(|peer| peer.link.is_some());
-            peer.and_then(|peer| peer.report).is_some_and(|report| report.is_cut_off)
-        };
-        let is_candidate = |name: &ServerName| *name != members.me && !is_known_cut_off(name);
+        let is_candidate =
+            |name: &ServerName| *name != members.me && !self.availability.is_peer_cut_off(name);
 
         if !members.is_quorum(is_candidate) {
             return Vec::new();
@@ -203,7 +218,7 @@ impl Node {
         report.is_some_and(|report| !report.is_steady)
     }
 
-    /// What the other servers of this site need to know.
+    /// The report for the other servers of this site, or `None` before the first check.
     #[doc(hidden)]
     pub const fn progress_report(&self) -> Option<ProgressReport> {
         self.availability.report
@@ -249,15 +264,19 @@ impl Node {
         if self.members().is_remote(name) {
             return;
         }
-        let earlier = self.availability.peers.remove(name).filter(|peer| peer.origin == origin);
-        let silence = earlier.map(|peer| peer.silence).unwrap_or_default();
+
+        let same_run = self.availability.peers.remove(name).filter(|peer| peer.origin == origin);
+        let silence = same_run.map(|peer| peer.silence).unwrap_or_default();
         let peer = LocalPeer { origin, link: Some(link), report: None, silence };
         self.availability.peers.insert(name.clone(), peer);
     }
 
+    /// Records the loss of a link. The peer's record stays, so that repeated losses are noticed.
     pub(super) fn unwatch_link(&mut self, link: LinkId) {
         for peer in self.availability.peers.values_mut() {
-            peer.link.take_if(|watched| *watched == link);
+            if peer.link == Some(link) {
+                peer.link = None;
+            }
         }
         self.availability.is_outdated = true;
     }
@@ -296,6 +315,7 @@ impl Node {
         self.update_report(now);
     }
 
+    /// Drops the peers that have left this site, and records which of the others answer.
     fn check_peers(&mut self, now: Time) {
         let members = &self.broadcast.members;
         self.availability.peers.retain(|name, _| {
@@ -304,13 +324,15 @@ impl Node {
 
         for (link, peer) in &self.links {
             if let Some(watched) = self.availability.peers.get_mut(&peer.slot) {
-                watched.link = Some(*link).filter(|link| self.health.is_answering(now, *link));
+                let is_answering = self.health.is_answering(now, *link);
+                watched.link = is_answering.then_some(*link);
             }
         }
         for peer in self.availability.peers.values_mut() {
             peer.silence.record(now, peer.link.is_none());
         }
 
+        // Servers without a record count as present: this one, those of other sites, and those that never linked.
         let peers = &self.availability.peers;
         let has_quorum =
             members.is_quorum(|name| peers.get(name).is_none_or(|peer| peer.link.is_some()));
@@ -327,13 +349,12 @@ impl Node {
         self.broadcast.unsaved_claims(links)
     }
 
-    /// Keeps the disk busy while this server is withdrawn or a peer is slow, so that the delays can be compared even if nobody
-    /// is chatting.
+    /// Keeps the disk busy while this server is withdrawn or a peer is slow, so that the delays can be compared even
+    /// if nobody is chatting.
     fn test_disk(&mut self, now: Time) {
         let availability = &mut self.availability;
-        let mut reports = availability.peers.values().filter_map(LocalPeer::ready_report);
-        let is_needed =
-            availability.is_withdrawn || reports.any(|report| report.delay >= DELAY_NOTABLE);
+        let is_needed = availability.is_withdrawn
+            || availability.ready_reports().any(|report| report.delay >= DELAY_NOTABLE);
 
         if is_needed && availability.test_write_at <= now {
             availability.test_write_at = now + TEST_WRITE_PERIOD;
@@ -362,49 +383,51 @@ impl Node {
 
     /// Whether this server is too slow, and its peers have proved that the fault is not a common one.
     fn is_at_fault(&self) -> bool {
-        let delay = self.availability.delay.current;
-        if delay < DELAY_MAX {
+        if self.availability.delay.current < DELAY_MAX {
             return false;
         }
+
         let missing = self.missing_events();
-        let durable = self.broadcast.durable();
-
-        let is_better = |name: &ServerName| {
-            let peer = self.availability.peers.get(name);
-            let Some(report) = peer.and_then(LocalPeer::ready_report) else { return false };
-
-            let is_quicker =
-                report.delay <= delay / WITHDRAW_RATIO || bug!(WithdrawsWithoutEvidence);
-            // In an overload the slowest server falls behind, and its clients would only add to the others' load.
-            let has_room = !report.is_overloaded || self.is_stuck() || bug!(WithdrawsInOverload);
-            let is_ahead = missing
-                .iter()
-                .any(|(log, _)| self.broadcast.on_disk_of(name, log) > durable.upto(log));
-            is_quicker && has_room && is_ahead
-        };
+        let is_better = |name: &ServerName| self.is_doing_better(name, &missing);
 
         // A stuck server delivers nothing, so any peer that works is better for its clients.
         let is_useless = self.is_stuck() || self.is_as_good_as_stuck();
-
         self.members().is_quorum(is_better)
             || (is_useless && self.availability.peers.keys().any(is_better))
     }
 
+    /// Whether a peer is ready, is much quicker than this server, and has synced some of the `missing` events.
+    fn is_doing_better(&self, name: &ServerName, missing: &Vector) -> bool {
+        let peer = self.availability.peers.get(name);
+        let Some(report) = peer.and_then(LocalPeer::ready_report) else { return false };
+
+        let own_delay = self.availability.delay.current;
+        let is_quicker =
+            report.delay <= own_delay / WITHDRAW_RATIO || bug!(WithdrawsWithoutEvidence);
+
+        // In an overload the slowest server falls behind, and its clients would only add to the others' load.
+        let has_capacity = !report.is_overloaded || self.is_stuck() || bug!(WithdrawsInOverload);
+
+        let durable = self.broadcast.durable();
+        let is_ahead =
+            missing.iter().any(|(log, _)| self.broadcast.on_disk_of(name, log) > durable.upto(log));
+
+        is_quicker && has_capacity && is_ahead
+    }
+
     /// Whether several slow writes hold messages up for as long as one that hangs, and no overload explains that.
     fn is_as_good_as_stuck(&self) -> bool {
-        let Availability { delay, peers, .. } = &self.availability;
-        let mut reports = peers.values().filter_map(LocalPeer::ready_report);
-
+        let delay = &self.availability.delay;
         delay.current >= STUCK_AFTER
             && delay.disk_wait >= DELAY_NOTABLE
-            && !reports.any(|report| report.is_overloaded)
+            && !self.availability.ready_reports().any(|report| report.is_overloaded)
     }
 
     /// Whether this server was slow in the last ten seconds, and some peer can serve its clients better.
     fn has_better_peer(&self) -> bool {
         let delay = self.availability.delay.recent();
-        let mut reports = self.availability.peers.values().filter_map(LocalPeer::ready_report);
-        let has_quicker_peer = reports.any(|report| report.delay <= delay / STAY_RATIO);
+        let has_quicker_peer =
+            self.availability.ready_reports().any(|report| report.delay <= delay / STAY_RATIO);
         delay >= DELAY_NOTABLE && (has_quicker_peer || bug!(WithdrawalOutlastsPeers))
     }
 
@@ -416,30 +439,30 @@ impl Node {
     fn is_working(&self, name: &ServerName) -> bool {
         if self.members().is_remote(name) {
             // Servers of other sites send no reports, and are rarely pinged.
-            let mut links = self.links.iter().filter(|(_, peer)| peer.slot == *name);
-            return links.any(|(link, _)| self.health.link(*link).0 == LinkState::Up);
+            return self.has_responsive_link(name);
         }
         *name == self.members().me
             || self.availability.peers.get(name).is_some_and(LocalPeer::is_working)
     }
 
+    /// Makes `is_cut_off` follow the links, once they have contradicted it for long enough.
     fn decide_cut_off(&mut self, now: Time) {
         let members = self.members();
         // A site without a vote is built to work alone, and a single server has nobody to lose.
         let is_exempt = members.may_be_away(&members.me) || members.others().next().is_none();
-        let has_majority = is_exempt || self.has_working_majority();
+        let lacks_majority = !is_exempt && !self.has_working_majority();
 
         let availability = &mut self.availability;
-        availability.has_had_majority |= has_majority;
-        if has_majority != availability.is_cut_off {
+        availability.has_had_majority |= !lacks_majority;
+        if lacks_majority == availability.is_cut_off {
             availability.changing_since = None;
             return;
         }
 
         let since = *availability.changing_since.get_or_insert(now);
-        let wait = if has_majority { REJOIN_AFTER } else { CUT_OFF_AFTER };
+        let wait = if lacks_majority { CUT_OFF_AFTER } else { REJOIN_AFTER };
         if now.since(since) >= wait {
-            availability.is_cut_off = !has_majority;
+            availability.is_cut_off = lacks_majority;
             availability.changing_since = None;
         }
     }
@@ -457,8 +480,9 @@ impl Node {
         }
 
         let periods = availability.delay.recent().as_millis() / CHECK_PERIOD.as_millis();
+        let rounded_delay = CHECK_PERIOD * u32::try_from(periods).unwrap_or(u32::MAX);
         availability.report = Some(ProgressReport {
-            delay: CHECK_PERIOD * u32::try_from(periods).unwrap_or(u32::MAX),
+            delay: rounded_delay,
             is_ready,
             is_stuck,
             is_overloaded: now < availability.overloaded_until,

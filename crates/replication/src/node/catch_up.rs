@@ -10,6 +10,7 @@ use chatty_protocol::types::id::Log;
 use chatty_protocol::types::time::{Now, Time};
 
 use super::Node;
+use super::cluster_time::elapsed_ms;
 use crate::io::Severity;
 use crate::store::Batch;
 
@@ -28,6 +29,7 @@ const CHECK_PERIOD: Duration = Duration::from_millis(200);
 #[doc(hidden)]
 pub struct CatchUp {
     check_at: Time,
+    /// The catch-up that is being logged, if there is one.
     progress: Option<CatchUpProgress>,
 }
 
@@ -45,13 +47,13 @@ impl CatchUp {
         Self { check_at: now, progress: None }
     }
 
-    /// Counts a batch that became durable.
+    /// Counts the events of a batch that became durable, apart from those in this run's `own` log.
     #[doc(hidden)]
     pub fn saved(&mut self, batch: &Batch, own: Log) {
-        let Some(under_way) = &mut self.progress else { return };
+        let Some(progress) = &mut self.progress else { return };
         for entry in batch.entries.iter().filter(|entry| entry.log != own) {
-            under_way.events += 1;
-            under_way.bytes += entry.event.cost() as u64;
+            progress.events += 1;
+            progress.bytes += entry.event.cost() as u64;
         }
     }
 
@@ -66,17 +68,17 @@ impl CatchUpProgress {
     /// Formats the progress: event counts, bytes and throughput.
     fn so_far(&self, now: Time, lag: u64) -> String {
         let Self { events, bytes, since, .. } = self;
-        let all = events.saturating_add(lag);
-        let millis = u64::try_from(now.since(*since).as_millis()).unwrap_or(u64::MAX).max(1);
+        let total = events.saturating_add(lag);
+        let millis = elapsed_ms(*since, now).max(1);
 
         // Bytes per millisecond equal kilobytes per second.
-        let speed = bytes / millis;
+        let kb_per_second = bytes / millis;
         format!(
-            "{events} of {all} events, {}.{} MB, {}.{} MB/s",
+            "{events} of {total} events, {}.{} MB, {}.{} MB/s",
             bytes / 1_000_000,
             bytes / 100_000 % 10,
-            speed / 1000,
-            speed / 100 % 10
+            kb_per_second / 1000,
+            kb_per_second / 100 % 10
         )
     }
 }
@@ -94,44 +96,59 @@ impl Node {
     /// Logs the progress if that is due.
     pub(crate) fn log_catch_up(&mut self, now: Now) {
         // Check a startup immediately, because earlier events would not be counted.
-        let begins = self.catch_up.progress.is_none() && self.is_starting();
-        if now.time < self.catch_up.check_at && !begins {
+        let is_urgent = self.catch_up.progress.is_none() && self.is_starting();
+        if now.time < self.catch_up.check_at && !is_urgent {
             return;
         }
-
         self.catch_up.check_at = now.time + CHECK_PERIOD;
+
         let lag = self.blocking_lag();
-        let far = self.config.limits.attach_lag as u64;
-        let is_long = now.time.since(self.started) >= REPORT_PERIOD;
-        let is_starting = self.is_starting() && lag > 0;
-        let Some(under_way) = &mut self.catch_up.progress else {
-            if lag > far || is_starting && (lag >= NEAR_EVENTS || is_long) {
-                let since = now.time;
-                let report_at = now.time + REPORT_PERIOD;
-                self.catch_up.progress =
-                    Some(CatchUpProgress { since, report_at, events: 0, bytes: 0 });
-                let message = format!(
-                    "catching up: {lag} events behind; clients are sent to other servers meanwhile"
-                );
-                self.log(Severity::Info, message);
-            }
-            return;
-        };
+        if self.catch_up.progress.is_some() {
+            self.log_catch_up_progress(now.time, lag);
+        } else if self.is_lag_worth_logging(now.time, lag) {
+            self.log_catch_up_start(now.time, lag);
+        }
+    }
+
+    /// Whether this server is too far behind for clients, or its startup has much to fetch or is taking long.
+    fn is_lag_worth_logging(&self, now: Time, lag: u64) -> bool {
+        let is_far_behind = lag > self.config.limits.attach_lag as u64;
+        let is_startup_fetching = self.is_starting() && lag > 0;
+        let is_taking_long = now.since(self.started) >= REPORT_PERIOD;
+        is_far_behind || (is_startup_fetching && (lag >= NEAR_EVENTS || is_taking_long))
+    }
+
+    /// Logs the start of a catch-up, and begins to count its events.
+    fn log_catch_up_start(&mut self, now: Time, lag: u64) {
+        let report_at = now + REPORT_PERIOD;
+        self.catch_up.progress =
+            Some(CatchUpProgress { since: now, report_at, events: 0, bytes: 0 });
+
+        let message = format!(
+            "catching up: {lag} events behind; clients are sent to other servers meanwhile"
+        );
+        self.log(Severity::Info, message);
+    }
+
+    /// Ends a catch-up that is complete or can't go on. Otherwise logs its progress, if that is due.
+    fn log_catch_up_progress(&mut self, now: Time, lag: u64) {
+        let is_startup_fetching = self.is_starting() && lag > 0;
+        let is_near = lag <= NEAR_EVENTS.min(self.config.limits.attach_lag as u64);
+        let Some(progress) = &mut self.catch_up.progress else { return };
 
         if self.links.is_empty() {
-            let Some(CatchUpProgress { events, .. }) = self.catch_up.progress.take() else {
-                return;
-            };
+            let events = progress.events;
             let message =
                 format!("no server is connected to catch up from; {events} events so far");
-            self.log(Severity::Info, message);
-        } else if !is_starting && lag <= far.min(NEAR_EVENTS) {
-            let message = format!("caught up: {}", under_way.so_far(now.time, lag));
             self.catch_up.progress = None;
             self.log(Severity::Info, message);
-        } else if under_way.report_at <= now.time {
-            under_way.report_at = now.time + REPORT_PERIOD;
-            let message = format!("catching up: {}", under_way.so_far(now.time, lag));
+        } else if is_near && !is_startup_fetching {
+            let message = format!("caught up: {}", progress.so_far(now, lag));
+            self.catch_up.progress = None;
+            self.log(Severity::Info, message);
+        } else if progress.report_at <= now {
+            progress.report_at = now + REPORT_PERIOD;
+            let message = format!("catching up: {}", progress.so_far(now, lag));
             self.log(Severity::Info, message);
         }
     }

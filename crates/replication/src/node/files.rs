@@ -1,4 +1,7 @@
-//! Exchanging the [`FileLedger`]'s claims with the peers, and waiting for files during a drain.
+//! Tells the peers which files this server holds, and makes a drain wait for its files.
+//!
+//! A *claim* is a server's statement that it holds a file whole. The [`FileLedger`] records the claims of all linked
+//! servers. A new link first gets the list of all this server's files, and from then on only the changes.
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::event::Identity;
@@ -12,8 +15,8 @@ use super::Node;
 use crate::broadcast::files::RANGES_MAX;
 pub use crate::broadcast::files::{FileLedger, FileTotals, Usage, WantedFile};
 
-/// The default of the setting `limits.files`. On every server, each takes about 400 bytes of memory
-/// and 30 more for each peer.
+/// The default of the setting `limits.files`. On every server, each file takes about 400 bytes of memory, and 30 more
+/// for each peer.
 pub const FILES_MAX: usize = 250_000;
 
 impl Node {
@@ -34,11 +37,16 @@ impl Node {
     pub(super) fn list_files(&mut self, link: LinkId) {
         let is_remote = self.broadcast.is_remote(link);
         if is_remote {
+            // A new link is not the carrier yet.
             self.broadcast.files.set_remote(link, false);
         }
 
         let knows_files = self.links.get(&link).is_some_and(|peer| peer.minor >= FILES_FROM);
-        if !knows_files || !self.broadcast.files.start_listing(link) {
+        if !knows_files {
+            return;
+        }
+        let has_files = self.broadcast.files.start_listing(link);
+        if !has_files {
             return;
         }
 
@@ -50,7 +58,8 @@ impl Node {
         }
     }
 
-    /// Takes the ranges that match the live files as claimed, and confirms them.
+    /// Handles the hashed ranges of a peer's file list. Where a range matches the files whose messages are here, those
+    /// files count as claimed by the peer. The answer tells the peer which ranges it need not list.
     pub(super) fn on_file_ranges(&mut self, now: Time, link: LinkId, ranges: Vec<FileRange>) {
         let mut known = Vec::new();
         for range in ranges.into_iter().take(RANGES_MAX) {
@@ -62,18 +71,20 @@ impl Node {
         self.broadcast.send_control(link, Frame::KnownFileRanges(known));
     }
 
+    /// Handles a peer's answer to the hashed ranges, and lists the files outside the ranges that it knows.
     pub(super) fn on_known_file_ranges(&mut self, link: LinkId, ranges: Vec<FileRange>) {
         self.broadcast.files.set_known_ranges(link, ranges);
         self.continue_listing(link);
     }
 
+    /// Sends the next frame of the file list, if the link still lacks one.
     fn continue_listing(&mut self, link: LinkId) {
         if let Some(claims) = self.broadcast.files.next_listed(link) {
             self.broadcast.send_control(link, Frame::Files(claims));
         }
     }
 
-    /// Tells all links what has changed.
+    /// Tells all links how this server's files have changed since the last call.
     pub(super) fn send_new_file_claims(&mut self, now: Time) {
         for claims in self.broadcast.files.take_new_claims(now) {
             self.membership.on_files_fetched(now, &claims.fetched);
@@ -98,8 +109,9 @@ impl Node {
         }
     }
 
-    /// Forgets a link's claims. A drain must still know that the uploads were replicated.
+    /// Forgets a link's claims.
     pub(super) fn forget_file_claims(&mut self, link: LinkId) {
+        // This comes first. Without the link's claims, a drain could take replicated uploads for unreplicated ones.
         self.broadcast.forget_replicated_uploads();
         self.broadcast.files.link_down(link);
     }
@@ -110,7 +122,7 @@ impl Node {
         self.broadcast.unreplicated_uploads()
     }
 
-    /// Records which files a drain waits for. Later ones are left to the servers that receive them.
+    /// Records which files a drain waits for. Files that arrive later are left to the servers that receive them.
     pub(super) fn start_draining_files(&mut self) {
         self.broadcast.forget_replicated_uploads();
         if !bug!(DrainIgnoresFiles) {

@@ -1,12 +1,11 @@
-//! Failure detection for links: pings on the control stream, suspicion, and hints from the kernel.
+//! Detects dead links, by pings on the control stream and by hints from the kernel.
 //!
-//! Any frame counts as a sign of life. A link that is silent for `suspect_after` is no longer
-//! waited for, and one that is silent for `down_after` is closed. The event loop sends the pings,
-//! because transport keep-alives prove nothing about the loop. A loop that was itself stalled must
-//! not declare its peers dead, so a gap of over a second between ticks extends all deadlines by
-//! that gap.
+//! Any frame counts as a sign of life. A link that is silent for `suspect_after` is *suspect*, and no longer waited for.
+//! One that is silent for `down_after` is closed. Both timeouts are minimums, and grow with the round trip. Between
+//! sites they are longer, because one end pings only every `SITE_PING_PERIOD`, and the other even less often.
 //!
-//! Those timeouts are minimums, and grow with the round trip. Between sites, one end pings every `SITE_PING_PERIOD`.
+//! The event loop sends the pings, because transport keep-alives prove nothing about the loop. A loop that was itself
+//! stalled must not declare its peers dead, so a gap of over a second between ticks extends all deadlines by that gap.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,33 +16,47 @@ use chatty_protocol::types::server::LinkState;
 use chatty_protocol::types::time::{Now, Time};
 use chatty_protocol::wire::frame::Ping;
 
+use super::cluster_time::elapsed_ms;
 use crate::config::{LinkKind, Timing};
 
 /// A longer gap between two ticks means that the process was stalled.
 const STALL: Duration = Duration::from_secs(1);
 
-/// Short enough to keep a NAT's mapping, which may last only 30 seconds.
+/// By how many response times a ping may be late before its link is suspect.
+const SUSPECT_AFTER_RESPONSES: u32 = 3;
+/// By how many response times a ping may be late before its link is closed.
+const DOWN_AFTER_RESPONSES: u32 = 12;
+
+/// How often an uplink is pinged. It is short enough to keep a NAT's mapping, which may last only 30 seconds.
 #[doc(hidden)]
 pub const SITE_PING_PERIOD: Duration = Duration::from_secs(25);
-/// The other end pings only to measure the round trip and to read the clock.
+/// How often the other end of an uplink pings, which it does only to measure the round trip and to read the clock.
 const DOWNLINK_PING_PERIOD: Duration = Duration::from_mins(10);
-/// How late a ping between sites may be before the link is suspect, and before it is closed, at least.
+/// A ping between sites may be at least this late before the link is suspect.
 const SITE_SUSPECT_AFTER: Duration = Duration::from_secs(5);
+/// A ping between sites may be at least this late before the link is closed.
 const SITE_DOWN_AFTER: Duration = Duration::from_secs(15);
 /// The most that a ping may be late. After that, a new connection is quicker than QUIC's retransmissions.
 const LATE_MAX: Duration = Duration::from_secs(35);
+
+/// How long a link may be silent before it is suspect, and before it is closed.
+struct Timeouts {
+    suspect_after: Duration,
+    down_after: Duration,
+}
 
 /// The health of one link.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct LinkHealth {
     server_name: ServerName,
-    heard: Time,
+    /// When the last frame of any kind arrived.
+    heard_at: Time,
     /// When the last pong arrived. Unlike other frames, it proves that the link works in both directions.
-    answered: Time,
+    answered_at: Time,
     ping_at: Time,
-    /// The deadline for disproving the kernel's hint.
+    /// If the kernel has hinted that the peer is gone, the link is closed at this time unless a frame arrives first.
     probe_until: Option<Time>,
-    suspect: bool,
+    is_suspect: bool,
     kind: LinkKind,
     round_trip: RoundTrip,
     /// The peer's clock and when it was read.
@@ -59,20 +72,41 @@ impl LinkHealth {
         }
     }
 
-    /// The silence after which the link is suspect, and that after which it is closed.
-    fn timeouts(&self, timing: &Timing) -> (Duration, Duration) {
-        let response = self.round_trip.response_time();
-        let suspect = response * 3;
-        let down = (response * 12).min(LATE_MAX);
+    fn timeouts(&self, timing: &Timing) -> Timeouts {
+        let response_time = self.round_trip.response_time();
+        let suspect_margin = response_time * SUSPECT_AFTER_RESPONSES;
+        let down_margin = (response_time * DOWN_AFTER_RESPONSES).min(LATE_MAX);
+
         if self.kind != LinkKind::Local {
-            return (
-                SITE_PING_PERIOD + SITE_SUSPECT_AFTER + suspect,
-                SITE_PING_PERIOD + down.max(SITE_DOWN_AFTER),
-            );
+            return Timeouts {
+                suspect_after: SITE_PING_PERIOD + SITE_SUSPECT_AFTER + suspect_margin,
+                down_after: SITE_PING_PERIOD + down_margin.max(SITE_DOWN_AFTER),
+            };
         }
 
-        let period = self.round_trip.ping_period(Duration::ZERO);
-        (timing.suspect_after.max(period + suspect), timing.down_after.max(period + down))
+        let ping_period = self.round_trip.ping_period(Duration::ZERO);
+        Timeouts {
+            suspect_after: timing.suspect_after.max(ping_period + suspect_margin),
+            down_after: timing.down_after.max(ping_period + down_margin),
+        }
+    }
+
+    /// When this link next needs attention.
+    fn next_deadline(&self, timing: &Timing, last_tick: Time) -> Time {
+        let Timeouts { suspect_after, down_after } = self.timeouts(timing);
+        let silence_limit = if self.is_suspect { down_after } else { suspect_after };
+        let mut deadline = self.ping_at.min(self.heard_at + silence_limit);
+
+        if let Some(probe_until) = self.probe_until {
+            deadline = deadline.min(probe_until);
+        }
+
+        // The pause between rare pings must not look like a stall.
+        let are_pings_rare = self.ping_period(timing) > timing.ping_period;
+        if are_pings_rare {
+            deadline = deadline.min(last_tick + STALL / 2);
+        }
+        deadline
     }
 }
 
@@ -87,11 +121,11 @@ pub struct Health {
 /// An action that a link needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HealthAction {
-    /// Ping it.
+    /// Ping the link.
     Ping(LinkId),
-    /// It fell silent or recovered.
+    /// The link has fallen silent.
     Suspect(LinkId),
-    /// It is dead: close it.
+    /// The link is dead, and must be closed.
     Close(LinkId),
 }
 
@@ -101,15 +135,15 @@ impl Health {
         Self { timing, links: BTreeMap::new(), last_tick: now.time }
     }
 
-    /// A link is up.
+    /// Starts watching a new link.
     pub fn link_up(&mut self, now: Now, link: LinkId, server_name: ServerName, kind: LinkKind) {
         let health = LinkHealth {
             server_name,
-            heard: now.time,
-            answered: now.time,
+            heard_at: now.time,
+            answered_at: now.time,
             ping_at: now.time,
             probe_until: None,
-            suspect: false,
+            is_suspect: false,
             kind,
             round_trip: RoundTrip::default(),
             clock: None,
@@ -117,7 +151,7 @@ impl Health {
         self.links.insert(link, health);
     }
 
-    /// A link is down.
+    /// Stops watching a link.
     pub fn link_down(&mut self, link: LinkId) {
         self.links.remove(&link);
     }
@@ -131,8 +165,8 @@ impl Health {
         }
 
         for health in self.links.values_mut() {
-            health.heard = health.heard + gap;
-            health.answered = health.answered + gap;
+            health.heard_at = health.heard_at + gap;
+            health.answered_at = health.answered_at + gap;
             health.probe_until = health.probe_until.map(|until| until + gap);
         }
     }
@@ -140,9 +174,9 @@ impl Health {
     /// Records traffic on a link. Returns whether the link was suspect.
     pub fn heard(&mut self, now: Now, link: LinkId) -> bool {
         let Some(health) = self.links.get_mut(&link) else { return false };
-        health.heard = now.time;
+        health.heard_at = now.time;
         health.probe_until = None;
-        std::mem::take(&mut health.suspect)
+        std::mem::take(&mut health.is_suspect)
     }
 
     /// Handles a pong and returns whether its clock reading was fresh. A slow pong means that one
@@ -150,24 +184,26 @@ impl Health {
     /// never known.
     pub fn pong(&mut self, now: Now, link: LinkId, pong: Ping) -> bool {
         let Some(health) = self.links.get_mut(&link) else { return false };
-        let rtt = now.time.as_micros().saturating_sub(pong.sent_micros).max(1);
-        let rtt = Duration::from_micros(rtt);
-        let is_fresh = rtt <= STALL || health.kind != LinkKind::Local && rtt <= SITE_SUSPECT_AFTER;
+
+        // A round trip of zero would mean that it is unknown.
+        let rtt_micros = now.time.as_micros().saturating_sub(pong.sent_micros).max(1);
+        let rtt = Duration::from_micros(rtt_micros);
+
+        let rtt_max = if health.kind == LinkKind::Local { STALL } else { SITE_SUSPECT_AFTER };
+        let is_fresh = rtt <= rtt_max;
         if is_fresh {
             health.clock = Some((pong.clock_ms, now.time));
         }
 
         health.round_trip.add(rtt);
-        health.answered = now.time;
+        health.answered_at = now.time;
         is_fresh
     }
 
     /// Whether the peer has answered a ping recently.
     pub(crate) fn is_answering(&self, now: Time, link: LinkId) -> bool {
-        self.links.get(&link).is_some_and(|health| {
-            let (suspect_after, _) = health.timeouts(&self.timing);
-            now.since(health.answered) < suspect_after
-        })
+        let Some(health) = self.links.get(&link) else { return false };
+        now.since(health.answered_at) < health.timeouts(&self.timing).suspect_after
     }
 
     /// Records a round trip that the transport has measured.
@@ -185,21 +221,19 @@ impl Health {
 
     /// When something last arrived on a link.
     pub(crate) fn heard_at(&self, link: LinkId) -> Option<Time> {
-        self.links.get(&link).map(|peer| peer.heard)
+        self.links.get(&link).map(|peer| peer.heard_at)
     }
 
-    /// Handles the kernel's hint that nothing listens at the other end: pings immediately with a
-    /// short timeout of at least two round trips. The round trip is unknown before the first pong.
-    /// A forged hint costs only this ping.
+    /// Handles the kernel's hint that nothing listens at the other end. The link is *probed*: it is pinged immediately,
+    /// with a short timeout of at least two round trips. A forged hint costs only this ping.
     pub fn hint(&mut self, now: Now, link: LinkId) {
-        let timeout = self.timing.probe_timeout;
-        let unknown = self.timing.suspect_after;
         if let Some(health) = self.links.get_mut(&link)
             && health.probe_until.is_none()
         {
             let wait = match health.round_trip.smoothed {
-                Duration::ZERO => unknown,
-                rtt => timeout.max(rtt * 2),
+                // The round trip is not known yet, so the peer may be far away.
+                Duration::ZERO => self.timing.suspect_after,
+                rtt => self.timing.probe_timeout.max(rtt * 2),
             };
             health.probe_until = Some(now.time + wait);
             health.ping_at = now.time;
@@ -209,7 +243,7 @@ impl Health {
     /// The state and round trip (microseconds, 0 if unknown) of a link.
     pub fn link(&self, link: LinkId) -> (LinkState, u64) {
         self.links.get(&link).map_or((LinkState::Down, 0), |health| {
-            let state = if health.suspect { LinkState::Suspect } else { LinkState::Up };
+            let state = if health.is_suspect { LinkState::Suspect } else { LinkState::Up };
             (state, u64::try_from(health.round_trip.smoothed.as_micros()).unwrap_or(u64::MAX))
         })
     }
@@ -221,47 +255,33 @@ impl Health {
             .values()
             .filter(|health| votes(&health.server_name))
             .filter_map(|health| health.clock)
-            .map(|(ms, read)| ms.saturating_add(millis(now.time.since(read))))
+            .map(|(ms, read_at)| ms.saturating_add(elapsed_ms(read_at, now.time)))
             .collect()
     }
 
     /// When [`Self::due`] next returns an action.
     pub fn next_deadline(&self) -> Option<Time> {
-        self.links
-            .values()
-            .flat_map(|health| {
-                let (suspect_after, down_after) = health.timeouts(&self.timing);
-                let silent = health.heard + if health.suspect { down_after } else { suspect_after };
-
-                // The pause between rare pings must not look like a stall.
-                let is_rare = health.ping_period(&self.timing) > self.timing.ping_period;
-                [
-                    Some(health.ping_at),
-                    Some(silent),
-                    health.probe_until,
-                    is_rare.then(|| self.last_tick + STALL / 2),
-                ]
-            })
-            .flatten()
-            .min()
+        self.links.values().map(|health| health.next_deadline(&self.timing, self.last_tick)).min()
     }
 
     /// The actions that are due now.
     pub fn due(&mut self, now: Now) -> Vec<HealthAction> {
         let mut actions = Vec::new();
         for (link, health) in &mut self.links {
-            let silence = now.time.since(health.heard);
-            let probed = health.probe_until.is_some_and(|until| until <= now.time);
-            let (suspect_after, down_after) = health.timeouts(&self.timing);
-            if silence >= down_after || probed {
+            let silence = now.time.since(health.heard_at);
+            let has_probe_failed = health.probe_until.is_some_and(|until| until <= now.time);
+            let Timeouts { suspect_after, down_after } = health.timeouts(&self.timing);
+
+            if silence >= down_after || has_probe_failed {
                 actions.push(HealthAction::Close(*link));
                 health.probe_until = None;
-                health.heard = now.time; // close only once; the driver sends `LinkDown`
+                // The link stays here until the driver reports it as down, and must not be closed again meanwhile.
+                health.heard_at = now.time;
                 continue;
             }
 
-            if silence >= suspect_after && !health.suspect {
-                health.suspect = true;
+            if silence >= suspect_after && !health.is_suspect {
+                health.is_suspect = true;
                 actions.push(HealthAction::Suspect(*link));
             }
 
@@ -272,10 +292,6 @@ impl Health {
         }
         actions
     }
-}
-
-fn millis(span: Duration) -> u64 {
-    u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
 }
 
 #[cfg(test)]

@@ -3,6 +3,9 @@
 //! Timestamps increase within a log, so old messages can't enter a server's own. Each import has a
 //! log of its own instead, which is stored and replicated like any other. Its
 //! [origin](Origin::is_import) tells all servers that its events are not news.
+//!
+//! The *window* is the newest [`IMPORT_WINDOW_BYTES`] of an import log. The linked servers must have everything before
+//! the window before more is written.
 
 use std::collections::VecDeque;
 
@@ -18,24 +21,36 @@ use super::Node;
 /// bytes, on the links and on the disks.
 pub const IMPORT_WINDOW_BYTES: usize = 64 * 1024;
 
-/// The writer of an import log. A log has one writer, and ends when that is dropped.
+/// The file of an imported message that may not be on disk yet.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct ReservedFile {
+    /// The sequence number of the message.
+    seq: u64,
+    author: AccountId,
+    bytes: u64,
+}
+
+/// The writer of an import log. A log has only one writer, so it ends when the writer is dropped.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ImportLog {
     log: Log,
+    /// The timestamp of the last event.
     last: Hlc,
     /// The number of events before the window.
     before_window: u64,
-    /// The sizes of the newest events, and their sum.
+    /// The size of each event in the window, oldest first.
     window: VecDeque<usize>,
+    /// The sum of those sizes.
     window_bytes: usize,
-    /// The number, author and file size of messages that may not be on disk. The window bounds them.
-    files: Vec<(u64, AccountId, u64)>,
-    /// Whether all servers were linked when it began, and their events had arrived.
+    /// The files of messages that may not be on disk yet. The window bounds their number.
+    files: Vec<ReservedFile>,
+    /// Whether all servers were linked when the import began, and their events had arrived.
     #[doc(hidden)]
     pub began_with_all: bool,
 }
 
 impl ImportLog {
+    /// Begins a new import log with a random origin.
     #[doc(hidden)]
     pub fn new(node: &mut Node) -> Self {
         Self {
@@ -66,21 +81,25 @@ impl ImportLog {
         stamp.ms() >= self.last.ms()
     }
 
-    /// Counts the last message's file towards the storage limits, until the disk does.
+    /// Counts the last message's file towards the storage limits, until the message is on disk and counted there.
     #[doc(hidden)]
     pub fn reserve_file(&mut self, node: &Node, author: AccountId, bytes: u64) {
         let durable = node.broadcast.durable().upto(self.log);
-        self.files.retain(|(seq, ..)| *seq > durable);
-        self.files.push((node.broadcast.held_of(self.log), author, bytes));
+        self.files.retain(|file| file.seq > durable);
+
+        let seq = node.broadcast.held_of(self.log);
+        self.files.push(ReservedFile { seq, author, bytes });
     }
 
-    /// The size of an account's files, or of all files, whose messages are not on disk yet.
+    /// The size of the files whose messages are not on disk yet: those of one account, or with `None` those of all.
     #[doc(hidden)]
     pub fn reserved_bytes(&self, node: &Node, of: Option<AccountId>) -> u64 {
         let durable = node.broadcast.durable().upto(self.log);
-        let pending = self.files.iter().filter(|(seq, ..)| *seq > durable);
-        let counted = pending.filter(|(_, author, _)| of.is_none_or(|wanted| wanted == *author));
-        counted.map(|(.., bytes)| bytes).sum()
+        self.files
+            .iter()
+            .filter(|file| file.seq > durable && of.is_none_or(|account| account == file.author))
+            .map(|file| file.bytes)
+            .sum()
     }
 
     /// Appends an event. It gets the next number, and a later timestamp if its own is not the newest.
@@ -97,6 +116,7 @@ impl ImportLog {
             self.window_bytes -= bytes;
             self.before_window += 1;
         }
+
         let seq = node.broadcast.held_of(self.log) + 1;
         node.broadcast.append_to(self.log, Event { seq, hlc: self.last, ..event });
     }

@@ -92,7 +92,8 @@ pub struct PeerObservation {
     pub settings: Option<Settings>,
     /// Whether the two should be linked.
     pub is_link_expected: bool,
-    /// Since when it has been away, if that is normal because it or this server is at a site without a vote.
+    /// Since when it has been away, in Unix milliseconds. This is set only if its absence is normal, because it or this
+    /// server is at a site without a vote.
     pub away_since_ms: Option<u64>,
     /// What the two have exchanged.
     pub traffic: Traffic,
@@ -103,13 +104,15 @@ pub struct PeerObservation {
 }
 
 impl Node {
+    /// Takes a snapshot of this server's state.
     #[doc(hidden)]
     pub fn observe(&self, now: Now) -> Observation {
         let members = self.members();
         let broadcast = &self.broadcast;
         let others = members.stages().filter(|(server, _)| server.name != members.me);
-
         let written = broadcast.next_seq() - 1;
+        let away_hours = self.settings.effective().number(SITE_AWAY_HOURS).unwrap_or(0);
+
         Observation {
             name: members.me.clone(),
             state: self.reported_state(),
@@ -132,9 +135,7 @@ impl Node {
             is_clock_behind: self.time.lead_ms(now.time) > 0,
             clock_offset_ms: self.drift.offset_ms(),
             may_be_away: members.may_be_away(&members.me),
-            away_limit: Duration::from_hours(
-                self.settings.effective().number(SITE_AWAY_HOURS).unwrap_or(0),
-            ),
+            away_limit: Duration::from_hours(away_hours),
             is_date_unconfirmed: self.time.is_date_unconfirmed(now.time),
             certificate_ends_ms: self.certificate_ends_ms,
             is_outdated: self.version.is_behind,
@@ -143,23 +144,25 @@ impl Node {
         }
     }
 
+    /// Takes a snapshot of what this server knows about another member.
     #[doc(hidden)]
     pub fn observe_peer(&self, server: &ServerAddr, stage: Stage) -> PeerObservation {
+        let members = self.members();
         let linked = self.links.iter().find(|(_, peer)| peer.slot == server.name);
-        let (link, micros) = linked.map_or((LinkState::Down, 0), |(id, _)| self.health.link(*id));
+        let (link, rtt_micros) =
+            linked.map_or((LinkState::Down, 0), |(id, _)| self.health.link(*id));
+        let is_absence_normal =
+            members.may_be_away(&server.name) || members.may_be_away(&members.me);
+
         PeerObservation {
             name: server.name.clone(),
             stage,
             link,
-            round_trip: Duration::from_micros(micros),
+            round_trip: Duration::from_micros(rtt_micros),
             settings: linked.and(self.settings.peers.get(&server.name)).copied(),
             minor: self.broadcast.last_minor_version(&server.name),
-            is_link_expected: self.members().links_with(&server.name),
-            away_since_ms: self.away_since_ms(&server.name).filter(|_| {
-                [&server.name, &self.members().me]
-                    .iter()
-                    .any(|name| self.members().may_be_away(name))
-            }),
+            is_link_expected: members.links_with(&server.name),
+            away_since_ms: if is_absence_normal { self.away_since_ms(&server.name) } else { None },
             traffic: self.link_records.traffic.get(&server.name).copied().unwrap_or_default(),
             to_send: self.broadcast.missing_on(&server.name, self.broadcast.durable()),
             to_receive: linked.map_or(0, |(link, _)| self.broadcast.behind(*link)),

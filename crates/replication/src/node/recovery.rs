@@ -14,9 +14,8 @@ use super::import_log::ImportLog;
 use crate::store::Entry;
 
 impl Node {
-    /// Rewrites events that no server has. Does nothing while writes are rejected, and the caller
-    /// later checks what is still missing. It also skips feature changes that some server does not
-    /// support yet, because writing one would cut off all older servers.
+    /// Rewrites events that no server has. It stops if writes are rejected, and skips feature changes that some server
+    /// does not support yet. The caller later checks what is still missing.
     #[doc(hidden)]
     pub fn rewrite_recovered(&mut self, now: Now, entries: &[Entry]) {
         for Entry { log, event, .. } in entries {
@@ -24,6 +23,7 @@ impl Node {
                 return;
             }
 
+            // Writing a change of a feature that is too new would cut off all older servers.
             let is_change = event.kind == Change::KIND;
             if is_change && self.check_feature(Change::feature_of(&event.body)).is_err() {
                 continue;
@@ -35,13 +35,15 @@ impl Node {
 
             let identity = Identity { room: event.room, account: event.actor, mid: event.mid };
             let body = EncodedBody(event.kind, event.body.clone());
-            // Other servers have accepted this body before.
+
+            // The result is ignored, because the body was accepted once before.
             let _ = self.append_with_time(now, event.wall_ms, Hlc::default(), identity, body);
         }
     }
 
     /// An imported event keeps its timestamp too, so it goes to an import log.
     fn rewrite_imported(&mut self, event: &Event) {
+        // Timestamps increase within a log, so an older event needs a new one.
         let current = self.recovered_imports.take().filter(|log| log.accepts(event.hlc));
         let mut log = current.unwrap_or_else(|| ImportLog::new(self));
         log.append(self, event.clone());

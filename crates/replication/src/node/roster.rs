@@ -29,7 +29,7 @@ impl Node {
         self.departure.is_some()
     }
 
-    /// Advances this server's departure, or cancels it.
+    /// Advances this server's departure, or cancels it with `None`.
     #[doc(hidden)]
     pub fn set_departure(&mut self, departure: Option<Departure>) {
         self.departure = departure;
@@ -47,12 +47,14 @@ impl Node {
         for (link, reason) in self.membership.persisted(&mut self.broadcast, batch) {
             self.cut_off(now, link, reason);
         }
+
+        // A link's kind is set when it opens, so a change of site needs a new link.
         for link in self.broadcast.moved_links() {
             self.cut_off(now, link, "reconnecting after a change of site".into());
         }
-        self.clock.allow_drift(super::timekeeping::allows_drift(&self.broadcast));
 
-        // The voters may have changed.
+        // The members and voters may have changed, and with them the clocks that count.
+        self.clock.allow_drift(super::timekeeping::allows_drift(&self.broadcast));
         self.judge_clock(now);
     }
 }

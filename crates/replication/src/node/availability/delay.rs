@@ -1,5 +1,5 @@
-//! Measures a server's *delay*: how long its oldest write has waited for the disk, or an event that a peer holds has been
-//! missing from it.
+//! Measures a server's *delay*, which is the longer of two times: how long its current write has waited for the disk,
+//! and how long an event that a peer holds has been missing from that disk.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -23,13 +23,16 @@ pub(super) struct DelayMeter {
     measured_at: Time,
     /// The end of the last gap. The disk and the peers are not to blame for the time before it.
     running_since: Time,
+    /// How long the current write had taken at the last measurement.
     pub(super) disk_wait: Duration,
+    /// The delay at the last measurement.
     pub(super) current: Duration,
     pub(super) history: LastMinute<Duration>,
 }
 
 impl DelayMeter {
-    /// Takes a measurement. `missing` has the events that peers hold and `durable` lacks.
+    /// Takes a measurement. `writing_since` is when the current write began, if there is one. `missing` has the events
+    /// that peers hold and `durable` lacks.
     pub(super) fn measure(
         &mut self,
         now: Time,

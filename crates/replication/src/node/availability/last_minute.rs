@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use chatty_protocol::types::time::Time;
 
 const SECONDS: usize = 60;
+const MICROS_PER_SECOND: u64 = 1_000_000;
 
 /// The highest value of each of the last 60 seconds.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -16,9 +17,9 @@ pub(super) struct LastMinute<T> {
 }
 
 impl<T: Copy + Ord + Default> LastMinute<T> {
-    /// Adds a measurement. The seconds since the previous one get that one's value.
+    /// Adds a measurement. Any seconds that had no measurement get the value of the previous one.
     pub(super) fn record(&mut self, now: Time, value: T) {
-        let second = now.as_micros() / 1_000_000;
+        let second = now.as_micros() / MICROS_PER_SECOND;
         let previous = self.last.replace((second, value));
 
         match previous {
@@ -48,11 +49,18 @@ impl<T: Copy + Ord + Default> LastMinute<T> {
         self.peaks.iter().filter(|peak| **peak >= limit).count()
     }
 
-    /// The number of separate periods in which it did.
+    /// The number of separate periods in which the value reached `limit`.
     pub(super) fn periods_at(&self, limit: T) -> usize {
-        let reached = || self.peaks.iter().map(|peak| *peak >= limit);
-        let before = std::iter::once(false).chain(reached());
-        before.zip(reached()).filter(|(before, now)| *now && !before).count()
+        let mut periods = 0;
+        let mut was_at_limit = false;
+        for peak in &self.peaks {
+            let is_at_limit = *peak >= limit;
+            if is_at_limit && !was_at_limit {
+                periods += 1;
+            }
+            was_at_limit = is_at_limit;
+        }
+        periods
     }
 }
 
