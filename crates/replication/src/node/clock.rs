@@ -1,22 +1,25 @@
 //! The hybrid logical clock (Kulkarni et al., 2014), and fencing of a server whose clock is wrong.
 //!
-//! Replicas never reject an event for its timestamp, since that would make them diverge. A
-//! timestamp too far ahead is stored but not followed. The *source* is fenced instead
-//! (CockroachDB's rule): if a server's wall clock or timestamps differ by more than half the
-//! allowed skew from the lower median of itself and its linked voters, it rejects client writes but
-//! keeps replicating and serving reads.
+//! The clock *follows* a timestamp by issuing only later ones from then on. Replicas never reject an event for its
+//! timestamp, since that would make them diverge. A timestamp that is more than the allowed skew ahead is stored, but
+//! not followed.
 //!
-//! Once all servers correct their clocks (`drift.rs`), both limits are [`HORIZON_MS`] instead.
+//! The server with the wrong clock is *fenced* instead (CockroachDB's rule): it rejects client writes, but keeps
+//! replicating and serving reads. Each server takes the lower median of its own clock and those of its linked voters. It
+//! fences itself if its wall clock or its timestamps differ from that median by more than half the allowed skew.
 //!
-//! A server that cannot reach a majority can compare its clock only with its certificate's validity
-//! period, and with the last date that a majority agreed on. If the clock is outside the one or far
-//! beyond the other, it rejects writes until a majority confirms the clock.
+//! Once all servers correct their clocks (`drift.rs`), the limits for following and for fencing are both [`HORIZON_MS`].
 //!
-//! While the wall clock is behind a time that is known to have passed, `cluster_time.rs` replaces
-//! it.
+//! A server that cannot reach a majority has only two checks. Its clock must be within its certificate's validity
+//! period, and not far beyond the last date that a majority agreed on. Otherwise it rejects writes until a majority
+//! confirms the clock.
+//!
+//! While the wall clock is behind a time that is known to have passed, `cluster_time.rs` replaces it.
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::time::{Hlc, Now, Time};
+
+use super::cluster_time::elapsed_ms;
 
 /// Whether the clock allows the server to accept writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -40,24 +43,38 @@ pub(super) const STEP_MS: u64 = 100;
 /// How far a clock may have drifted, and so how far ahead a timestamp is followed: 100 ppm for 200 days.
 pub const HORIZON_MS: u64 = 30 * 60_000;
 
+/// A certificate's validity period, in Unix milliseconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct Validity {
+    begins_ms: u64,
+    ends_ms: u64,
+}
+
+impl Validity {
+    fn excludes(self, ms: u64) -> bool {
+        ms < self.begins_ms || ms > self.ends_ms
+    }
+}
+
 /// A server's clock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Clock {
+    /// The newest timestamp that was issued or followed.
     last: Hlc,
     max_skew_ms: u64,
     /// The last median of a majority, and when it was taken.
     median: Option<(u64, Time)>,
-    fenced: bool,
+    /// The verdict of the last comparison with a majority: whether this clock was too far from their median.
+    is_skewed: bool,
     /// Whether all servers correct their clocks.
     allows_drift: bool,
     /// Whether the verdict comes from a majority that is currently linked.
-    judged: bool,
-    /// The certificate's validity period.
-    certified_ms: Option<(u64, u64)>,
-    /// Whether this clock is outside that period.
-    outside: bool,
+    is_judged_by_majority: bool,
+    certificate: Option<Validity>,
+    /// Whether this clock is outside the certificate's validity period.
+    is_outside_certificate: bool,
     /// Whether the date has jumped far ahead, and needs a majority to confirm it.
-    jumped: bool,
+    has_date_jumped: bool,
     /// The last wall-clock reading, and when it was taken.
     last_reading: Option<(u64, Time)>,
 }
@@ -70,12 +87,12 @@ impl Clock {
             last,
             max_skew_ms,
             median: None,
-            fenced: false,
+            is_skewed: false,
             allows_drift: false,
-            judged: false,
-            certified_ms: None,
-            outside: false,
-            jumped: false,
+            is_judged_by_majority: false,
+            certificate: None,
+            is_outside_certificate: false,
+            has_date_jumped: false,
             last_reading: None,
         }
     }
@@ -101,10 +118,11 @@ impl Clock {
         if self.allows_drift && !bug!(HorizonIgnored) { HORIZON_MS } else { self.max_skew_ms }
     }
 
-    /// The reading that fencing compares: the wall clock, or the last timestamp if that is later and drift doesn't explain it.
+    /// The reading that servers compare with each other. It is the wall clock, unless the last timestamp is further ahead
+    /// than drift can explain.
     pub fn reading_ms(&self, now: Now) -> u64 {
-        let explained_ms = if self.allows_drift { HORIZON_MS + self.max_skew_ms } else { 0 };
-        if self.last.ms() > now.wall_ms.saturating_add(explained_ms) {
+        let explicable_lead_ms = if self.allows_drift { HORIZON_MS + self.max_skew_ms } else { 0 };
+        if self.last.ms() > now.wall_ms.saturating_add(explicable_lead_ms) {
             self.last.ms()
         } else {
             now.wall_ms
@@ -113,9 +131,8 @@ impl Clock {
 
     /// The median, extrapolated to now.
     fn median_ms(&self, now: Now) -> Option<u64> {
-        let (ms, at) = self.median?;
-        let since = u64::try_from(now.time.since(at).as_millis()).unwrap_or(u64::MAX);
-        Some(ms.saturating_add(since))
+        let (ms, taken_at) = self.median?;
+        Some(ms.saturating_add(elapsed_ms(taken_at, now.time)))
     }
 
     /// The time reported to clients and used to validate message ids. It is the median if this
@@ -127,8 +144,10 @@ impl Clock {
         }
     }
 
+    /// The latest time that a timestamp may have and still be followed.
     fn horizon_ms(&self, now: Now) -> u64 {
-        now.wall_ms.max(self.median_ms(now).unwrap_or(0)).saturating_add(self.lead_max_ms())
+        let latest_ms = now.wall_ms.max(self.median_ms(now).unwrap_or(0));
+        latest_ms.saturating_add(self.lead_max_ms())
     }
 
     /// Whether a timestamp is near enough to be followed, so that an own event can be ordered after
@@ -137,10 +156,11 @@ impl Clock {
         stamp.ms() <= self.horizon_ms(now)
     }
 
-    /// Returns a timestamp later than everything that this server and the writer have seen.
+    /// Returns a timestamp later than everything that this server has followed. It is also later than `seen`, the newest
+    /// timestamp that the writer has seen, unless that is too far ahead.
     pub fn stamp(&mut self, now: Now, seen: Hlc) -> Hlc {
         let mut stamp = Hlc::at_ms(now.wall_ms).max(self.last.next());
-        if seen.ms() <= self.horizon_ms(now) {
+        if self.is_within_skew(now, seen) {
             stamp = stamp.max(seen.next());
         }
         self.last = stamp;
@@ -152,7 +172,7 @@ impl Clock {
         if bug!(ClockNotMerged) {
             return;
         }
-        if stamp.ms() <= self.horizon_ms(now) {
+        if self.is_within_skew(now, stamp) {
             self.last = self.last.max(stamp);
         }
     }
@@ -173,11 +193,13 @@ impl Clock {
     /// Compares this clock with those of the linked voters (`others`, in milliseconds), out of
     /// `voters` in total. Without a majority the last verdict stands.
     pub fn judge(&mut self, now: Now, others: &[u64], voters: usize) {
+        let own_ms = self.reading_ms(now);
         let mut clocks = others.to_vec();
-        let own = self.reading_ms(now);
-        clocks.push(own);
-        self.judged = !others.is_empty() && clocks.len() * 2 > voters;
-        if !self.judged {
+        clocks.push(own_ms);
+
+        // A single server has nothing to compare with.
+        self.is_judged_by_majority = !others.is_empty() && clocks.len() * 2 > voters;
+        if !self.is_judged_by_majority {
             return;
         }
 
@@ -189,38 +211,38 @@ impl Clock {
         // Or the timestamps may still be ahead after the wall clock was corrected.
         let limit_ms = if self.allows_drift { HORIZON_MS } else { self.max_skew_ms / 2 };
         let is_off = |ms: u64| ms.abs_diff(median) > limit_ms;
-        self.fenced = is_off(now.wall_ms) || is_off(own);
+        self.is_skewed = is_off(now.wall_ms) || is_off(own_ms);
     }
 
     /// Sets the certificate's validity period, in Unix milliseconds.
     pub const fn certified(&mut self, begins_ms: u64, ends_ms: u64) {
-        self.certified_ms = Some((begins_ms, ends_ms));
+        self.certificate = Some(Validity { begins_ms, ends_ms });
     }
 
     /// Sets whether the date has jumped far ahead, and needs a majority to confirm it.
     pub const fn set_jumped(&mut self, jumped: bool) {
-        self.jumped = jumped;
+        self.has_date_jumped = jumped;
     }
 
     /// Compares the clock with the certificate, and returns whether it was stepped since the last
     /// check. If so, it must be compared with the other clocks again before it issues a timestamp.
     pub fn check(&mut self, now: Now) -> bool {
-        let outside = |(begins, ends)| now.wall_ms < begins || now.wall_ms > ends;
-        self.outside = self.certified_ms.is_some_and(outside) && !bug!(CertificateIgnored);
-        let was_set = |(wall_ms, at): (u64, Time)| {
-            let passed = u64::try_from(now.time.since(at).as_millis()).unwrap_or(u64::MAX);
-            wall_ms.saturating_add(passed).abs_diff(now.wall_ms) > STEP_MS
-        };
-        self.last_reading.replace((now.wall_ms, now.time)).is_some_and(was_set)
+        let is_outside = self.certificate.is_some_and(|validity| validity.excludes(now.wall_ms));
+        self.is_outside_certificate = is_outside && !bug!(CertificateIgnored);
+
+        let previous = self.last_reading.replace((now.wall_ms, now.time));
+        let Some((previous_ms, taken_at)) = previous else { return false };
+        let expected_ms = previous_ms.saturating_add(elapsed_ms(taken_at, now.time));
+        expected_ms.abs_diff(now.wall_ms) > STEP_MS
     }
 
     /// Whether writes are accepted.
     pub const fn fence(&self) -> Fence {
-        if self.fenced {
+        if self.is_skewed {
             Fence::Skewed
-        } else if self.outside && !self.judged {
+        } else if self.is_outside_certificate && !self.is_judged_by_majority {
             Fence::Unverified
-        } else if self.jumped && !self.judged {
+        } else if self.has_date_jumped && !self.is_judged_by_majority {
             Fence::Jumped
         } else {
             Fence::Open

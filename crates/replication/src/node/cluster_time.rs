@@ -34,12 +34,19 @@ const DATE_JUMP_MAX_MS: u64 = 30 * 86_400_000;
 
 /// A clock reading in Unix milliseconds, and the monotonic time at which it was taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Reading(u64, Time);
+struct Reading {
+    ms: u64,
+    taken_at: Time,
+}
 
 impl Reading {
-    /// What that clock reads at `now`.
+    const fn new(ms: u64, taken_at: Time) -> Self {
+        Self { ms, taken_at }
+    }
+
+    /// The reading, advanced to `now` by the monotonic clock.
     fn at(self, now: Time) -> u64 {
-        self.0.saturating_add(elapsed_ms(self.1, now))
+        self.ms.saturating_add(elapsed_ms(self.taken_at, now))
     }
 }
 
@@ -47,11 +54,11 @@ pub(super) fn elapsed_ms(since: Time, now: Time) -> u64 {
     u64::try_from(now.since(since).as_millis()).unwrap_or(u64::MAX)
 }
 
-/// The clocks of one server at one moment, in unix milliseconds.
+/// The clocks of one server at one moment, in Unix milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Clocks {
     wall: u64,
-    /// 0 if unknown.
+    /// The agreed time, or 0 if the server knows none.
     agreed: u64,
     /// The time of its next timestamp.
     stamp: u64,
@@ -62,6 +69,28 @@ impl Clocks {
     const fn is_behind(self, max_skew_ms: u64) -> bool {
         self.wall.saturating_add(max_skew_ms) < self.agreed
     }
+
+    /// Whether the wall clock is close to the median, and not known to be wrong.
+    const fn confirms(self, median_ms: u64, max_skew_ms: u64) -> bool {
+        !self.is_behind(max_skew_ms) && self.wall.abs_diff(median_ms) <= max_skew_ms
+    }
+}
+
+/// Whether `count` clocks are a majority of the voters. One clock never is, because nothing checks it.
+const fn is_majority(count: usize, voters: usize) -> bool {
+    count > 1 && count * 2 > voters
+}
+
+/// The lower median of these servers' times, or `None` if they are not a majority. Each server contributes the later of
+/// its wall clock and its agreed time.
+fn median_of_majority(servers: &[Clocks], voters: usize) -> Option<u64> {
+    if !is_majority(servers.len(), voters) {
+        return None;
+    }
+
+    let mut times: Vec<u64> = servers.iter().map(|clocks| clocks.wall.max(clocks.agreed)).collect();
+    times.sort_unstable();
+    times.get((times.len() - 1) / 2).copied()
 }
 
 /// A peer's last answer to a ping.
@@ -73,8 +102,9 @@ struct Report {
 }
 
 impl Report {
+    /// The peer's clocks, advanced to `now`. An unknown time stays 0.
     fn at(&self, now: Time) -> Clocks {
-        let advance = |ms| if ms == 0 { 0 } else { Reading(ms, self.received).at(now) };
+        let advance = |ms| if ms == 0 { 0 } else { Reading::new(ms, self.received).at(now) };
         let Clocks { wall, agreed, stamp } = self.clocks;
         Clocks { wall: advance(wall), agreed: advance(agreed), stamp: advance(stamp) }
     }
@@ -87,7 +117,7 @@ pub(super) enum Basis {
     Unconfirmed,
     /// A majority of the wall clocks agree.
     WallClocks,
-    /// They do not, or this is the only voter: the time is the best lower bound that is known.
+    /// The wall clocks disagree, or this is the only voter. The time is the best lower bound that is known.
     Estimate,
 }
 
@@ -95,12 +125,14 @@ pub(super) enum Basis {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct ClusterTime {
     max_skew_ms: u64,
+    /// The wall clock at the last tick.
     wall: Reading,
+    /// The two lower bounds that the module comment describes.
     agreed: Option<Reading>,
     stamped: Option<Reading>,
     /// See [`SavedTime::confirmed_ms`].
     confirmed: Option<Reading>,
-    /// One for each link.
+    /// The last answer on each link.
     reports: BTreeMap<LinkId, Report>,
     basis: Basis,
     /// Whether a majority confirmed this wall clock in this run, and it has not fallen behind since.
@@ -111,22 +143,25 @@ pub(crate) struct ClusterTime {
     estimated: Option<(u64, Time)>,
 }
 
+/// A substitute for the saved time, which older releases and backups don't have.
+///
+/// Any log may end with a wrong clock's timestamp. But if all logs end in the future, it is this clock that is wrong.
+fn time_from_logs(loaded: &LoadedState, max_skew_ms: u64, now: Now) -> SavedTime {
+    let log_ends = || loaded.last_stamps().map(|stamp| stamp.ms());
+    let is_behind = log_ends().all(|ms| ms > now.wall_ms.saturating_add(max_skew_ms));
+    let ms = if is_behind { log_ends().max().unwrap_or(0) } else { 0 };
+    SavedTime { agreed_ms: ms, stamped_ms: ms, ..SavedTime::default() }
+}
+
 impl ClusterTime {
     /// Resumes from what the disk holds.
     pub(super) fn new(loaded: &LoadedState, voters: usize, max_skew_ms: u64, now: Now) -> Self {
-        let saved = loaded.time.unwrap_or_else(|| {
-            // Older releases and backups have no saved time. Any log may end with a wrong clock's timestamp, but if all
-            // of them end in the future, it is this clock that is wrong.
-            let ends = || loaded.last_stamps().map(|stamp| stamp.ms());
-            let is_behind = ends().all(|ms| ms > now.wall_ms.saturating_add(max_skew_ms));
-            let ms = ends().max().filter(|_| is_behind).unwrap_or(0);
-            SavedTime { agreed_ms: ms, stamped_ms: ms, ..SavedTime::default() }
-        });
+        let saved = loaded.time.unwrap_or_else(|| time_from_logs(loaded, max_skew_ms, now));
 
-        let resume = |ms| (ms > 0 && !bug!(TimeForgotten)).then_some(Reading(ms, now.time));
+        let resume = |ms| (ms > 0 && !bug!(TimeForgotten)).then_some(Reading::new(ms, now.time));
         Self {
             max_skew_ms,
-            wall: Reading(now.wall_ms, now.time),
+            wall: Reading::new(now.wall_ms, now.time),
             agreed: resume(saved.agreed_ms),
             stamped: resume(saved.stamped_ms),
             confirmed: resume(saved.confirmed_ms),
@@ -140,15 +175,17 @@ impl ClusterTime {
 
     /// Records the host's clocks.
     pub(super) const fn tick(&mut self, machine: Now) {
-        self.wall = Reading(machine.wall_ms, machine.time);
+        self.wall = Reading::new(machine.wall_ms, machine.time);
     }
 
     /// Records that the wall clock was corrected. The bounds that came from it move back with it.
     pub(super) fn correct(&mut self, now: Now) {
-        let before = self.wall.at(now.time).saturating_add(self.max_skew_ms);
+        // A bound that is further ahead than this did not come from the old wall clock.
+        let old_limit_ms = self.wall.at(now.time).saturating_add(self.max_skew_ms);
         self.tick(now);
+
         for bound in [&mut self.agreed, &mut self.stamped].into_iter().flatten() {
-            if (now.wall_ms..=before).contains(&bound.at(now.time)) {
+            if (now.wall_ms..=old_limit_ms).contains(&bound.at(now.time)) {
                 *bound = self.wall;
             }
         }
@@ -186,11 +223,13 @@ impl ClusterTime {
         self.now(time).wall_ms - self.wall.at(time)
     }
 
-    /// The agreed time, as far as this server has reached it. More would keep the servers from slowing down together.
+    /// The agreed time, but no more than this server's own cluster time. Reporting a later time to the peers would keep
+    /// the servers from slowing down together.
     pub(super) fn reached_ms(&self, time: Time) -> u64 {
         self.agreed_ms(time).min(self.now(time).wall_ms)
     }
 
+    /// The agreed time, or 0 if none is known.
     fn agreed_ms(&self, time: Time) -> u64 {
         self.agreed.map_or(0, |agreed| agreed.at(time))
     }
@@ -207,7 +246,7 @@ impl ClusterTime {
         (self.basis == Basis::Estimate && own.is_behind(self.max_skew_ms)).then_some(own.agreed)
     }
 
-    /// This server issues a timestamp.
+    /// Records that this server issues a timestamp.
     pub(super) fn stamping(&mut self, time: Time) {
         if self.lead_ms(time) == 0 {
             self.stamped = Some(self.wall);
@@ -216,10 +255,12 @@ impl ClusterTime {
         }
     }
 
+    /// Records that messages may now carry an estimated time, which [`Self::expired_upto_ms`] must allow for.
     fn note_estimate(&mut self, time: Time) {
         // A message's id is made a little before its timestamp.
-        let first_ms = self.now(time).wall_ms.saturating_sub(self.max_skew_ms);
-        self.estimated = Some((self.estimated.map_or(first_ms, |(ms, _)| ms.min(first_ms)), time));
+        let id_ms = self.now(time).wall_ms.saturating_sub(self.max_skew_ms);
+        let first_ms = self.estimated.map_or(id_ms, |(first_ms, _)| first_ms.min(id_ms));
+        self.estimated = Some((first_ms, time));
     }
 
     /// What to save with a write. `last` is the newest timestamp that was issued or followed.
@@ -249,10 +290,10 @@ impl ClusterTime {
     /// Vouches for the current date.
     pub(super) fn confirm(&mut self, time: Time) {
         let ms = self.now(time).wall_ms.max(self.confirmed_ms(time));
-        self.confirmed = Some(Reading(ms, time));
+        self.confirmed = Some(Reading::new(ms, time));
     }
 
-    /// The longer answer to `ping`, if `pong` alone would mislead the peer or leave it behind.
+    /// An answer to `ping` that also has the wall clock and the agreed time, or `None` if the plain `pong` is enough.
     pub(super) fn answer(
         &self,
         time: Time,
@@ -262,13 +303,17 @@ impl ClusterTime {
     ) -> Option<TimePong> {
         let own = self.own(time);
         let skew = self.max_skew_ms;
-        let is_needed = pong.clock_ms > own.wall.saturating_add(skew)
-            || own.agreed > ping.clock_ms.saturating_add(skew)
+
+        // The peer would take the reading in a plain pong for this server's wall clock.
+        let is_pong_misleading = pong.clock_ms > own.wall.saturating_add(skew);
+        let is_peer_behind = own.agreed > ping.clock_ms.saturating_add(skew)
             || self.reports.get(&link).is_some_and(|peer| peer.clocks.is_behind(skew));
+
+        let is_needed = is_pong_misleading || is_peer_behind;
         is_needed.then_some(TimePong { pong, wall_ms: own.wall, agreed_ms: own.agreed })
     }
 
-    /// A peer answered a ping without delay.
+    /// Records the clocks in a peer's answer to a ping. The answer must have come quickly, or they would be stale.
     pub(super) fn report(&mut self, time: Time, link: LinkId, is_voter: bool, answer: TimePong) {
         let TimePong { pong, wall_ms, agreed_ms } = answer;
         let clocks = Clocks { wall: wall_ms, agreed: agreed_ms, stamp: pong.clock_ms };
@@ -279,43 +324,34 @@ impl ClusterTime {
         self.reports.remove(&link);
     }
 
-    /// Compares the clocks of this server and its peers, of `voters` in all. Returns the time of a majority of wall
-    /// clocks if they agree now.
+    /// Compares this server's clocks with those of the linked voters, and updates the agreed time. The cluster has
+    /// `voters` in all. Returns the agreed time if a majority of the wall clocks confirm it, and `None` otherwise.
     pub(super) fn agree(&mut self, time: Time, voters: usize) -> Option<u64> {
         let own = self.own(time);
         let skew = self.max_skew_ms;
         let peers = self.reports.values().filter(|peer| peer.is_voter).map(|peer| peer.at(time));
-        let all: Vec<Clocks> = peers.chain([own]).collect();
-        let is_majority = |count: usize| count > 1 && count * 2 > voters;
-        let mut votes: Vec<u64> = all.iter().map(|clocks| clocks.wall.max(clocks.agreed)).collect();
-        votes.sort_unstable();
-        let median = votes.get((votes.len() - 1) / 2).copied().filter(|_| is_majority(all.len()));
-        self.wall_confirmed &= !own.is_behind(skew);
+        let servers: Vec<Clocks> = peers.chain([own]).collect();
+        let median = median_of_majority(&servers, voters);
 
-        if let Some(median) = median.filter(|median| *median >= self.earliest_ms) {
-            let confirms =
-                |clocks: &Clocks| !clocks.is_behind(skew) && clocks.wall.abs_diff(median) <= skew;
-            if is_majority(all.iter().filter(|clocks| confirms(clocks)).count()) {
-                self.agreed = Some(Reading(median, time));
+        if own.is_behind(skew) {
+            self.wall_confirmed = false;
+        }
+
+        if let Some(median) = median
+            && median >= self.earliest_ms
+        {
+            let confirming = servers.iter().filter(|clocks| clocks.confirms(median, skew)).count();
+            if is_majority(confirming, voters) {
+                // The wall clocks overrule both lower bounds.
+                self.agreed = Some(Reading::new(median, time));
                 self.stamped = None;
                 self.basis = Basis::WallClocks;
-                self.wall_confirmed = confirms(&own);
+                self.wall_confirmed = own.confirms(median, skew);
                 return Some(median);
             }
         }
 
-        let mut known = median;
-        // A peer's monotonic clock may have run fast while it was isolated. A confirmed wall clock
-        // is more reliable.
-        if !self.wall_confirmed {
-            known = known.max(self.reports.values().map(|peer| peer.at(time).agreed).max());
-        }
-        if median.is_some() && all.iter().all(|clocks| clocks.is_behind(skew)) {
-            known = known.max(all.iter().map(|clocks| clocks.stamp).max());
-        }
-        if let Some(known) = known.filter(|known| *known > own.agreed) {
-            self.agreed = Some(Reading(known, time));
-        }
+        self.raise_agreed(time, &servers, median);
         if median.is_some() {
             self.basis = Basis::Estimate;
             if self.lead_ms(time) > 0 {
@@ -325,14 +361,45 @@ impl ClusterTime {
         None
     }
 
+    /// Raises the agreed time to the best lower bound that is known. `servers` has the clocks of this server and the
+    /// linked voters, and `median` is `None` unless those are a majority.
+    fn raise_agreed(&mut self, time: Time, servers: &[Clocks], median: Option<u64>) {
+        let mut passed_ms = median.unwrap_or(0);
+
+        // A peer's monotonic clock may have run fast while it was isolated. A confirmed wall clock
+        // is more reliable.
+        if !self.wall_confirmed {
+            for peer in self.reports.values() {
+                passed_ms = passed_ms.max(peer.at(time).agreed);
+            }
+        }
+
+        // A timestamp may come from a single wrong clock, so it counts only if all wall clocks are known to be wrong.
+        if median.is_some() && servers.iter().all(|clocks| clocks.is_behind(self.max_skew_ms)) {
+            for clocks in servers {
+                passed_ms = passed_ms.max(clocks.stamp);
+            }
+        }
+
+        if passed_ms > self.agreed_ms(time) {
+            self.agreed = Some(Reading::new(passed_ms, time));
+        }
+    }
+
     /// Up to which time messages are older than `age_ms`, when the cluster's clock reads `now_ms`.
-    ///
-    /// Erasing cannot be undone, so it goes by the wall clock where that is earlier. And an estimate lags by the length
-    /// of the outage, so messages that carry one are kept for their full age after it was last in use.
     pub(crate) fn expired_upto_ms(&self, time: Time, now_ms: u64, age_ms: u64) -> u64 {
-        let upto = now_ms.saturating_sub(self.lead_ms(time)).saturating_sub(age_ms);
-        let recent = self.estimated.filter(|(_, last)| elapsed_ms(*last, time) < age_ms);
-        recent.map_or(upto, |(first_ms, _)| upto.min(first_ms))
+        // Erasing cannot be undone, so it goes by the wall clock where that is earlier.
+        let wall_ms = now_ms.saturating_sub(self.lead_ms(time));
+        let upto = wall_ms.saturating_sub(age_ms);
+
+        // An estimate lags by the length of the outage, so its messages look older than they are. They are retained for
+        // their full age after the estimate was last in use.
+        match self.estimated {
+            Some((first_ms, last_used)) if elapsed_ms(last_used, time) < age_ms => {
+                upto.min(first_ms)
+            }
+            _ => upto,
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Protection against a date that has jumped far ahead. `cluster_time.rs` detects the jump.
 //!
-//! One of several servers then rejects writes until a majority confirms its clock. A sole voter keeps
+//! A date is *vouched for* when a majority agrees on it, the operator confirms it, or a sole voter reaches it without a
+//! jump. After a jump, a server that has peers rejects writes until a majority confirms its clock. A sole voter keeps
 //! serving, but erases nothing until the operator confirms the date. See
 //! `docs/internals/decisions/0010-clock-check-when-isolated.md`.
 
@@ -19,7 +20,7 @@ const SAVE_AFTER_MS: u64 = 86_400_000;
 pub(super) struct DateGuard {
     /// The last vouched date on disk, or 0.
     saved_ms: u64,
-    /// The last one that was on disk or had a write requested, or 0.
+    /// The last vouched date that is on disk or for which a write was requested, or 0.
     requested_ms: u64,
     /// Whether the log last said that retention is suspended.
     logged_suspension: bool,
@@ -31,7 +32,7 @@ impl DateGuard {
         Self { saved_ms, requested_ms: saved_ms, logged_suspension: false }
     }
 
-    /// Whether this time needs a write of its own.
+    /// Whether the vouched date has advanced enough to need a write of its own. If so, that write counts as requested.
     pub(super) fn needs_write(&mut self, time: SavedTime) -> bool {
         let is_due = self.requested_ms > 0
             && time.vouched_ms() > self.requested_ms.saturating_add(SAVE_AFTER_MS);
@@ -75,24 +76,27 @@ impl Node {
         self.time.is_date_unconfirmed(time) && !bug!(DateJumpErases)
     }
 
-    /// Checks whether the date has jumped.
+    /// Checks whether the date has jumped, and if so fences the clock or warns that retention is suspended.
     pub(super) fn check_date(&mut self, time: Time) {
         let is_sole = self.is_sole_voter();
         let has_jumped = self.time.is_date_unconfirmed(time);
         self.clock.set_jumped(has_jumped && !is_sole && !bug!(DateJumpWrites));
+
+        // A sole voter has no majority to ask, so it vouches for its own clock.
         if is_sole && !has_jumped {
             self.time.confirm(time);
         }
 
-        let was_logged = std::mem::replace(&mut self.date.logged_suspension, is_sole && has_jumped);
-        if self.date.logged_suspension && !was_logged {
+        let is_suspended = is_sole && has_jumped;
+        let was_logged = std::mem::replace(&mut self.date.logged_suspension, is_suspended);
+        if is_suspended && !was_logged {
             let message = "the date has jumped far ahead: no messages expire until you run \
                         `chatty-server confirm-date`. If the date is wrong, correct the clock.";
             self.log(Severity::Warn, message.into());
         }
     }
 
-    /// The operator vouches for the host's date.
+    /// Handles `chatty-server confirm-date`, by which the operator vouches for the host's date.
     #[doc(hidden)]
     pub fn confirm_date(&mut self, time: Time) -> DateConfirmation {
         if !self.time.is_date_unconfirmed(time) {
@@ -107,6 +111,8 @@ impl Node {
 
         self.time.confirm(time);
         self.broadcast.write_time();
+
+        // Lift the fence, if the jump had caused one.
         let now = self.time.now(time);
         self.check_clock(now);
         DateConfirmation::Confirmed(now.wall_ms)
