@@ -1,6 +1,11 @@
 //! Changes the cluster's servers while it runs. `docs/internals/membership.md` explains the protocol and why
 //! it is safe.
 //!
+//! The *roster* is the numbered list of the cluster's members, and its voters decide the next one by Paxos. A change of
+//! voters takes two rosters. The first *opens* the change by naming the next voters too. Each server then sends its
+//! *mark*, which says what it holds. Once everything in the marks is on a majority of the next voters, the second roster
+//! *closes* the change.
+//!
 //! - `admission.rs`: which servers may link, and whose rosters are believed
 //! - `rivals.rs`: servers of this chat that serve users in another cluster
 //! - `requests.rs`: the operator's changes, and when they are refused
@@ -9,8 +14,8 @@
 //! - `changing.rs`: promoting newcomers, and closing or reverting an open change
 //! - `model_checking.rs`: the protocol without a clock (needs the `models` feature)
 //!
-//! A roster takes effect as soon as it is known, and is passed on once it is on disk. A server with
-//! a fixed list has no roster, and nothing happens here until it is adopted.
+//! A roster takes effect as soon as it is known, and is passed on once it is on disk. A server with a fixed list of
+//! servers in its configuration has no roster, and nothing happens here until `chatty-server adopt` gives it one.
 
 mod admission;
 mod changing;
@@ -29,8 +34,9 @@ use std::sync::Arc;
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::id::{Generation, LinkId, ServerId, ServerName};
 use chatty_protocol::types::rng::Rng;
-use chatty_protocol::types::roster::RosterId;
-use chatty_protocol::types::roster::{ClusterView, Roster, SignedRoster, Stage, StoredRoster};
+use chatty_protocol::types::roster::{
+    ClusterView, Roster, RosterId, SignedRoster, Stage, StoredRoster,
+};
 use chatty_protocol::types::time::Time;
 use chatty_protocol::wire::frame::Frame;
 
@@ -67,7 +73,7 @@ struct LinkedPeer {
     /// The roster on its disk, once it has sent it.
     roster: Option<RosterId>,
     peer: Peer,
-    /// What its last signed roster said, or `None` before the first.
+    /// Whether its disk is healthy according to its last signed roster, or `None` until it has sent one.
     is_healthy: Option<bool>,
 }
 
@@ -76,14 +82,14 @@ struct LinkedPeer {
 pub struct Membership {
     me: ServerIdentity,
     rng: Rng,
-    /// The newest state, or `None` with a fixed list.
+    /// The newest roster and this server's vote on the next, or `None` with a fixed list.
     state: Option<Arc<StoredRoster>>,
-    /// The newest state on disk.
+    /// The newest `state` that is on disk.
     saved: Option<Arc<StoredRoster>>,
     /// What the peers were last told.
     announced: Option<SignedRoster>,
     peers: BTreeMap<LinkId, LinkedPeer>,
-    /// The members that still use a fixed list, with its voters.
+    /// The members that still use a fixed list, each with the voters of its list.
     unadopted: BTreeMap<ServerId, BTreeSet<ServerName>>,
     /// The members that have stored this server's removal.
     informed: BTreeSet<ServerId>,
@@ -93,11 +99,13 @@ pub struct Membership {
     rivals: BTreeMap<ServerName, Rival>,
     /// The lowest generation for a disk that is joining.
     generation_min: Option<(ServerId, Generation)>,
-    /// Whether the links must be reopened, because a recovery has made this disk healthy.
+    /// Whether the links must be reopened once the roster is on disk, because this server has adopted its first roster
+    /// or a recovery has made its disk healthy.
     must_relink: bool,
     voting: Voting,
     marks: Marks,
     changing: Changing,
+    /// When [`Self::check`] next runs, if anything is waiting for it.
     check_at: Option<Time>,
 }
 
@@ -129,21 +137,27 @@ impl Membership {
         };
 
         if let Some(state) = &loaded.roster {
-            broadcast.set_view(&state.view);
-            if membership.status() == MemberStatus::Member(Stage::Joining) {
-                // The folder may come from an earlier membership, even from another era.
-                broadcast.forget_peer_disks();
-            }
-
-            if membership.is_entering_era(state) {
-                // A crash may have come between the roster and the rest of its batch.
-                reset_for_new_era(broadcast);
-                broadcast.save_roster(state.clone());
-            }
-            membership.announce(broadcast);
-            membership.schedule_check(now);
+            membership.resume(broadcast, now, state);
         }
         membership
+    }
+
+    /// Makes the roster that was loaded from disk take effect.
+    fn resume(&mut self, broadcast: &mut Broadcast, now: Time, state: &Arc<StoredRoster>) {
+        broadcast.set_view(&state.view);
+        if self.status() == MemberStatus::Member(Stage::Joining) {
+            // The folder may come from an earlier membership, even from another era.
+            broadcast.forget_peer_disks();
+        }
+
+        if self.is_entering_era(state) {
+            // A crash may have come between the roster and the rest of its batch.
+            reset_for_new_era(broadcast);
+            broadcast.save_roster(state.clone());
+        }
+
+        self.announce(broadcast);
+        self.schedule_check(now);
     }
 
     /// The state on disk, or `None` with a fixed list.
@@ -156,14 +170,14 @@ impl Membership {
         self.announced.as_ref()
     }
 
-    /// The members that have this server's announced roster on disk, as far as they are linked. A removed server
-    /// needs to know, and may not reach them itself.
+    /// The linked members that have this server's announced roster on disk. A removed server needs to know who has
+    /// stored its removal, and may be unable to reach those members itself.
     pub fn roster_holders(&self) -> impl Iterator<Item = ServerId> {
         let announced = self.announced.as_ref().map(|signed| signed.view.roster.id);
         self.peers
             .values()
-            .filter(move |state| state.roster.is_some() && state.roster == announced)
-            .map(|state| state.peer.server)
+            .filter(move |linked| linked.roster.is_some() && linked.roster == announced)
+            .map(|linked| linked.peer.server)
     }
 
     /// The roster by which this server counts. It may not be on disk yet.
@@ -171,7 +185,7 @@ impl Membership {
         self.state.as_ref().map(|state| &state.view.roster)
     }
 
-    /// The roster, if it is on disk.
+    /// The newest roster, or `None` if it is not on disk yet.
     fn settled_roster(&self) -> Option<Arc<Roster>> {
         let saved = &self.saved.as_ref()?.view.roster;
         self.roster().filter(|roster| roster.id == saved.id).cloned()
@@ -191,12 +205,13 @@ impl Membership {
         }
 
         // The remaining voters may be unable to decide the removal again without this server.
-        let is_known = roster.has_majority(&roster.voters, |disk| self.informed.contains(&disk));
+        let is_removal_stored =
+            roster.has_majority(&roster.voters, |disk| self.informed.contains(&disk));
         if self.state != self.saved {
             MemberStatus::Departing
         } else if roster.id.era != state.member_era {
             MemberStatus::Excluded
-        } else if is_known || bug!(LeavesAtOnce) {
+        } else if is_removal_stored || bug!(LeavesAtOnce) {
             MemberStatus::Removed
         } else {
             MemberStatus::Departing
@@ -211,8 +226,10 @@ impl Membership {
 
         // A linked server counts as unadopted until it sends a roster.
         let voters: BTreeSet<ServerName> = broadcast.members.voters().cloned().collect();
-        self.unadopted = self.peers.values().map(|at| (at.peer.server, voters.clone())).collect();
-        // Those that already have one sent it when it could not be verified here.
+        self.unadopted =
+            self.peers.values().map(|linked| (linked.peer.server, voters.clone())).collect();
+
+        // Peers that already have a roster sent it before this server could verify it. New links make them send it again.
         self.must_relink = true;
         self.apply(broadcast, now, state);
     }
@@ -250,26 +267,22 @@ impl Membership {
         match frame {
             Frame::Roster(signed) if self.state.is_some() => {
                 self.receive(broadcast, now, &peer, &signed)?;
-                self.peers.insert(
-                    link,
-                    LinkedPeer {
-                        peer,
-                        is_healthy: Some(signed.is_healthy),
-                        roster: Some(signed.view.roster.id),
-                    },
-                );
+                let roster = Some(signed.view.roster.id);
+                let is_healthy = Some(signed.is_healthy);
+                self.peers.insert(link, LinkedPeer { roster, peer, is_healthy });
             }
-            Frame::Mark(mark)
-                if self.roster().is_some_and(|roster| {
-                    roster.id == mark.roster && self.needs_mark(roster, peer.server)
-                }) =>
-            {
+            Frame::Mark(mark) if self.accepts_mark(mark.roster, peer.server) => {
                 self.marks.receive(broadcast, link, peer.server, mark);
             }
             Frame::Vote(message) => self.on_vote(broadcast, now, Some(link), message),
             _ => {}
         }
         Ok(())
+    }
+
+    /// Whether a mark is for the current roster, and comes from a disk whose mark is needed.
+    fn accepts_mark(&self, marked: RosterId, disk: ServerId) -> bool {
+        self.roster().is_some_and(|roster| roster.id == marked && self.needs_mark(roster, disk))
     }
 
     /// Handles a completed write, before anything in it is announced. Returns the links that must
@@ -281,6 +294,7 @@ impl Membership {
             self.announce(broadcast);
         }
 
+        // The reset for a new era is on disk with this batch, so the era can now be recorded as entered.
         let era = state.view.roster.id.era;
         if let Some(newest) = self.state.clone()
             && newest.view.roster.id.era == era
@@ -290,11 +304,20 @@ impl Membership {
         }
 
         let relink = self.state == self.saved && std::mem::take(&mut self.must_relink);
-        let refusal = |peer: &Peer| match self.admits(peer) {
-            Ok(()) => relink.then(|| "reconnecting with a new roster".to_owned()),
-            Err(error) => Some(error),
-        };
-        self.peers.iter().filter_map(|(link, at)| Some((*link, refusal(&at.peer)?))).collect()
+        self.links_to_close(relink)
+    }
+
+    /// The links whose servers are no longer admitted, with the reasons. With `relink`, all other links are included too.
+    fn links_to_close(&self, relink: bool) -> Vec<(LinkId, String)> {
+        let mut closing = Vec::new();
+        for (link, linked) in &self.peers {
+            if let Err(reason) = self.admits(&linked.peer) {
+                closing.push((*link, reason));
+            } else if relink {
+                closing.push((*link, "reconnecting with a new roster".to_owned()));
+            }
+        }
+        closing
     }
 
     /// Ends a tick. Call it before [`Broadcast::flush`].
@@ -316,7 +339,7 @@ impl Membership {
 
     /// When [`Self::flush`] has something to do.
     pub fn next_deadline(&self) -> Option<Time> {
-        self.check_at.filter(|_| self.announced.is_some())
+        if self.announced.is_some() { self.check_at } else { None }
     }
 
     /// Sends the saved roster to all peers if it or the disk's health has changed.
@@ -325,15 +348,17 @@ impl Membership {
         let view = saved.view.clone();
         let is_healthy = broadcast.is_healthy();
         let signed = SignedRoster::new(&saved.key, self.me.server, view, is_healthy);
-        if self.announced.as_ref() != Some(&signed) {
-            for link in self.peers.keys() {
-                broadcast.send_control(*link, Frame::Roster(signed.clone()));
-            }
-            self.announced = Some(signed);
+        if self.announced.as_ref() == Some(&signed) {
+            return;
         }
+
+        for link in self.peers.keys() {
+            broadcast.send_control(*link, Frame::Roster(signed.clone()));
+        }
+        self.announced = Some(signed);
     }
 
-    /// Applies a roster that this server's ballot decided.
+    /// Applies a roster that this server decided, by its ballot or by a recovery.
     fn decided(&mut self, broadcast: &mut Broadcast, now: Time, roster: Arc<Roster>) {
         self.learn(broadcast, now, &ClusterView { roster, addresses: BTreeMap::new() });
         self.changing.lead();
@@ -355,6 +380,8 @@ impl Membership {
         let new = state.view.roster.clone();
         broadcast.set_view(&state.view);
         self.store(broadcast, state);
+
+        // If only addresses or sites have changed, the vote and the marks remain valid.
         if old.as_ref().is_some_and(|old| old.id == new.id) {
             return;
         }
@@ -366,6 +393,8 @@ impl Membership {
 
         self.unadopted.retain(|disk, _| new.member(*disk).is_some());
         self.informed.retain(|disk| new.member(*disk).is_some());
+
+        // Ballots, marks and timers all belong to one roster.
         self.voting = Voting::default();
         self.marks = Marks::default();
         self.changing.restart(now, old.as_deref(), &new);
@@ -386,28 +415,31 @@ impl Membership {
         self.state = Some(state);
     }
 
-    /// Whether this disk is healthy and its server, unless it is this one, responds on a link.
+    /// Whether a disk is healthy, and is either this server's own or that of a peer that responds.
     fn is_available(&self, broadcast: &Broadcast, disk: ServerId) -> bool {
         if disk == self.me.server {
             return broadcast.is_healthy();
         }
-        let is_up = |(link, at): (&LinkId, &LinkedPeer)| {
-            at.peer.server == disk && at.is_healthy == Some(true) && !broadcast.is_suspect(*link)
-        };
-        !broadcast.is_rolled_back(disk) && self.peers.iter().any(is_up)
+        if broadcast.is_rolled_back(disk) {
+            return false;
+        }
+
+        let mut links = self.peers.iter().filter(|(_, linked)| linked.peer.server == disk);
+        links.any(|(link, linked)| linked.is_healthy == Some(true) && !broadcast.is_suspect(*link))
     }
 
+    /// Whether a member's site allows it to have a vote. It need not have one now.
     fn may_vote(&self, disk: ServerId) -> bool {
         self.state.as_ref().is_none_or(|state| state.view.may_vote(disk))
     }
 
     /// Whether this disk is this server's own, or that of a linked server.
     pub fn is_linked(&self, disk: ServerId) -> bool {
-        disk == self.me.server || self.peers.values().any(|at| at.peer.server == disk)
+        disk == self.me.server || self.peers.values().any(|linked| linked.peer.server == disk)
     }
 }
 
-/// The survivors of a recovery count as healthy with whatever they have.
+/// Forgets all losses of data, because the survivors of a recovery count as healthy with whatever they have.
 fn reset_for_new_era(broadcast: &mut Broadcast) {
     broadcast.declare_healthy();
     broadcast.forget_peer_disks();
@@ -426,9 +458,13 @@ fn describe(roster: &Roster) -> String {
         Stage::Leaving => format!("{} (leaving)", member.name),
     });
     let members = members.collect::<Vec<_>>().join(", ");
-    let next = roster.next_voters.as_ref().map(|next| format!(", changing to {}", list(next)));
+
     let voters = list(&roster.voters);
-    let next = next.unwrap_or_default();
+    let next = match &roster.next_voters {
+        Some(next_voters) => format!(", changing to {}", list(next_voters)),
+        None => String::new(),
+    };
+
     let era = roster.id.era.counter;
     let number = roster.id.number;
     format!("roster {era}.{number}: servers {members}; voters {voters}{next}")

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::id::{ServerId, ServerName};
-use chatty_protocol::types::roster::{Roster, SignedRoster};
+use chatty_protocol::types::roster::{ClusterView, Roster, SignedRoster};
 use chatty_protocol::types::time::Time;
 
 use super::Membership;
@@ -38,10 +38,12 @@ impl Membership {
         match greeting {
             Greeting::Roster(signed, holders) => {
                 self.receive(broadcast, now, peer, signed)?;
+
+                // If the peer has stored this server's removal, so have the members that hold the same roster.
                 let theirs = &signed.view.roster;
                 if self.informed.contains(&peer.server) && self.roster() == Some(theirs) {
-                    self.informed
-                        .extend(holders.iter().filter(|disk| theirs.member(**disk).is_some()));
+                    let members = holders.iter().filter(|disk| theirs.member(**disk).is_some());
+                    self.informed.extend(members);
                 }
             }
             Greeting::Fixed(voters) if roster.member(peer.server).is_some() => {
@@ -61,44 +63,59 @@ impl Membership {
         signed: &SignedRoster,
     ) -> Result<(), String> {
         let Some(state) = self.state.clone() else { return Ok(()) };
-        let ours = &state.view.roster;
-        let theirs = &signed.view.roster;
         if !signed.is_signed(&state.key, peer.server) && !bug!(RosterUnverified) {
             return Err("a roster that this cluster's authority did not sign".into());
         }
+        self.check_same_cluster(peer, &state.view, &signed.view)?;
 
-        // A roster doesn't say which side has a majority.
-        let sides = Side::new(&state.view, self.me.server, false).zip(Side::new(
-            &signed.view,
-            peer.server,
-            false,
-        ));
-        if ours.contradicts(theirs) && !bug!(ConflictIgnored) {
-            let message = describe_contradiction(peer, ours, theirs);
-            self.conflict = Some((peer.server, message.clone()));
-            sides.into_iter().for_each(|(ours, theirs)| self.add_rival(ours, theirs));
-            return Err(message);
-        }
-
-        if let Some((ours, theirs)) = sides
-            && (ours.outlasts(theirs) || theirs.outlasts(ours))
-        {
-            self.add_rival(ours, theirs);
-            return Err(format!(
-                "{} and {} are in separate clusters since a restore or a recovery; see `chatty health`",
-                self.me.slot, peer.slot
-            ));
-        }
-        if was_removed(ours, peer.server, peer.generation) {
+        // A removed server may still have the keys, but its roster is no longer believed.
+        if was_removed(&state.view.roster, peer.server, peer.generation) {
             return Ok(());
         }
 
         self.unadopted.remove(&peer.server);
         self.learn(broadcast, now, &signed.view);
+
+        // A roster from before this server joined lacks it too, but has a lower generation.
+        let theirs = &signed.view.roster;
         let has_our_removal =
             theirs.member(self.me.server).is_none() && theirs.generation >= self.me.generation;
         if has_our_removal && self.roster().is_some_and(|new| new.member(peer.server).is_some()) {
             self.informed.insert(peer.server);
+        }
+        Ok(())
+    }
+
+    /// Fails if the peer is in a separate cluster of this chat, and then records it as a rival.
+    fn check_same_cluster(
+        &mut self,
+        peer: &Peer,
+        ours: &ClusterView,
+        theirs: &ClusterView,
+    ) -> Result<(), String> {
+        // A roster doesn't say which side has a majority.
+        let has_quorum = false;
+        let our_side = Side::new(ours, self.me.server, has_quorum);
+        let their_side = Side::new(theirs, peer.server, has_quorum);
+        let sides = our_side.zip(their_side);
+
+        if ours.roster.contradicts(&theirs.roster) && !bug!(ConflictIgnored) {
+            let message = describe_contradiction(peer, &ours.roster, &theirs.roster);
+            self.conflict = Some((peer.server, message.clone()));
+            if let Some((our_side, their_side)) = sides {
+                self.add_rival(our_side, their_side);
+            }
+            return Err(message);
+        }
+
+        if let Some((our_side, their_side)) = sides
+            && (our_side.outlasts(their_side) || their_side.outlasts(our_side))
+        {
+            self.add_rival(our_side, their_side);
+            return Err(format!(
+                "{} and {} are in separate clusters since a restore or a recovery; see `chatty health`",
+                self.me.slot, peer.slot
+            ));
         }
         Ok(())
     }
@@ -111,10 +128,10 @@ impl Membership {
     pub fn admits(&self, peer: &Peer) -> Result<(), String> {
         let Some(roster) = self.roster() else { return Ok(()) };
         let name = &peer.slot;
-        let member = roster.member(peer.server);
-        if !member
-            .is_some_and(|member| member.name == *name && member.generation == peer.generation)
-        {
+        let is_member = roster
+            .member(peer.server)
+            .is_some_and(|member| member.name == *name && member.generation == peer.generation);
+        if !is_member {
             return Err(format!(
                 "{name} is not a member of this cluster any more. To bring it back, run \
                  `chatty-server join` on its machine."
@@ -122,15 +139,15 @@ impl Membership {
         }
 
         if roster.member(self.me.server).is_none() && self.state == self.saved {
-            // Its hellos are enough to pass on the roster.
+            // A removed server needs no links, because its `Hello` is enough to pass on the roster.
             return Err(format!("{} has been removed from this cluster", self.me.slot));
         }
 
         // A server with a fixed list would go on counting by that list.
-        let is_outdated = |voters: &BTreeSet<ServerName>| {
-            (*voters != roster.voters || roster.next_voters.is_some()) && !bug!(FixedListTrusted)
-        };
-        if self.unadopted.get(&peer.server).is_some_and(is_outdated) {
+        if let Some(listed_voters) = self.unadopted.get(&peer.server)
+            && (*listed_voters != roster.voters || roster.next_voters.is_some())
+            && !bug!(FixedListTrusted)
+        {
             return Err(format!(
                 "{name} has a fixed server list, but the cluster has changed. Run `chatty-server \
                  adopt` again. If {name} has lost its data, run `chatty-server join --replace \
@@ -142,9 +159,10 @@ impl Membership {
 }
 
 fn describe_contradiction(peer: &Peer, ours: &Roster, theirs: &Roster) -> String {
-    let how = match ours.id == theirs.id {
-        true => "an old copy of a data folder took part in a change",
-        false => "`chatty-server recover` was run on both sides",
+    let how = if ours.id == theirs.id {
+        "an old copy of a data folder took part in a change"
+    } else {
+        "`chatty-server recover` was run on both sides"
     };
     format!(
         "SPLIT CLUSTER: the server list of {} contradicts this server's, because {how}. Choose \

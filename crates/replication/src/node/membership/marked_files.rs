@@ -1,7 +1,7 @@
 //! The files in the marks, which must be copied like their events.
 //!
-//! A peer's claims precede its mark, so its mark covers the files that it has claimed by then. Only
-//! whole files are claimed, which is why an abandoned upload blocks nothing.
+//! A server *claims* a file by telling its peers that it holds the file whole. Its claims precede its mark, so the mark
+//! covers the files that it has claimed by then. An abandoned upload is never claimed, so it blocks nothing.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -23,7 +23,7 @@ pub struct MarkedFiles {
     pending: BTreeSet<FileKey>,
     /// Where the next check continues.
     resume_at: Option<FileKey>,
-    /// How many bytes of them servers have fetched.
+    /// How many bytes of the marked files servers have fetched.
     fetched_bytes: u64,
 }
 
@@ -37,23 +37,31 @@ impl MarkedFiles {
         self.pending.len() as u64
     }
 
-    /// Examines some of the files, and drops those that are not awaited.
+    /// Examines the next [`CHECKED_FILES_MAX`] files, and drops those that are no longer awaited.
     fn retain_some(&mut self, is_awaited: impl Fn(FileKey) -> bool) {
         let from = self.resume_at.map_or(Bound::Unbounded, Bound::Included);
         let mut keys = self.pending.range((from, Bound::Unbounded)).copied();
         let done: Vec<FileKey> =
             keys.by_ref().take(CHECKED_FILES_MAX).filter(|key| !is_awaited(*key)).collect();
         self.resume_at = keys.next();
-        done.iter().for_each(|key| _ = self.pending.remove(key));
+
+        for key in &done {
+            self.pending.remove(key);
+        }
     }
 }
 
-/// Commands give up if their progress message stays the same, so it changes with every piece.
+/// The progress message. It includes the bytes copied, because commands give up if the message stays the same.
 impl fmt::Display for MarkedFiles {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let left = self.count();
-        let tenths = self.fetched_bytes / 100_000;
-        write!(f, "copying files: {left} left, {}.{} MB copied", tenths / 10, tenths % 10)
+        let tenths_of_mb = self.fetched_bytes / 100_000;
+        write!(
+            f,
+            "copying files: {left} left, {}.{} MB copied",
+            tenths_of_mb / 10,
+            tenths_of_mb % 10
+        )
     }
 }
 
@@ -76,8 +84,10 @@ impl Membership {
     }
 
     /// Drops marked files that are copied, that no linked server holds any more, or whose messages
-    /// are gone. For a change of voters, call it only with the marks of both majorities: they name
-    /// the message of every file that was called replicated.
+    /// are gone.
+    ///
+    /// For a change of voters, call this only once both majorities have marked. Only then do the marks include the
+    /// message of every file that was reported as replicated.
     pub(super) fn check_marked_files(
         &mut self,
         broadcast: &Broadcast,
@@ -87,13 +97,16 @@ impl Membership {
             return;
         }
 
-        // Until then, a message that this server lacks may still arrive.
+        // A file whose message is not here is dropped only once all marked events are here, since it may still arrive.
         let has_all_events =
             broadcast.durable().covers_all(&self.marks.events(broadcast, |_| true))
                 || bug!(UnknownFilesSkipped);
+
+        // The files are taken out, because the closure borrows the rest of the marks.
         let mut files = std::mem::take(&mut self.marks.files);
         files.retain_some(|key| {
             let is_wanted = match broadcast.files.event_of(key) {
+                // A message in a forked log cannot be copied.
                 Some(event) => {
                     !self.marks.is_forked(broadcast, event.log) || bug!(ForkedFilesAwaited)
                 }

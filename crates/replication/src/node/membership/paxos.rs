@@ -1,4 +1,7 @@
 //! Single-decree Paxos, without timers, links or disks. One instance decides one roster.
+//!
+//! In the first phase, a proposer asks the voters to promise that they will reject lower ballots. In the second, it asks
+//! them to accept a roster. Each phase needs a majority. [`respond`] is the voter's part, and [`Proposal`] the proposer's.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -8,7 +11,8 @@ use chatty_protocol::types::id::ServerId;
 use chatty_protocol::types::roster::{Ballot, Roster, Vote};
 use chatty_protocol::wire::membership::VoteStep;
 
-/// Handles a proposer's request. `vote` must be on disk before the response is sent.
+/// Handles a proposer's request, and returns the response. `vote` must be on disk before the response is sent. Returns
+/// `None` if `request` is itself a response.
 pub(super) fn respond(vote: &mut Vote, ballot: Ballot, request: &VoteStep) -> Option<VoteStep> {
     match request {
         VoteStep::Promise(_) | VoteStep::Accepted | VoteStep::Rejected(_) => None,
@@ -30,9 +34,11 @@ pub(super) fn respond(vote: &mut Vote, ballot: Ballot, request: &VoteStep) -> Op
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Proposal {
     pub(super) ballot: Ballot,
+    /// The roster to propose in the second phase.
     value: Arc<Roster>,
     /// The ballot in which a voter accepted `value`, if it is not the proposer's own.
     inherited_from: Option<Ballot>,
+    /// Whether a majority has promised, so that the second phase has begun.
     is_prepared: bool,
     /// The voters that have agreed in the current phase.
     agreed: BTreeSet<ServerId>,
@@ -40,11 +46,13 @@ pub(super) struct Proposal {
 
 /// What a proposer does next.
 pub(super) enum ProposalStep {
+    /// Wait for more responses.
     Wait,
     /// Send this request to all voters.
     Request(VoteStep),
+    /// A majority has accepted this roster.
     Decided(Arc<Roster>),
-    /// This higher ballot has overtaken it.
+    /// Give up, because a voter has promised this higher ballot.
     Lost(Ballot),
 }
 
@@ -74,6 +82,7 @@ impl Proposal {
                 }
             }
             (VoteStep::Accepted, true) => {}
+            // The response belongs to the other phase.
             _ => return ProposalStep::Wait,
         }
 
@@ -84,9 +93,10 @@ impl Proposal {
         }
 
         self.agreed.clear();
-        if std::mem::replace(&mut self.is_prepared, true) {
+        if self.is_prepared {
             ProposalStep::Decided(self.value.clone())
         } else {
+            self.is_prepared = true;
             ProposalStep::Request(VoteStep::Accept(self.value.clone()))
         }
     }

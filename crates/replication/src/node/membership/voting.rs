@@ -1,4 +1,5 @@
-//! Runs [`super::paxos`] over the links: retries, and responses that wait for the disk.
+//! Runs [`super::paxos`] over the links. It gives each ballot a deadline, pauses after one that failed, and holds each
+//! response back until its vote is on disk.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,14 +24,16 @@ const BALLOT_LIMIT_MAX: Duration = Duration::from_secs(8);
 /// other forever.
 const BACKOFF_MAX_MICROS: u64 = 500_000;
 
-/// The vote on the next roster, as far as it is not on disk.
+/// The part of the vote on the next roster that is only in memory.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Voting {
     /// This server's ballot and its deadline.
     proposal: Option<(Proposal, Time)>,
     /// The highest round that was seen.
     round: u64,
+    /// How many ballots this server has started for this roster.
     attempts: u32,
+    /// Until when no new ballot starts, because the last one failed.
     paused_until: Time,
     /// The newest response to each proposer, until the vote is on disk. `None` is this server.
     responses: BTreeMap<Option<LinkId>, VoteMessage>,
@@ -50,7 +53,9 @@ impl Voting {
     pub(super) fn forget_time(&mut self, now: Time) {
         let is_paused = self.proposal.is_none() && now < self.paused_until;
         self.paused_until = if is_paused { now + BALLOT_LIMIT } else { now };
-        self.proposal.iter_mut().for_each(|(_, until)| *until = now + BALLOT_LIMIT);
+        if let Some((_, deadline)) = &mut self.proposal {
+            *deadline = now + BALLOT_LIMIT;
+        }
         self.attempts = 0;
     }
 }
@@ -66,17 +71,22 @@ impl Membership {
         }
 
         next.id = RosterId { number: current.id.number.saturating_add(1), ..current.id };
-        let promised = self.state.as_ref().map_or(0, |state| state.vote.promised.round);
+
+        // The new ballot must be higher than any that this server has seen or promised.
+        let promised_round = self.state.as_ref().map_or(0, |state| state.vote.promised.round);
         let voting = &mut self.voting;
-        voting.round = voting.round.max(promised).saturating_add(1);
-        voting.attempts = voting.attempts.saturating_add(1);
+        voting.round = voting.round.max(promised_round).saturating_add(1);
         let ballot = Ballot { round: voting.round, proposer: self.me.origin };
+
+        voting.attempts = voting.attempts.saturating_add(1);
         let limit = BALLOT_LIMIT.saturating_mul(voting.attempts).min(BALLOT_LIMIT_MAX);
         voting.proposal = Some((Proposal::new(ballot, Arc::new(next)), now + limit));
+
         self.request_votes(broadcast, now, &current, ballot, VoteStep::Prepare);
         self.schedule_check(now);
     }
 
+    /// Sends a request to the linked voters, and handles it here too.
     fn request_votes(
         &mut self,
         broadcast: &mut Broadcast,
@@ -86,13 +96,15 @@ impl Membership {
         step: VoteStep,
     ) {
         let message = VoteMessage { after: current.id, ballot, step };
-        for (link, _) in self.peers.iter().filter(|(_, peer)| current.is_voter(peer.peer.server)) {
-            broadcast.send_control(*link, Frame::Vote(message.clone()));
+        for (link, linked) in &self.peers {
+            if current.is_voter(linked.peer.server) {
+                broadcast.send_control(*link, Frame::Vote(message.clone()));
+            }
         }
         self.on_vote(broadcast, now, None, message);
     }
 
-    /// Handles a request or response from a link, or from this server itself.
+    /// Handles a request or response. `link` is `None` if it comes from this server itself.
     pub(super) fn on_vote(
         &mut self,
         broadcast: &mut Broadcast,
@@ -101,20 +113,21 @@ impl Membership {
         message: VoteMessage,
     ) {
         let VoteMessage { after, ballot, step } = message;
-        let Some(state) = self.state.clone().filter(|state| state.view.roster.id == after) else {
+        let Some(state) = self.state.clone() else { return };
+
+        // Each roster has its own instance of Paxos, and only that of the current one is running.
+        if state.view.roster.id != after {
+            return;
+        }
+        let Some(from) = self.sender_disk(link) else { return };
+
+        let mut vote = state.vote.clone();
+        let Some(response) = respond(&mut vote, ballot, &step) else {
+            self.on_response(broadcast, now, &state.view.roster, from, ballot, step);
             return;
         };
 
-        let from = match link.map(|link| self.peers.get(&link)) {
-            None => self.me.server,
-            Some(Some(peer)) if peer.is_healthy.is_some() => peer.peer.server,
-            Some(_) => return,
-        };
-        let mut vote = state.vote.clone();
-        let Some(step) = respond(&mut vote, ballot, &step) else {
-            return self.on_response(broadcast, now, &state.view.roster, from, ballot, step);
-        };
-
+        // A disk that has lost data may also have lost its earlier votes.
         let is_healthy = broadcast.is_healthy() || bug!(UnhealthyVotes);
         if !is_healthy || !state.view.roster.is_voter(self.me.server) {
             return;
@@ -125,9 +138,20 @@ impl Membership {
             self.changing.voted(now);
             self.schedule_check(now);
         }
-        self.voting.responses.insert(link, VoteMessage { after, ballot, step });
+
+        // `send_responses` sends it once the vote is on disk.
+        self.voting.responses.insert(link, VoteMessage { after, ballot, step: response });
     }
 
+    /// The disk that a vote message comes from, or `None` if the link is gone or its peer has sent no signed roster yet.
+    fn sender_disk(&self, link: Option<LinkId>) -> Option<ServerId> {
+        let Some(link) = link else { return Some(self.me.server) };
+        let linked = self.peers.get(&link)?;
+        let has_sent_roster = linked.is_healthy.is_some();
+        has_sent_roster.then_some(linked.peer.server)
+    }
+
+    /// Handles a voter's response, if it is for the running ballot and comes from a disk that was not rolled back.
     fn on_response(
         &mut self,
         broadcast: &mut Broadcast,
@@ -138,7 +162,8 @@ impl Membership {
         step: VoteStep,
     ) {
         let Some((proposal, _)) = &mut self.voting.proposal else { return };
-        if proposal.ballot != ballot || broadcast.is_rolled_back(from) && !bug!(UnhealthyVotes) {
+        let is_rolled_back = broadcast.is_rolled_back(from) && !bug!(UnhealthyVotes);
+        if proposal.ballot != ballot || is_rolled_back {
             return;
         }
 
@@ -157,20 +182,24 @@ impl Membership {
 
     /// Sends the responses whose vote is on disk.
     pub(super) fn send_responses(&mut self, broadcast: &mut Broadcast, now: Time) {
-        while !self.voting.responses.is_empty()
-            && (self.state == self.saved || bug!(VoteBeforeFsync))
-        {
-            match self.voting.responses.pop_last() {
-                Some((Some(link), message)) => broadcast.send_control(link, Frame::Vote(message)),
-                Some((None, message)) => self.on_vote(broadcast, now, None, message),
-                None => {}
+        while !self.voting.responses.is_empty() {
+            // This is checked each time, because this server's response to itself can lead to a new vote.
+            let is_vote_on_disk = self.state == self.saved || bug!(VoteBeforeFsync);
+            if !is_vote_on_disk {
+                return;
+            }
+
+            let Some((proposer, response)) = self.voting.responses.pop_last() else { return };
+            match proposer {
+                Some(link) => broadcast.send_control(link, Frame::Vote(response)),
+                None => self.on_vote(broadcast, now, None, response),
             }
         }
     }
 
     /// Abandons a ballot that has taken too long.
     pub(super) fn expire_ballot(&mut self, now: Time) {
-        if self.voting.proposal.as_ref().is_some_and(|(_, until)| *until <= now) {
+        if self.voting.proposal.as_ref().is_some_and(|(_, deadline)| *deadline <= now) {
             self.abandon_ballot(now);
         }
     }
