@@ -1,7 +1,7 @@
-//! Tracks durability: locally after each fsync, and on peers through `Have`.
+//! Tracks which events are durable: on this disk after each fsync, and on peers' disks through their `Have` frames.
 //!
-//! Replication counts the disks of voters, never sockets or processes. Each server name counts
-//! once, by its newest disk. When that disk changes, the counts for the old one are discarded.
+//! Replication counts the disks of voters, never sockets or processes. Each server name counts once, by its newest
+//! disk, which is called the name's *holder*. When the holder changes, the counts for the old disk are discarded.
 
 use std::sync::Arc;
 
@@ -16,11 +16,15 @@ use chatty_protocol::wire::frame::{HAVES_MAX, Have, Haves};
 
 use super::sites::ANNOUNCE_AFTER;
 use super::{Broadcast, Frame, Link, Now, Output, Peer};
+use crate::config::{Members, Timing};
 use crate::io::{DiskHealth, Severity};
 use crate::store::{Batch, Compaction, Entry, NameHolder, RetentionCutoffs, SweepAfter};
 
-/// How many logs a token names only because another site may lack them.
+/// The most logs that a session token names only because another site may lack them.
 const TOKEN_SITE_LOGS_MAX: usize = 8;
+
+/// A message ID is a UUIDv7, which has its Unix milliseconds above this many bits.
+const MID_TIME_SHIFT: u32 = 80;
 
 impl Broadcast {
     /// Hands the next batch to the disk if it is idle. The next batch accumulates while an fsync
@@ -34,7 +38,8 @@ impl Broadcast {
     /// Makes the next write erase some messages below these retention cutoffs, resuming at `after`.
     /// `None` starts a new sweep once the previous one is finished.
     pub fn sweep(&mut self, cutoffs: RetentionCutoffs, after: SweepAfter) {
-        self.writing.next.sweep = Some(after.or_else(|| erased_upto(&self.cutoffs, &cutoffs)));
+        let after = after.or_else(|| erased_upto(&self.cutoffs, &cutoffs));
+        self.writing.next.sweep = Some(after);
         self.cutoffs = cutoffs;
     }
 
@@ -45,13 +50,14 @@ impl Broadcast {
         self.writing.next.compact = Some(Compaction { after, replicated: Arc::new(replicated) });
     }
 
-    /// Handles a completed fsync: schedules announcements and returns the batch for delivery.
+    /// Handles a completed fsync: schedules announcements and returns the batch for delivery. Returns `None` if the
+    /// token is not that of the batch being written.
     pub fn persisted(&mut self, now: Now, token: PersistToken) -> Option<Arc<Batch>> {
         let batch = self.writing.done(token)?;
         let durable = Arc::make_mut(&mut self.durable);
 
         // Events of one log are usually adjacent, and the last one covers the others.
-        for run in batch.entries.chunk_by(|one, next| one.log == next.log) {
+        for run in batch.entries.chunk_by(|entry, next| entry.log == next.log) {
             let Some(Entry { log, event, chain }) = run.last() else { continue };
             if let Some(state) = self.logs.get_mut(log) {
                 state.durable = event.seq;
@@ -60,17 +66,7 @@ impl Broadcast {
             }
 
             for link in self.links.values_mut() {
-                link.unannounced.insert(*log);
-                let is_awaited = !link.is_remote() || self.members.counts(&self.members.me);
-                if link.is_own(*log) && is_awaited {
-                    link.ack_at.get_or_insert(now.time + self.timing.ack_tick);
-                } else if link.announce_at.is_none() {
-                    let is_urgent =
-                        !link.is_remote() || is_awaited && self.members.counts(&link.peer.slot);
-                    let delay = if is_urgent { self.timing.have_tick } else { ANNOUNCE_AFTER };
-                    link.announce_at = Some(now.time + delay);
-                    link.piggyback_from = now.time + delay / 2;
-                }
+                schedule_announcement(link, *log, now.time, &self.members, &self.timing);
             }
         }
 
@@ -86,48 +82,30 @@ impl Broadcast {
     /// peer in this tick. Piggybacking on every frame would cost one announcement per event and
     /// link under load, which in a mesh exceeds the size of the events.
     pub(super) fn announce(&mut self, now: Now) {
-        let due = |at: Option<Time>| at.is_some_and(|at| at <= now.time);
-        let mut announcing: Vec<(LinkId, Vec<Log>)> = Vec::new();
+        let mut announcements: Vec<(LinkId, Vec<Log>)> = Vec::new();
         for (id, link) in &mut self.links {
-            let goes = std::mem::take(&mut link.touched) || due(link.ack_at);
-            // A private message is replicated only with the access changes that it names.
-            let is_site_waiting = link.is_remote() && goes && link.ack_at.is_some();
-            let logs: Vec<Log> = if due(link.announce_at)
-                || is_site_waiting
-                || (goes && link.piggyback_from <= now.time)
-            {
-                link.announce_at = None;
-                link.ack_at = None;
-                std::mem::take(&mut link.unannounced).into_iter().collect()
-            } else if goes {
-                link.ack_at = None;
-                let origin = link.peer.origin;
-                link.unannounced.extract_if(.., |log| log.origin == origin).collect()
-            } else {
-                continue;
-            };
-
+            let logs = take_logs_to_announce(link, now.time);
             if !logs.is_empty() {
-                announcing.push((*id, logs));
+                announcements.push((*id, logs));
             }
         }
 
-        for (id, logs) in announcing {
-            let haves: Vec<Have> = logs
-                .into_iter()
-                .filter_map(|log| {
-                    let state = self.logs.get(&log).filter(|state| !state.forked)?;
-                    if bug!(HaveBeforeFsync) {
-                        return Some(Have { log, upto: state.held(), chain: state.chain });
-                    }
-                    Some(Have { log, upto: state.durable, chain: state.durable_chain })
-                })
-                .collect();
+        for (id, logs) in announcements {
+            let haves: Vec<Have> = logs.into_iter().filter_map(|log| self.have_of(log)).collect();
             for piece in haves.chunks(HAVES_MAX) {
                 self.counts.have_frames += 1;
                 self.send_control(id, Frame::Have(Haves { haves: piece.to_vec() }));
             }
         }
+    }
+
+    /// The announcement of a log's durable events, or `None` if the log is unknown or forked.
+    fn have_of(&self, log: Log) -> Option<Have> {
+        let state = self.logs.get(&log).filter(|state| !state.forked)?;
+        if bug!(HaveBeforeFsync) {
+            return Some(Have { log, upto: state.held(), chain: state.chain });
+        }
+        Some(Have { log, upto: state.durable, chain: state.durable_chain })
     }
 
     /// Records that a server's disk holds more of a log.
@@ -140,8 +118,8 @@ impl Broadcast {
 
     /// Sets how much of a log a server reports having on disk.
     pub(super) fn set_disk(&mut self, server: ServerId, log: Log, upto: u64) {
-        let held = self.disks.entry(server).or_default().insert(log, upto);
-        if held != Some(upto) {
+        let previous = self.disks.entry(server).or_default().insert(log, upto);
+        if previous != Some(upto) {
             self.writing.count_disk(server, log, upto);
         }
     }
@@ -149,17 +127,16 @@ impl Broadcast {
     /// Checks that the peer is, or may become, the holder of its server name.
     ///
     /// # Errors
-    /// The generation that fences it.
+    /// The certificate generation of the current holder, which fences the peer.
     pub fn admits(&self, peer: &Peer) -> Result<(), u64> {
-        match self.name_holders.get(&peer.slot) {
-            Some(holder)
-                if holder.generation > peer.generation
-                    || (holder.generation == peer.generation && holder.server != peer.server) =>
-            {
-                Err(holder.generation)
-            }
-            _ => Ok(()),
+        let Some(holder) = self.name_holders.get(&peer.slot) else { return Ok(()) };
+
+        let has_older_certificate = peer.generation < holder.generation;
+        let is_second_disk = peer.generation == holder.generation && peer.server != holder.server;
+        if has_older_certificate || is_second_disk {
+            return Err(holder.generation);
         }
+        Ok(())
     }
 
     /// Makes the peer the holder of its server name. A new holder starts with an empty disk.
@@ -172,6 +149,8 @@ impl Broadcast {
         });
     }
 
+    /// Records and persists the holder of a server name. If it replaces another disk, the counts for that disk are
+    /// discarded.
     pub(super) fn set_holder(&mut self, holder: NameHolder) {
         let old = self.name_holders.insert(holder.slot.clone(), holder.clone());
         if old.as_ref() == Some(&holder) {
@@ -194,9 +173,9 @@ impl Broadcast {
 
     /// On how many voters' disks an event is known to be.
     pub fn replicas(&self, event: EventId) -> usize {
-        let has = |server_name: &&ServerName| self.on_disk_of(server_name, event.log) >= event.seq;
         let names = self.members.all.iter().map(|server| &server.name);
-        names.filter(|server_name| self.members.counts(server_name)).filter(has).count()
+        let voters = names.filter(|name| self.members.counts(name));
+        voters.filter(|name| self.on_disk_of(name, event.log) >= event.seq).count()
     }
 
     /// How many events of a log are stored by a quorum.
@@ -210,15 +189,15 @@ impl Broadcast {
     pub fn on_disk_of(&self, server_name: &ServerName, log: Log) -> u64 {
         let holder = self.name_holders.get(server_name).map(|holder| holder.server);
         if holder == Some(self.server) {
-            let counts = self.disk_health != DiskHealth::RolledBack;
-            return if counts { self.durable.upto(log) } else { 0 };
+            let is_rolled_back = self.disk_health == DiskHealth::RolledBack;
+            return if is_rolled_back { 0 } else { self.durable.upto(log) };
         }
         if self.is_forked(log) {
             return 0;
         }
 
-        let healthy = holder.filter(|server| !self.rolled_back.contains(server));
-        let disk = healthy.and_then(|server| self.disks.get(&server));
+        let healthy_holder = holder.filter(|server| !self.rolled_back.contains(server));
+        let disk = healthy_holder.and_then(|server| self.disks.get(&server));
         disk.and_then(|disk| disk.get(&log)).copied().unwrap_or(0)
     }
 
@@ -226,13 +205,17 @@ impl Broadcast {
     pub fn missing_on(&self, server_name: &ServerName, of: &Vector) -> u64 {
         let holder = self.name_holders.get(server_name).map(|holder| holder.server);
         let disk = holder.and_then(|server| self.disks.get(&server));
+        let is_rolled_back = holder.is_some_and(|server| self.rolled_back.contains(&server));
 
-        // A rolled-back disk still has what it announced of this run.
-        let rolled_back = holder.is_some_and(|server| self.rolled_back.contains(&server));
-        count_missing(of, |log| match disk {
-            _ if rolled_back && log != self.own => u64::MAX,
-            Some(disk) if !self.is_forked(log) => disk.get(&log).copied().unwrap_or(0),
-            _ => 0,
+        count_missing(of, |log| {
+            // A rolled-back disk still has what it announced of this run. No other log counts as missing on it.
+            if is_rolled_back && log != self.own {
+                return u64::MAX;
+            }
+            if self.is_forked(log) {
+                return 0;
+            }
+            disk.and_then(|disk| disk.get(&log)).copied().unwrap_or(0)
         })
     }
 
@@ -251,20 +234,34 @@ impl Broadcast {
         self.name_holders.get(server_name)?.minor
     }
 
-    /// What this server holds and not every server is known to hold: what a token must carry.
+    /// The logs on this disk of which some server may lack events. A session token must carry these.
     pub fn not_everywhere(&self) -> Vector {
-        let lacking = |is_remote: bool| {
-            self.durable.iter().filter(move |(log, upto)| {
-                let mut names = self.members.all.iter().map(|server| &server.name);
-                names.any(|name| {
-                    self.members.is_remote(name) == is_remote && self.on_disk_of(name, *log) < *upto
-                })
-            })
-        };
+        let names = self.members.all.iter().map(|server| &server.name);
+        let local = names.clone().filter(|name| !self.members.is_remote(name));
+        let remote = names.filter(|name| self.members.is_remote(name));
 
-        // Logs sort by the start of their run.
-        let remote: Vec<_> = lacking(true).filter(|(log, _)| !log.origin.is_import()).collect();
-        lacking(false).chain(remote.into_iter().rev().take(TOKEN_SITE_LOGS_MAX)).collect()
+        let lacking_locally =
+            self.durable.iter().filter(|(log, upto)| self.any_may_lack(local.clone(), *log, *upto));
+        let lacking_remotely: Vec<(Log, u64)> = self
+            .durable
+            .iter()
+            .filter(|(log, upto)| self.any_may_lack(remote.clone(), *log, *upto))
+            .filter(|(log, _)| !log.origin.is_import())
+            .collect();
+
+        // Logs sort by the start of their run, so the last ones are the newest.
+        let newest_lacking_remotely = lacking_remotely.into_iter().rev().take(TOKEN_SITE_LOGS_MAX);
+        lacking_locally.chain(newest_lacking_remotely).collect()
+    }
+
+    /// Whether one of these servers is not known to have the first `upto` events of a log on disk.
+    fn any_may_lack<'a>(
+        &self,
+        mut names: impl Iterator<Item = &'a ServerName>,
+        log: Log,
+        upto: u64,
+    ) -> bool {
+        names.any(|name| self.on_disk_of(name, log) < upto)
     }
 
     /// Whether the log is known here from any source.
@@ -288,8 +285,8 @@ impl Broadcast {
             .links
             .values()
             .filter(|link| link.has_announced && self.members.relies_on(&link.peer.slot));
-        announced.count()
-            >= self.members.others().filter(|server| self.members.relies_on(&server.name)).count()
+        let relied_on = self.members.others().filter(|server| self.members.relies_on(&server.name));
+        announced.count() >= relied_on.count()
     }
 
     /// Everything that live peers claim to hold, except forked logs, which are not fetched.
@@ -297,16 +294,18 @@ impl Broadcast {
         self.claimed_where(|_| true)
     }
 
+    /// Like [`Self::claimed`], for the links that `includes` accepts.
     pub(super) fn claimed_where(&self, includes: impl Fn(&Link) -> bool) -> Vector {
         let claimed = self
             .links
             .values()
             .filter(|link| includes(link))
-            .flat_map(|link| link.has.iter().map(|(l, u)| (*l, *u)));
-        claimed.filter(|(log, _)| self.logs.get(log).is_none_or(|state| !state.forked)).collect()
+            .flat_map(|link| link.has.iter().map(|(log, upto)| (*log, *upto)));
+        claimed.filter(|(log, _)| !self.is_forked(*log)).collect()
     }
 
-    /// Whether all of that is on this disk, apart from imports, on which no decision depends.
+    /// Whether everything that live peers claim is on this disk. Imports are left out, because no decision depends on
+    /// them.
     pub(crate) fn has_all_claimed(&self) -> bool {
         self.durable.covers_all(&self.claimed().without_imports())
     }
@@ -348,25 +347,70 @@ impl Broadcast {
         self.writing.in_flight.as_ref().map(|_| self.writing.since)
     }
 
-    /// This server's own disk.
+    /// The ID of this server's disk.
     pub const fn server(&self) -> ServerId {
         self.server
     }
 }
 
-/// Where a sweep starts after cutoffs have advanced: after the lowest old cutoff. Everything below
-/// that is erased, and nothing new was stored there. Otherwise each sweep would scan all that other
-/// rooms retain forever.
-fn erased_upto(before: &RetentionCutoffs, now: &RetentionCutoffs) -> SweepAfter {
-    let cutoff_before = |room: &RoomId| before.get(room).copied().unwrap_or(0);
-    let risen =
-        now.iter().map(|(room, ms)| (cutoff_before(room), *ms)).filter(|(old, ms)| old < ms);
-    let lowest = risen.map(|(old, _)| old).min().filter(|old| *old > 0)?;
-    let mid = Mid::new(u128::from(lowest.saturating_add(1)) << 80);
+/// Sets the time by which a peer learns that more of `log` is durable here.
+fn schedule_announcement(link: &mut Link, log: Log, now: Time, members: &Members, timing: &Timing) {
+    link.unannounced.insert(log);
+
+    // Another site only waits for this disk if it counts towards a quorum.
+    let is_awaited = !link.is_remote() || members.counts(&members.me);
+    if link.is_own(log) && is_awaited {
+        link.ack_at.get_or_insert(now + timing.ack_tick);
+    } else if link.announce_at.is_none() {
+        // Between sites, only voters inform each other promptly. Other announcements wait for a ping to travel with.
+        let is_urgent = !link.is_remote() || (is_awaited && members.counts(&link.peer.slot));
+        let delay = if is_urgent { timing.have_tick } else { ANNOUNCE_AFTER };
+        link.announce_at = Some(now + delay);
+        link.piggyback_from = now + delay / 2;
+    }
+}
+
+/// Takes the logs to announce on a link in this tick: all unannounced ones, only the peer's own, or none.
+fn take_logs_to_announce(link: &mut Link, now: Time) -> Vec<Log> {
+    let is_ack_due = link.ack_at.is_some_and(|at| at <= now);
+    let is_announcement_due = link.announce_at.is_some_and(|at| at <= now);
+    let is_sending = std::mem::take(&mut link.touched) || is_ack_due;
+    let can_piggyback = is_sending && link.piggyback_from <= now;
+
+    // A private message is replicated only together with the access changes that it names. Those may be in other
+    // logs, so an acknowledgement to another site covers all logs.
+    let is_acking_other_site = is_sending && link.is_remote() && link.ack_at.is_some();
+
+    if is_announcement_due || is_acking_other_site || can_piggyback {
+        link.announce_at = None;
+        link.ack_at = None;
+        std::mem::take(&mut link.unannounced).into_iter().collect()
+    } else if is_sending {
+        link.ack_at = None;
+        let origin = link.peer.origin;
+        link.unannounced.extract_if(.., |log| log.origin == origin).collect()
+    } else {
+        Vec::new()
+    }
+}
+
+/// Where a sweep starts when the cutoffs advance from `old` to `new`: after the lowest old cutoff among the rooms
+/// whose cutoff rose. Everything below it is erased already, and nothing new was stored there. Starting at the
+/// beginning would make each sweep scan all the messages that other rooms retain forever.
+fn erased_upto(old: &RetentionCutoffs, new: &RetentionCutoffs) -> SweepAfter {
+    let risen_from = new.iter().filter_map(|(room, new_ms)| {
+        let old_ms = old.get(room).copied().unwrap_or(0);
+        (old_ms < *new_ms).then_some(old_ms)
+    });
+
+    // A room that had no cutoff must be swept from the beginning.
+    let lowest_ms = risen_from.min().filter(|old_ms| *old_ms > 0)?;
+    let mid = Mid::new(u128::from(lowest_ms.saturating_add(1)) << MID_TIME_SHIFT);
     Some(Identity { room: RoomId::new(0), account: AccountId::new(0), mid })
 }
 
-fn count_missing(of: &Vector, there: impl Fn(Log) -> u64) -> u64 {
-    let missing = of.iter().map(|(log, upto)| upto.saturating_sub(there(log)));
+/// How many of the events in `wanted` are missing, given how many events of each log are `held`.
+fn count_missing(wanted: &Vector, held: impl Fn(Log) -> u64) -> u64 {
+    let missing = wanted.iter().map(|(log, upto)| upto.saturating_sub(held(log)));
     missing.fold(0, u64::saturating_add)
 }

@@ -8,35 +8,44 @@ use std::collections::VecDeque;
 use chatty_protocol::types::id::Log;
 use chatty_protocol::types::time::Hlc;
 
-use super::{Broadcast, LogState};
+use super::Broadcast;
 
 impl Broadcast {
     /// Evicts events if the cache is too large, starting with the oldest events of the longest-idle
     /// log. An eighth of the limit is freed at once to amortize the scan of all logs.
     pub(super) fn trim_caches(&mut self) {
-        let max = self.limits.tails_bytes;
-        if self.tails_bytes <= max {
+        let max_bytes = self.limits.tails_bytes;
+        if self.tails_bytes <= max_bytes {
             return;
         }
 
-        let newest = |(log, state): (&Log, &LogState)| {
-            state.tail.back().map(|entry| (entry.event.hlc, *log))
-        };
-        let mut logs: Vec<(Hlc, Log)> = self.logs.iter().filter_map(newest).collect();
-        logs.sort_unstable();
-
-        for (_, log) in logs {
+        let target_bytes = max_bytes - max_bytes / 8;
+        for (_, log) in self.cached_logs_by_last_event() {
             let Some(state) = self.logs.get_mut(&log) else { continue };
-            while self.tails_bytes > max - max / 8 {
+            while self.tails_bytes > target_bytes {
                 let Some(entry) = state.tail.pop_front() else { break };
                 self.tails_bytes -= entry.event.cost();
             }
 
+            // Events are only left if the target has been reached.
             if !state.tail.is_empty() {
                 return;
             }
-            state.tail = VecDeque::new(); // frees its capacity too
+            state.tail = VecDeque::new(); // This frees its capacity too.
         }
+    }
+
+    /// The logs that have cached events, each with the timestamp of its newest event. The longest-idle log is first.
+    fn cached_logs_by_last_event(&self) -> Vec<(Hlc, Log)> {
+        let mut logs = Vec::new();
+        for (log, state) in &self.logs {
+            if let Some(newest) = state.tail.back() {
+                logs.push((newest.event.hlc, *log));
+            }
+        }
+
+        logs.sort_unstable();
+        logs
     }
 
     /// Panics if the cache size is miscounted or over its limit.

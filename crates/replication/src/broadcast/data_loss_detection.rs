@@ -1,10 +1,13 @@
 //! Tracks the health of this server's disk and its peers' disks.
 //!
-//! Replication relies on a disk keeping every event that it has announced. A full vector below
-//! earlier announcements therefore reveals a disk that was rolled back, or a copy of an older
-//! state. Its server is notified and reports this in every later `Hello`. It keeps replicating but
-//! does not count towards a quorum until it returns as a new server. A disk that *knows* that it
-//! lost data (because damage was removed) reports that first, and is recounted from its vector.
+//! Replication relies on a disk keeping every event that it has announced. A disk can break that promise in two ways:
+//!
+//! - It was *rolled back*: an older state was restored, or a copy was started. Its server can't know that, but a peer
+//!   notices that the disk's full vector is below its earlier announcements. The peer notifies the server, which
+//!   reports the rollback in every later `Hello`. The server keeps replicating, but does not count towards a quorum
+//!   until it returns as a new server.
+//! - It is *lossy*: damaged data was removed. Its server knows that, and reports it in `Hello`. Peers then replace the
+//!   disk's earlier announcements with its current vector.
 
 use std::collections::BTreeMap;
 
@@ -32,9 +35,11 @@ impl Broadcast {
     /// Sends the full vector. A frame that is not full marks the end.
     pub(crate) fn send_vector(&mut self, link: LinkId) {
         let haves: Vec<Have> = self.on_disk().collect();
-        let full = haves.len() / HAVES_MAX;
-        let (full, rest) = haves.split_at(full * HAVES_MAX);
-        for piece in full.chunks(HAVES_MAX).chain([rest]) {
+        let full_frames = haves.len() / HAVES_MAX;
+        let (in_full_frames, rest) = haves.split_at(full_frames * HAVES_MAX);
+
+        // `rest` is sent even if it is empty, because it marks the end.
+        for piece in in_full_frames.chunks(HAVES_MAX).chain([rest]) {
             self.counts.have_frames += 1;
             self.send_control(link, Frame::Vector(Haves { haves: piece.to_vec() }));
         }
@@ -50,25 +55,22 @@ impl Broadcast {
         }
     }
 
-    /// Checks a peer's full vector against what was counted for its disk.
+    /// Replaces what is counted for a peer's disk with its full vector, unless the disk was rolled back.
     pub(super) fn recount(&mut self, link: LinkId, vector: &BTreeMap<Log, u64>) {
         let Some(from) = self.links.get_mut(&link) else { return };
         from.has_announced = true;
         let peer = from.peer.clone();
-        let before = self.disks.get(&peer.server).cloned().unwrap_or_default();
-        let lost = before.iter().find_map(|(log, announced)| {
-            let held = vector.get(log).copied().unwrap_or(0);
-            (held < *announced).then_some(RolledBack { log: *log, announced: *announced, held })
-        });
+        let announced = self.disks.get(&peer.server).cloned().unwrap_or_default();
 
-        match (lost, peer.standing) {
+        match (find_loss(&announced, vector), peer.standing) {
             (Some(lost), DiskHealth::Sound) => {
-                self.rolled_back(link, &peer.slot.to_string(), peer.server, lost);
+                self.report_rollback(link, &peer.slot.to_string(), peer.server, lost);
                 return;
             }
             (_, DiskHealth::RolledBack) => return,
             (Some(_), DiskHealth::Lossy) => {
-                for log in before.keys().filter(|log| !vector.contains_key(log)) {
+                // The loop below only reaches the logs that the disk still has.
+                for log in announced.keys().filter(|log| !vector.contains_key(log)) {
                     self.set_disk(peer.server, *log, 0);
                 }
             }
@@ -80,8 +82,8 @@ impl Broadcast {
         }
     }
 
-    /// Counts a disk again that holds everything it announced and whose `Hello` reports no
-    /// rollback. The disk that held less was a copy of it, and is gone.
+    /// Lets a peer's disk count again, because it holds everything that it announced and its `Hello` reports no
+    /// rollback. The disk that held less must have been a copy with the same ID.
     fn clear_rollback(&mut self, link: LinkId) {
         let Some(from) = self.links.get(&link).filter(|link| !link.accused) else { return };
         let peer = &from.peer;
@@ -97,11 +99,13 @@ impl Broadcast {
         self.out.push_back(Output::Log(Severity::Info, message));
     }
 
-    /// Handles a `Hello` that reports lost data: the disk's earlier announcements stop counting at
-    /// once. It becomes healthy again with only what this server has on disk now, so an event that
-    /// is still being written here must not be counted as being there too.
+    /// Handles a `Hello` that reports lost data: the disk's earlier announcements stop counting at once.
+    ///
+    /// The peer can become healthy again with only the events that are on this disk now. An event that is still being
+    /// written here must therefore not be counted as being on the peer's disk too.
     pub(super) fn on_peer_reports_damage(&mut self, peer: &Peer) {
-        for log in self.disks.remove(&peer.server).unwrap_or_default().into_keys() {
+        let announced = self.disks.remove(&peer.server).unwrap_or_default();
+        for log in announced.into_keys() {
             self.set_disk(peer.server, log, 0);
         }
     }
@@ -121,7 +125,14 @@ impl Broadcast {
         }
     }
 
-    fn rolled_back(&mut self, link: LinkId, server_name: &str, server: ServerId, lost: RolledBack) {
+    /// Stops counting a peer's disk that holds less than it announced, and notifies the operator and the peer.
+    fn report_rollback(
+        &mut self,
+        link: LinkId,
+        server_name: &str,
+        server: ServerId,
+        lost: RolledBack,
+    ) {
         if self.rolled_back.insert(server) {
             let RolledBack { log, announced, held } = lost;
             self.out.push_back(Output::Log(
@@ -161,6 +172,7 @@ impl Broadcast {
         ));
     }
 
+    /// Changes the health of this server's disk, and makes the next write persist it.
     pub(super) fn set_disk_health(&mut self, disk_health: DiskHealth) {
         self.disk_health = disk_health;
         self.writing.next.disk_health = Some(disk_health);
@@ -171,8 +183,8 @@ impl Broadcast {
         self.disk_health
     }
 
-    /// Marks a damaged disk as healthy once all servers that it relies on have announced what they hold and it
-    /// has all of that. Events that only this disk held are lost.
+    /// Marks this server's damaged disk as healthy once it has caught up: all servers that this one relies on have
+    /// announced what they hold, and the disk has all of it. Events that only this disk held are lost.
     pub fn check_repaired(&mut self) {
         if self.disk_health == DiskHealth::Lossy
             && self.all_announced()
@@ -183,4 +195,12 @@ impl Broadcast {
             self.out.push_back(Output::Log(Severity::Info, message.into()));
         }
     }
+}
+
+/// The first log of which a disk's current `vector` has fewer events than the disk has `announced`.
+fn find_loss(announced: &BTreeMap<Log, u64>, vector: &BTreeMap<Log, u64>) -> Option<RolledBack> {
+    announced.iter().find_map(|(log, upto)| {
+        let held = vector.get(log).copied().unwrap_or(0);
+        (held < *upto).then_some(RolledBack { log: *log, announced: *upto, held })
+    })
 }

@@ -1,8 +1,13 @@
 //! Decides who pushes a log to whom. Initially every peer pushes, and receivers prune the surplus.
 //!
-//! A link is *muted* when the peer has told us to stop ([`Frame::Prune`], one direction only), and
-//! *pruned* when we have told the peer. Every live link that is not pruned pushes to us, so
-//! counting them shows whether enough feeds remain without any traffic.
+//! For each log, a link can be:
+//!
+//! - *muted*: we don't push the log to the peer, usually because it has sent us [`Frame::Prune`].
+//! - *pruned*: the peer doesn't push the log to us, usually because we have sent it `Prune`.
+//! - *idle*: the peer doesn't push the log to us, because the plan in `initial_feeds.rs` says so.
+//!
+//! Every live link that is neither pruned nor idle pushes to us. Counting those links therefore shows whether enough
+//! feeds remain, even without any traffic. If too few do, we *graft* a link: we ask it to push again.
 //!
 //! This differs from Plumtree in three ways. A prune is one-directional (in a model, a symmetric
 //! prune plus the shorter-path swap lost feeds in more than a third of broadcasts). It happens at
@@ -10,23 +15,26 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::id::{LinkId, Log};
 use chatty_protocol::wire::frame::{Class, Lagging, Push, Want};
 
-use super::{Broadcast, Frame, Logs, Now, Output, Time};
+use super::{Broadcast, Frame, Logs, Now, Output, SMALL_FRAME_COST, Time};
 use crate::io::Severity;
 
-/// Who pushes one log to us, and to whom we do not.
+/// A surplus link causes a prune with this many duplicates within the prune window.
+const DUPLICATES_TO_PRUNE: u8 = 2;
+
+/// Which links push one log to us, and to which links we do not push it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct FeedState {
-    /// Links seen to push it to us, best first.
+    /// Links seen to push the log to us, best first.
     feeds: Vec<Feed>,
     /// Links that we asked to stop pushing.
     pruned: BTreeSet<LinkId>,
-    /// Links that do not push it according to the initial plan (see `initial_feeds.rs`), without having been
-    /// pruned.
+    /// Links that were not pruned, but do not push the log according to the initial plan.
     idle: BTreeSet<LinkId>,
     /// Links that asked us to stop pushing, whose queue we dropped, or that the plan excludes.
     muted: BTreeSet<LinkId>,
@@ -38,7 +46,7 @@ pub(super) struct FeedState {
     regraft_at: Time,
 }
 
-/// A link that pushes a log: fewer hops are better, then the older.
+/// A link that pushes a log. Better feeds sort first: those with fewer hops, and among them the older ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Feed {
     hops: u8,
@@ -55,6 +63,7 @@ impl FeedState {
         self.muted.remove(&link);
     }
 
+    /// Records that the peer was asked to push the log.
     pub(super) fn unprune(&mut self, link: LinkId) {
         self.pruned.remove(&link);
         self.idle.remove(&link);
@@ -84,10 +93,55 @@ impl FeedState {
         self.pruned.union(&self.idle).copied()
     }
 
+    /// Whether a link is pruned or idle.
     pub(super) fn is_silent(&self, link: LinkId) -> bool {
         self.pruned.contains(&link) || self.idle.contains(&link)
     }
 
+    fn add_feed(&mut self, feed: Feed) {
+        self.feeds.push(feed);
+        self.feeds.sort();
+    }
+
+    /// Counts a push from a link that is not among the feeds. Returns the link's count in the current `window`.
+    fn count_duplicate(&mut self, now: Time, link: LinkId, window: Duration) -> u8 {
+        let (count, since) = self.duplicates.entry(link).or_insert((0, now));
+        if now.since(*since) > window {
+            *count = 0;
+            *since = now;
+        }
+
+        *count = count.saturating_add(1);
+        *count
+    }
+
+    /// Prunes the worst among the feeds and `candidate`, and returns its link. Returns `None` and changes nothing if
+    /// that link was already pruned within the last `period`.
+    fn prune_worst(&mut self, now: Time, candidate: Feed, period: Duration) -> Option<LinkId> {
+        let worst = match self.feeds.last().copied() {
+            Some(last) if last > candidate && !bug!(FirstFeedKept) => last.link,
+            _ => candidate.link,
+        };
+        if self.pruned_at.get(&worst).is_some_and(|at| now.since(*at) < period) {
+            return None;
+        }
+
+        if worst != candidate.link {
+            self.feeds.pop();
+            self.add_feed(candidate);
+        }
+
+        self.duplicates.remove(&worst);
+        self.duplicates.remove(&candidate.link);
+        self.pruned_at.insert(worst, now);
+        self.pruned.insert(worst);
+        if bug!(SymmetricPrune) {
+            self.muted.insert(worst);
+        }
+        Some(worst)
+    }
+
+    /// Removes every trace of a link that is down.
     fn forget(&mut self, link: LinkId) {
         self.feeds.retain(|feed| feed.link != link);
         self.pruned.remove(&link);
@@ -100,6 +154,7 @@ impl FeedState {
     pub(super) fn assert_invariants(&self, feeds_max: usize) {
         assert!(self.feeds.len() <= feeds_max, "no more feeds than configured");
         assert!(self.feeds.is_sorted(), "the best feed is first");
+
         let fed: BTreeSet<_> = self.feeds.iter().map(|feed| feed.link).collect();
         assert!(fed.is_disjoint(&self.pruned), "a pruned link is no feed");
         assert!(fed.is_disjoint(&self.idle), "a link that pushes is not idle");
@@ -114,8 +169,8 @@ impl FeedState {
         self.pruned.contains(&link)
     }
 
-    /// Reduces the times to the age order of feeds, and treats duplicates as recent. Time-based
-    /// limits then have no effect.
+    /// Replaces each feed's start time with its rank by age, and treats all duplicates as recent. Time-based limits
+    /// then have no effect.
     pub(super) fn forget_time(&mut self) {
         let mut ages: Vec<Time> = self.feeds.iter().map(|feed| feed.since).collect();
         ages.sort();
@@ -125,7 +180,9 @@ impl FeedState {
             feed.since = Time::from_micros(rank.unwrap_or(0) as u64);
         }
 
-        self.duplicates.values_mut().for_each(|(_, since)| *since = Time::from_micros(0));
+        for (_, since) in self.duplicates.values_mut() {
+            *since = Time::from_micros(0);
+        }
         self.pruned_at.clear();
         self.regraft_at = Time::from_micros(0);
     }
@@ -138,72 +195,45 @@ impl FeedState {
 }
 
 impl Broadcast {
-    /// Handles a push of new or duplicate events: the link is one of the feeds, or surplus.
+    /// Records that a link has pushed events of a log, whether new or duplicate. The link becomes a feed if there is
+    /// room for one. Otherwise one link too many is pushing, and the worst is pruned if that continues.
     pub(super) fn feed(&mut self, now: Now, link: LinkId, log: Log, hops: u8) {
-        let max = self.feeds.max();
-        let window = self.timing.prune_window;
-        let period = self.timing.prune_period;
         let Some(state) = self.logs.get_mut(&log) else { return };
         let feeding = &mut state.feeding;
         if feeding.pruned.contains(&link) {
-            return; // frames in flight
+            return; // The frame was in flight when the link was pruned.
         }
 
-        feeding.idle.remove(&link); // it does push
+        // The link pushes, whatever the plan says.
+        feeding.idle.remove(&link);
         if let Some(feed) = feeding.feeds.iter_mut().find(|feed| feed.link == link) {
             feed.hops = hops;
             feeding.feeds.sort();
             return;
         }
 
-        let new = Feed { hops, since: now.time, link };
-        if feeding.feeds.len() < max {
-            feeding.feeds.push(new);
-            feeding.feeds.sort();
+        let candidate = Feed { hops, since: now.time, link };
+        if feeding.feeds.len() < self.feeds.max() {
+            feeding.add_feed(candidate);
             return;
         }
 
-        let (count, since) = feeding.duplicates.entry(link).or_insert((0, now.time));
-        if now.time.since(*since) > window {
-            *count = 0;
-            *since = now.time;
-        }
-
-        *count = count.saturating_add(1);
-        if *count < 2 {
+        let duplicates = feeding.count_duplicate(now.time, link, self.timing.prune_window);
+        if duplicates < DUPLICATES_TO_PRUNE {
             return;
         }
 
-        let worst = match feeding.feeds.last().copied() {
-            Some(last) if last > new && !bug!(FirstFeedKept) => last,
-            _ => new,
-        };
-        if feeding.pruned_at.get(&worst.link).is_some_and(|at| now.time.since(*at) < period) {
-            return;
+        if let Some(pruned) = feeding.prune_worst(now.time, candidate, self.timing.prune_period) {
+            self.counts.prunes += 1;
+            self.send_control(pruned, Frame::Prune(Logs { logs: vec![log] }));
         }
-
-        if worst.link != link {
-            feeding.feeds.pop();
-            feeding.feeds.push(new);
-            feeding.feeds.sort();
-        }
-
-        feeding.duplicates.remove(&worst.link);
-        feeding.duplicates.remove(&link);
-        feeding.pruned_at.insert(worst.link, now.time);
-        feeding.pruned.insert(worst.link);
-        if bug!(SymmetricPrune) {
-            feeding.muted.insert(worst.link);
-        }
-        self.counts.prunes += 1;
-        self.send_control(worst.link, Frame::Prune(Logs { logs: vec![log] }));
     }
 
     /// Handles a peer's report that it has enough feeds of these logs.
     pub(super) fn on_prune(&mut self, link: LinkId, logs: &[Log]) {
         for log in logs {
             if let Some(state) = self.logs.get_mut(log) {
-                state.feeding.muted.insert(link);
+                state.feeding.mute(link);
             } else if let Some(link) = self.links.get_mut(&link) {
                 link.early_grafts.remove(log);
             }
@@ -222,9 +252,8 @@ impl Broadcast {
         }
     }
 
-    /// Asks a pruned link to push again when too few feeds are left.
+    /// Asks a pruned or idle link to push a log again, if that is needed.
     pub(super) fn regraft(&mut self, now: Now, log: Log) {
-        let max = self.feeds.max();
         let Some(state) = self.logs.get(&log) else { return };
         let feeding = &state.feeding;
         if bug!(LostFeed)
@@ -235,46 +264,58 @@ impl Broadcast {
             return;
         }
 
-        let live =
-            |link: &LinkId| self.links.get(link).is_some_and(|l| !l.suspect && !l.is_spare());
-
-        // Another site only returns what this one has sent it, and a carrier has no substitute.
-        let is_pushing =
-            |link: &&LinkId| live(link) && !feeding.is_silent(**link) && !self.is_remote(**link);
-        let has_enough = self.links.keys().filter(is_pushing).count() >= max;
-        let best = feeding
-            .silent()
-            .filter(|link| live(link) && (!has_enough || self.is_remote(*link)))
-            .min_by_key(|id| self.rank(*id, log));
-        let Some(best) = best else { return };
+        let Some(link) = self.link_to_graft(log, feeding) else { return };
         let Some(state) = self.logs.get_mut(&log) else { return };
         state.feeding.regraft_at = now.time + self.timing.prune_period;
-        state.feeding.unprune(best);
-        let from = state.next;
-        self.counts.wants += 1;
+        state.feeding.unprune(link);
 
-        // Even if nothing is missing: a `to` below `from` asks only for pushing.
+        // A `Want` whose `to` is below its `from` requests no events. It only makes the peer push.
+        let from = state.next;
         let want = Want { log, from, to: from.saturating_sub(1), push: Push::Start };
-        self.send_control(best, Frame::Want(want));
+        self.counts.wants += 1;
+        self.send_control(link, Frame::Want(want));
     }
 
-    /// Ranks a link as a source of a log. Lower is better: alive, then at this site, then direct, then near.
+    /// The best of the pruned and idle links that should push a log again, if any should.
+    fn link_to_graft(&self, log: Log, feeding: &FeedState) -> Option<LinkId> {
+        // A link to another site doesn't count as a feed, since it may only return what this site has sent there.
+        let local_feeds = self
+            .links
+            .keys()
+            .filter(|id| self.can_feed(**id) && !feeding.is_silent(**id) && !self.is_remote(**id));
+        let needs_feed = local_feeds.count() < self.feeds.max();
+
+        // The carrier between two sites has no substitute, so it is grafted however many feeds there are.
+        feeding
+            .silent()
+            .filter(|id| self.can_feed(*id) && (needs_feed || self.is_remote(*id)))
+            .min_by_key(|id| self.rank(*id, log))
+    }
+
+    /// Whether a link is responsive and carries events.
+    fn can_feed(&self, id: LinkId) -> bool {
+        self.links.get(&id).is_some_and(|link| !link.suspect && !link.is_spare())
+    }
+
+    /// Ranks a link as a source of a log. Lower is better. The fields are, most important first: whether the link is
+    /// silent, whether it leads to another site, whether the peer only relays the log, the round-trip time in
+    /// microseconds, and the link's ID to break ties.
     #[doc(hidden)]
     pub fn rank(&self, id: LinkId, log: Log) -> (bool, bool, bool, u64, LinkId) {
         self.links.get(&id).map_or((true, true, true, u64::MAX, id), |link| {
-            (link.suspect, link.is_remote(), link.peer.origin != log.origin, link.rtt_micros, id)
+            (link.suspect, link.is_remote(), !link.is_own(log), link.rtt_micros, id)
         })
     }
 
-    /// Replaces silent feeds after the health of links has changed.
+    /// Replaces the feeds that have stopped responding. Call this after the health of links has changed.
     pub fn check_feeds(&mut self, now: Now) {
-        let thinned: Vec<Log> = self
+        let graftable: Vec<Log> = self
             .logs
             .iter()
             .filter(|(_, state)| state.feeding.silent().next().is_some())
             .map(|(log, _)| *log)
             .collect();
-        for log in thinned {
+        for log in graftable {
             self.regraft(now, log);
         }
     }
@@ -289,8 +330,9 @@ impl Broadcast {
             slow.peer.slot
         );
         self.out.push_back(Output::Log(Severity::Info, message));
+
         for state in self.logs.values_mut() {
-            state.feeding.muted.insert(link);
+            state.feeding.mute(link);
         }
 
         self.counts.overflows += 1;
@@ -319,8 +361,13 @@ impl Broadcast {
                 link.touched = true;
             }
         }
-        let cost = 64;
+
         let frame = Arc::new(frame);
-        self.out.push_back(Output::Send { links, class: Class::Presence, frame, cost });
+        self.out.push_back(Output::Send {
+            links,
+            class: Class::Presence,
+            frame,
+            cost: SMALL_FRAME_COST,
+        });
     }
 }

@@ -13,9 +13,11 @@ use chatty_protocol::types::id::Log;
 use chatty_protocol::types::time::Time;
 use chatty_protocol::types::vector::Vector;
 
-/// A link whose responses take longer is slow.
+/// A link is slow if its responses take at least this long.
 const SLOW_FROM: Duration = Duration::from_millis(250);
-/// How long one frame of events may take to arrive.
+/// On a slow link, one frame of events may take this many response times to arrive.
+const RESPONSE_TIMES_PER_FRAME: u32 = 16;
+/// The longest that one frame of events may take to arrive.
 const FRAME_TIME_MAX: Duration = Duration::from_secs(30);
 
 /// One link to another server.
@@ -33,20 +35,21 @@ pub(super) struct Link {
     pub(super) has: BTreeMap<Log, u64>,
     /// Logs whose durable prefix has grown since the last announcement.
     pub(super) unannounced: BTreeSet<Log>,
-    /// The deadline for announcing them.
+    /// The deadline for announcing the logs in `unannounced`.
     pub(super) announce_at: Option<Time>,
-    /// From when they are piggybacked on any other frame to the peer.
+    /// From this time on, that announcement is sent early if another frame goes to the peer anyway.
     pub(super) piggyback_from: Time,
     /// The deadline for acknowledging the peer's own log, which it needs to answer its clients.
     pub(super) ack_at: Option<Time>,
-    /// Logs that the peer wants pushed but that are not known here yet.
+    /// Logs that the peer has asked us to push (*grafted*, in Plumtree's terms), but that are not known here yet.
     pub(super) early_grafts: BTreeSet<Log>,
     /// Whether the peer has ever dropped its queue for us.
     pub(super) lagged: bool,
-    /// Whether a frame is sent, or must be sent, to the peer in this tick.
+    /// Whether a frame is sent, or must be sent, to the peer in this tick. An announcement can travel with it.
     pub(super) touched: bool,
-    /// Bytes of live frames that are still queued.
+    /// The bytes of pushed events that have not been written to the network yet.
     pub(super) live_queued: usize,
+    /// The peer's requests for events.
     pub(super) serving: ServeQueue,
     /// Whether the peer is silent. Repair asks the nearest peers first and silent ones last.
     pub(super) suspect: bool,
@@ -65,28 +68,31 @@ pub(super) struct Link {
 }
 
 impl Link {
+    /// Whether the link leads to another site.
     pub(super) fn is_remote(&self) -> bool {
         self.kind != LinkKind::Local
     }
 
-    /// Whether it leads to another site, whose events take another link.
+    /// Whether the link leads to another site, but is not the one that carries events there.
     pub(super) fn is_spare(&self) -> bool {
         self.is_remote() && !self.is_carrier
     }
 
-    /// How long a frame of events may take, or zero if repeating a request costs little.
+    /// How long a frame of events may take to arrive. This is zero for a fast link, where repeating a request costs
+    /// little.
     pub(super) fn frame_time(&self) -> Duration {
         match self.response_time {
             _ if self.is_remote() => FRAME_TIME_MAX,
-            time if time >= SLOW_FROM => (time * 16).min(FRAME_TIME_MAX),
+            time if time >= SLOW_FROM => (time * RESPONSE_TIMES_PER_FRAME).min(FRAME_TIME_MAX),
             _ => Duration::ZERO,
         }
     }
 
-    /// Records that events were requested or have arrived.
+    /// Gives a slow link the time for one more frame. Call this when events are requested from it, and when they arrive.
     pub(super) fn set_busy(&mut self, now: Time) {
-        if !self.frame_time().is_zero() {
-            self.busy_until = now + self.frame_time();
+        let frame_time = self.frame_time();
+        if !frame_time.is_zero() {
+            self.busy_until = now + frame_time;
         }
     }
 
@@ -95,6 +101,7 @@ impl Link {
         self.peer.origin == log.origin
     }
 
+    /// How many events of a log the peer is known to hold.
     pub(super) fn has(&self, log: Log) -> u64 {
         self.has.get(&log).copied().unwrap_or(0)
     }

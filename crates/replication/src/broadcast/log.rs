@@ -1,4 +1,4 @@
-//! The local state of one log.
+//! The local state of one log: how much of it is held and on disk, and which of its events are in memory.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -22,12 +22,13 @@ pub(super) struct LogState {
     pub(super) durable_chain: u64,
     /// A cache of the newest events, ending at `next - 1`.
     pub(super) tail: VecDeque<Entry>,
-    /// Out-of-order events. The last event of each frame has its chain value.
+    /// The events that arrived before their predecessors, by sequence number. A frame has a chain value only for its
+    /// last event, so the others have `None`.
     pub(super) buffer: BTreeMap<u64, (Arc<Event>, Option<u64>)>,
     pub(super) buffer_bytes: usize,
-    /// Who pushes it.
+    /// Which links push the log to this server, and to which it is not pushed.
     pub(super) feeding: FeedState,
-    /// What is missing.
+    /// The timers and the outstanding request for missing events.
     pub(super) repair: Repair,
     /// Whether two different events were seen under one id. A forked log is neither accepted nor
     /// served.
@@ -35,8 +36,9 @@ pub(super) struct LogState {
 }
 
 impl LogState {
+    /// The state of a log that was loaded from disk, or of an empty log for `None`.
     pub(super) fn new(loaded: Option<&LoadedLog>) -> Self {
-        let (upto, chain) = loaded.map_or((0, CHAIN_START), |l| (l.upto, l.chain));
+        let (upto, chain) = loaded.map_or((0, CHAIN_START), |loaded| (loaded.upto, loaded.chain));
         Self {
             next: upto + 1,
             chain,
@@ -65,15 +67,16 @@ impl LogState {
             return Some(self.durable_chain);
         }
 
-        let first = self.tail.front()?.event.seq;
-        let at = usize::try_from(upto.checked_sub(first)?).ok()?;
-        self.tail.get(at).map(|entry| entry.chain)
+        let first_cached = self.tail.front()?.event.seq;
+        let index = usize::try_from(upto.checked_sub(first_cached)?).ok()?;
+        self.tail.get(index).map(|entry| entry.chain)
     }
 
     /// Appends the next event and updates `tails_bytes`, the total size of the caches.
     pub(super) fn append(&mut self, entry: Entry, tail_max: usize, tails_bytes: &mut usize) {
         self.chain = entry.chain;
         self.next += 1;
+
         *tails_bytes += entry.event.cost();
         self.tail.push_back(entry);
         if self.tail.len() > tail_max

@@ -1,9 +1,9 @@
-//! Announcements over links that lose frames silently and never go down ([`Links::Lossy`]).
+//! Announcements over links that lose frames silently and never go down ([`LinkReliability::Lossy`]).
 //!
-//! Any frame may be lost, so each is accompanied by the full `Have`, and whichever arrives reveals
-//! everything missed before. An idle link costs nothing: a standalone `Have` is sent only if it has
-//! news, after `have_tick`, and only to peers that *owe a proof*, meaning that they have not
-//! confirmed what is held here.
+//! Any frame may be lost, so each is accompanied by a `Have` for all logs. Whichever frame arrives thus reveals
+//! everything that was missed before. A peer *owes a proof* until its own `Have` confirms that it has what is durable
+//! here. An idle link costs nothing: a standalone `Have` is sent only if there is *news*, meaning that more has become
+//! durable here, or to a peer that owes a proof.
 //!
 //! When a peer's frame shows that it lacks something, it immediately gets a new announcement and
 //! the missing events of this server's own log. A frame that crosses a healed partition in one
@@ -34,7 +34,8 @@ const HEAL_FANOUT: usize = 4;
 /// about four links a second. One frame that gets through triggers the rest.
 const PROBE_LINK: Duration = Duration::from_millis(250);
 
-/// After a silence of `have_tick` divided by this, no frame is expected soon to piggyback news on.
+/// After `have_tick / QUIET_PART` without traffic, no frame is expected soon that could carry news, so it is sent
+/// standalone.
 const QUIET_PART: u32 = 4;
 
 /// The maximum number of recorded times at which own events became durable.
@@ -43,31 +44,36 @@ const MARKS_MAX: usize = 16;
 /// What a peer has yet to confirm.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Confirmation {
-    /// What was durable here at the given time. More is required only once this is confirmed, so a
-    /// peer that always lags slightly still passes.
+    /// Since when a proof has been owed, and what was durable here at that time. More is required only once this is
+    /// confirmed, so a peer that always lags slightly still passes.
     owed: Option<(Time, Arc<Vector>)>,
-    /// When anything was last sent to it.
-    sent: Time,
-    /// Since when there has been unannounced news for it.
-    news: Option<Time>,
+    /// When anything was last sent to the peer.
+    sent_at: Time,
+    /// Since when there has been unannounced news for the peer.
+    news_since: Option<Time>,
     /// When the announcement and own events were last resent.
     resent_at: Time,
-    /// Whether a resend is due.
-    again: bool,
+    is_resend_due: bool,
 }
 
 impl Confirmation {
-    /// Since when a proof has been owed, if both that and the last resend are too old for a
-    /// response to be in flight.
+    /// Since when a proof has been owed, if it is overdue. It is not while a resend is due, or while a response may
+    /// still be in flight because the debt or the last resend is younger than `patience`.
     fn overdue(&self, now: Now, patience: Duration) -> Option<Time> {
         let (since, _) = self.owed.as_ref()?;
         let is_old = |at: Time| at + patience <= now.time;
-        (is_old(*since) && is_old(self.resent_at) && !self.again).then_some(*since)
+        (is_old(*since) && is_old(self.resent_at) && !self.is_resend_due).then_some(*since)
+    }
+
+    /// When the owed proof, if any, becomes overdue.
+    fn overdue_at(&self, patience: Duration) -> Option<Time> {
+        let (since, _) = self.owed.as_ref()?;
+        Some((*since).max(self.resent_at) + patience)
     }
 
     /// When to announce news if there is no traffic in either direction.
-    fn quiet_at(&self, heard: Time, quiet: Duration) -> Option<Time> {
-        self.news.map(|since| since.max(heard) + quiet)
+    fn quiet_at(&self, heard_at: Time, quiet: Duration) -> Option<Time> {
+        self.news_since.map(|since| since.max(heard_at) + quiet)
     }
 }
 
@@ -76,9 +82,9 @@ impl Confirmation {
 pub(super) struct LossyState {
     /// Whether links lose frames.
     pub(super) expected: bool,
-    sent: OwnLogProgress,
+    own_log: OwnLogProgress,
     /// When any frame last arrived.
-    heard: Time,
+    heard_at: Time,
     /// When the next peer that owes a proof may be probed.
     probe_at: Time,
 }
@@ -86,36 +92,43 @@ pub(super) struct LossyState {
 impl LossyState {
     pub(super) fn new(config: &Config, now: Now) -> Self {
         let expected = config.mesh.links == LinkReliability::Lossy;
-        Self { expected, sent: OwnLogProgress::default(), heard: now.time, probe_at: now.time }
+        Self {
+            expected,
+            own_log: OwnLogProgress::default(),
+            heard_at: now.time,
+            probe_at: now.time,
+        }
     }
 }
 
-/// How much of the own log every responsive peer should have.
+/// How much of this server's own log every responsive peer should have.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 struct OwnLogProgress {
-    /// How much was durable when, the oldest first.
+    /// Recent times, oldest first, each with the number of events that were durable then.
     marks: VecDeque<(Time, u64)>,
-    /// How much was durable so long ago that an answer would have come by now.
-    old: u64,
+    /// How many events were durable so long ago that a peer should have confirmed them by now.
+    expected_upto: u64,
 }
 
 impl OwnLogProgress {
     fn mark(&mut self, now: Now, upto: u64) {
         if self.marks.len() >= MARKS_MAX {
-            self.marks.pop_back(); // a slightly later mark is good enough
+            self.marks.pop_back(); // The slightly later mark that replaces it is good enough.
         }
         self.marks.push_back((now.time, upto));
     }
 
-    fn old(&mut self, now: Now, patience: Duration) -> u64 {
+    /// Folds the marks that are older than `patience` into `expected_upto`, and returns that.
+    fn advance(&mut self, now: Now, patience: Duration) -> u64 {
         while let Some((_, upto)) = self.marks.pop_front_if(|(at, _)| *at + patience <= now.time) {
-            self.old = upto;
+            self.expected_upto = upto;
         }
-        self.old
+        self.expected_upto
     }
 }
 
 impl Link {
+    /// Whether the peer is known to hold everything in `vector`.
     fn covers(&self, vector: &Vector) -> bool {
         vector.iter().all(|(log, upto)| self.has(log) >= upto)
     }
@@ -129,38 +142,42 @@ impl Broadcast {
         link: LinkId,
         frame: Frame,
     ) -> Result<(), String> {
-        self.losses.heard = now.time;
-        let proves = matches!(frame, Frame::Have(_));
-        let taken = self.take_frame(now, link, frame);
-        if proves {
-            self.prove(now, link);
+        self.losses.heard_at = now.time;
+
+        let is_proof = matches!(frame, Frame::Have(_));
+        let result = self.take_frame(now, link, frame);
+        if is_proof {
+            self.on_proof(now, link);
         }
-        taken
+        result
     }
 
-    /// Handles a `Have`, which confirms what it covers. Anything else that it should cover was lost
+    /// Checks a peer's proof after its `Have` was handled. Whatever the peer should have by now, but lacks, was lost
     /// and is resent.
-    fn prove(&mut self, now: Now, id: LinkId) {
-        let own = self.own;
+    fn on_proof(&mut self, now: Now, id: LinkId) {
         let patience = self.timing.want_retry_min;
-        let sent = self.losses.sent.old(now, patience);
+        let expected_upto = self.losses.own_log.advance(now, patience);
         let Some(link) = self.links.get_mut(&id) else { return };
-        let mut lacks = link.has(own) < sent;
+
+        let mut has_lost_frames = link.has(self.own) < expected_upto;
         match &link.proof.owed {
             Some((_, owed)) if link.covers(owed) => {
-                let more = !link.covers(&self.durable);
-                link.proof.owed = more.then(|| (now.time, self.durable.clone()));
+                // The proof is complete. The peer now owes one for whatever has become durable since.
+                let owes_more = !link.covers(&self.durable);
+                link.proof.owed = owes_more.then(|| (now.time, self.durable.clone()));
                 link.suspect = false;
             }
-            Some(_) => lacks |= link.proof.overdue(now, patience).is_some(),
+            Some(_) => has_lost_frames |= link.proof.overdue(now, patience).is_some(),
             None => {}
         }
 
-        if !lacks || now.time < link.proof.resent_at + patience {
+        let was_just_resent = now.time < link.proof.resent_at + patience;
+        if !has_lost_frames || was_just_resent {
             return;
         }
+        link.proof.is_resend_due = true;
 
-        link.proof.again = true;
+        // A partition may just have ended, so other peers may lack events too.
         for id in self.overdue_links(now).into_iter().take(HEAL_FANOUT) {
             self.schedule_resend(id);
         }
@@ -169,61 +186,52 @@ impl Broadcast {
     /// The links whose proof is overdue, oldest first.
     fn overdue_links(&self, now: Now) -> Vec<LinkId> {
         let patience = self.timing.want_retry_min;
-        let owing = |(id, link): (&LinkId, &Link)| Some((link.proof.overdue(now, patience)?, *id));
-        let mut owing: Vec<(Time, LinkId)> = self.links.iter().filter_map(owing).collect();
-        owing.sort();
-        owing.into_iter().map(|(_, id)| id).collect()
+        let mut overdue: Vec<(Time, LinkId)> = Vec::new();
+        for (id, link) in &self.links {
+            if let Some(since) = link.proof.overdue(now, patience) {
+                overdue.push((since, *id));
+            }
+        }
+
+        overdue.sort();
+        overdue.into_iter().map(|(_, id)| id).collect()
     }
 
     fn schedule_resend(&mut self, id: LinkId) {
         if let Some(link) = self.links.get_mut(&id) {
-            link.proof.again = true;
+            link.proof.is_resend_due = true;
         }
     }
 
-    /// Resends the unconfirmed events of the own log to the links that are due. No other server is
-    /// sure to have them or sends the same ones.
-    fn send_own_again(&mut self, now: Now) {
+    /// Resends the unconfirmed events of this server's own log to the links that are due. Each server resends only its
+    /// own log: it is sure to have those events, and no other server sends the same ones.
+    fn resend_own_events(&mut self, now: Now) {
         let own = self.own;
-        let upto = self.durable.upto(self.own);
+        let upto = self.durable.upto(own);
         let mut lacking = Vec::new();
-        for (id, link) in self.links.iter_mut().filter(|(_, link)| link.proof.again) {
-            link.proof.again = false;
+        for (id, link) in self.links.iter_mut().filter(|(_, link)| link.proof.is_resend_due) {
+            link.proof.is_resend_due = false;
             link.proof.resent_at = now.time;
-            link.touched = true;
+            link.touched = true; // This resends the announcement too.
+
+            // The events are served as if the peer had requested them.
             let from = link.has(own).saturating_add(1);
             if from <= upto {
                 link.serving.queue.insert(own, (from, upto));
                 lacking.push(*id);
             }
         }
-        lacking.into_iter().for_each(|id| self.pump(id));
+
+        for id in lacking {
+            self.pump(id);
+        }
     }
 
     /// Announces everything durable to the peers that get a frame in this tick anyway, have waited
     /// long enough for news, or are being probed.
     pub(super) fn announce_lossy(&mut self, now: Now) {
-        self.send_own_again(now);
-        let heard = self.losses.heard;
-        let quiet = self.timing.have_tick / QUIET_PART;
-        let mut due = Vec::new();
-        for (id, link) in &mut self.links {
-            let probe = link.suspect.then(|| link.proof.sent + self.timing.ping_period);
-            let quiet_at = link.proof.quiet_at(heard, quiet);
-            let times = [link.announce_at, link.ack_at, quiet_at, probe];
-            let is_due = times.into_iter().flatten().any(|at| at <= now.time);
-            if !(std::mem::take(&mut link.touched) || is_due) {
-                continue;
-            }
-
-            link.announce_at = None;
-            link.ack_at = None;
-            link.proof.news = None;
-            link.unannounced.clear();
-            link.proof.sent = now.time;
-            due.push(*id);
-        }
-
+        self.resend_own_events(now);
+        let due = self.take_links_due_for_have(now);
         if due.is_empty() {
             return;
         }
@@ -244,14 +252,39 @@ impl Broadcast {
         }
     }
 
+    /// Returns the links that get an announcement in this tick, and resets their timers.
+    fn take_links_due_for_have(&mut self, now: Now) -> Vec<LinkId> {
+        let quiet = self.timing.have_tick / QUIET_PART;
+        let mut due = Vec::new();
+        for (id, link) in &mut self.links {
+            let probe_at = link.suspect.then(|| link.proof.sent_at + self.timing.ping_period);
+            let quiet_at = link.proof.quiet_at(self.losses.heard_at, quiet);
+            let deadlines = [link.announce_at, link.ack_at, quiet_at, probe_at];
+            let is_due = deadlines.into_iter().flatten().any(|at| at <= now.time);
+            let is_sending = std::mem::take(&mut link.touched);
+            if !is_sending && !is_due {
+                continue;
+            }
+
+            link.announce_at = None;
+            link.ack_at = None;
+            link.unannounced.clear();
+            link.proof.news_since = None;
+            link.proof.sent_at = now.time;
+            due.push(*id);
+        }
+        due
+    }
+
     /// Records that more is durable here, which every peer must now confirm.
     pub(super) fn owe_proofs(&mut self, now: Now) {
-        let own = self.durable.upto(self.own);
+        let own_upto = self.durable.upto(self.own);
         let patience = self.timing.want_retry_min;
-        self.losses.sent.old(now, patience);
-        self.losses.sent.mark(now, own);
+        self.losses.own_log.advance(now, patience);
+        self.losses.own_log.mark(now, own_upto);
+
         for link in self.links.values_mut() {
-            link.proof.news.get_or_insert(now.time);
+            link.proof.news_since.get_or_insert(now.time);
             if link.proof.owed.is_none() && !link.covers(&self.durable) {
                 link.proof.owed = Some((now.time, self.durable.clone()));
             }
@@ -270,30 +303,31 @@ impl Broadcast {
     /// When a link becomes suspect or is probed again.
     fn proof_deadline(&self, link: &Link) -> Option<Time> {
         let (since, _) = link.proof.owed.as_ref()?;
-        Some(match link.suspect {
-            true => link.proof.sent + self.timing.ping_period,
-            false => *since + self.timing.suspect_after,
-        })
+        if link.suspect {
+            Some(link.proof.sent_at + self.timing.ping_period)
+        } else {
+            Some(*since + self.timing.suspect_after)
+        }
     }
 
     /// When to announce news that found no frame to piggyback on.
     fn quiet_deadline(&self) -> Option<Time> {
         let quiet = self.timing.have_tick / QUIET_PART;
-        self.links.values().filter_map(|link| link.proof.quiet_at(self.losses.heard, quiet)).min()
+        self.links
+            .values()
+            .filter_map(|link| link.proof.quiet_at(self.losses.heard_at, quiet))
+            .min()
     }
 
     /// When to probe the link whose proof is most overdue.
     fn probe_deadline(&self) -> Option<Time> {
         let patience = self.timing.want_retry_min;
-        let of = |link: &Link| {
-            let (since, _) = link.proof.owed.as_ref()?;
-            Some((*since).max(link.proof.resent_at) + patience)
-        };
-        let owing = self.links.values().filter_map(of).min();
-        owing.map(|at| at.max(self.losses.probe_at))
+        let first_overdue_at =
+            self.links.values().filter_map(|link| link.proof.overdue_at(patience)).min()?;
+        Some(first_overdue_at.max(self.losses.probe_at))
     }
 
-    /// Treats a peer whose proof is long overdue as partitioned.
+    /// Probes the peer whose proof is most overdue, and treats peers whose proofs are long overdue as partitioned.
     pub(super) fn check_proofs(&mut self, now: Now) {
         if self.probe_deadline().is_some_and(|at| at <= now.time) {
             if let Some(id) = self.overdue_links(now).first() {
@@ -303,16 +337,17 @@ impl Broadcast {
             self.losses.probe_at = now.time + PROBE_LINK.saturating_mul(links);
         }
 
-        let mut cut = false;
+        let mut has_new_suspects = false;
         for link in self.links.values_mut() {
-            let overdue = |(since, _): &(Time, _)| *since + self.timing.suspect_after <= now.time;
-            if !link.suspect && link.proof.owed.as_ref().is_some_and(overdue) {
+            let Some((since, _)) = &link.proof.owed else { continue };
+            let is_long_overdue = *since + self.timing.suspect_after <= now.time;
+            if is_long_overdue && !link.suspect {
                 link.suspect = true;
-                cut = true;
+                has_new_suspects = true;
             }
         }
 
-        if cut {
+        if has_new_suspects {
             self.check_feeds(now);
         }
     }

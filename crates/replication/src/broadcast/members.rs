@@ -19,26 +19,33 @@ impl Broadcast {
         &self.members
     }
 
-    /// Counts by this roster from now on. Its disks hold their names, whatever held them before.
+    /// Counts quorums by this roster from now on. Each member's disk becomes the holder of its server name, whichever
+    /// disk held it before.
     pub(crate) fn set_view(&mut self, view: &ClusterView) {
         self.members = Members::of(self.members.me.clone(), view);
-        self.files
-            .set_on_demand(!view.may_vote(self.server) && !self.members.counts(&self.members.me));
+
+        // A site without a vote fetches a file only when one of its users reads it.
+        let is_at_site_without_vote =
+            !view.may_vote(self.server) && !self.members.counts(&self.members.me);
+        self.files.set_on_demand(is_at_site_without_vote);
 
         for member in &view.roster.members {
-            if self.name_holders.get(&member.name).is_none_or(|old| old.server != member.disk) {
+            let is_new_disk =
+                self.name_holders.get(&member.name).is_none_or(|old| old.server != member.disk);
+            if is_new_disk {
                 self.set_holder(NameHolder {
                     slot: member.name.clone(),
                     server: member.disk,
                     generation: member.generation,
+                    // A server that joins through a roster is at least of the version that introduced rosters.
                     minor: (member.stage == Stage::Joining).then_some(ROSTERS_FROM),
                 });
             }
         }
     }
 
-    /// The next write stores this before everything else. Counts of peer disks that were received
-    /// after a roster must not outlive it in a crash.
+    /// Makes the next write store the roster before everything else. Otherwise a crash could lose the roster, but keep
+    /// the counts of peer disks that were received after it.
     pub(crate) fn save_roster(&mut self, state: Arc<StoredRoster>) {
         self.writing.next.roster = Some(state);
     }
@@ -46,12 +53,14 @@ impl Broadcast {
     /// Forgets what the other disks hold, so that holding less is not taken for a rollback.
     pub(crate) fn forget_peer_disks(&mut self) {
         for (server, logs) in std::mem::take(&mut self.disks) {
-            logs.into_keys().for_each(|log| self.writing.count_disk(server, log, 0));
+            for log in logs.into_keys() {
+                self.writing.count_disk(server, log, 0);
+            }
         }
         self.rolled_back.clear();
     }
 
-    /// Counts this disk again, whatever it has lost.
+    /// Lets this server's disk count towards a quorum again, whatever it has lost.
     pub(crate) fn declare_healthy(&mut self) {
         if !self.is_healthy() && !bug!(SurvivorsStayUnhealthy) {
             self.set_disk_health(DiskHealth::Sound);
@@ -68,7 +77,7 @@ impl Broadcast {
         self.rolled_back.contains(&disk)
     }
 
-    /// Whether a link has been silent for a while.
+    /// Whether a link has been silent for a while, or is down.
     pub(crate) fn is_suspect(&self, link: LinkId) -> bool {
         self.links.get(&link).is_none_or(|link| link.suspect)
     }

@@ -14,8 +14,9 @@ use chatty_protocol::types::time::{Now, Time};
 use chatty_protocol::wire::frame::Frame;
 
 use super::write_queue::keep_newest;
-use super::{Broadcast, BroadcastStats, Link, LogState};
+use super::{Broadcast, BroadcastStats, LogState};
 use crate::config::InitialPush;
+use crate::store::Batch;
 
 /// Later than every moment.
 const LATER: Time = Time::from_micros(u64::MAX);
@@ -34,9 +35,9 @@ pub enum Timer {
 /// Whether a server may restart and read what its disk records about peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Restarts {
-    /// It may.
+    /// The server may restart.
     Maybe,
-    /// It runs forever.
+    /// The server runs forever.
     Never,
 }
 
@@ -53,11 +54,11 @@ impl Broadcast {
     /// The timers that are armed.
     pub fn timers(&self) -> Vec<Timer> {
         let repairs = self.waiting.iter().copied().map(Timer::Repair);
-        let waits = |link: &Link| link.announce_at.or(link.ack_at).is_some();
-        let announcing = self.links.iter().filter(|(_, link)| waits(link));
-        let announces = announcing.map(|(id, _)| Timer::Announce(*id));
+        let announcing =
+            self.links.iter().filter(|(_, link)| link.announce_at.or(link.ack_at).is_some());
+        let announcements = announcing.map(|(id, _)| Timer::Announce(*id));
         let digests = self.links.keys().copied().map(Timer::Digest);
-        repairs.chain(announces).chain(digests).collect()
+        repairs.chain(announcements).chain(digests).collect()
     }
 
     /// Makes one timer due; the next [`Broadcast::handle_timeout`] and flush fire it.
@@ -75,15 +76,21 @@ impl Broadcast {
             }
             Timer::Digest(link) => {
                 self.digest_at = now.time;
-                let links = self.links.len() as u64;
-                let nth = self.links.keys().position(|id| *id == link);
-                let draws = |rng: &Rng| nth == usize::try_from(rng.clone().below(links)).ok();
-                self.rng = (0..).map(Rng::new).find(draws).unwrap_or(Rng::new(0));
+                self.rng = self.rng_that_picks(link);
             }
         }
     }
 
-    /// Sets every deadline to "later", every age to its rank, and every mere counter to zero.
+    /// A generator whose first draw makes the digest timer pick this link, which is otherwise chosen at random.
+    fn rng_that_picks(&self, link: LinkId) -> Rng {
+        let link_count = self.links.len() as u64;
+        let index = self.links.keys().position(|id| *id == link);
+        let picks_link = |rng: &Rng| index == usize::try_from(rng.clone().below(link_count)).ok();
+        (0..).map(Rng::new).find(picks_link).unwrap_or(Rng::new(0))
+    }
+
+    /// Sets every deadline to "later" and every age to its rank, and resets the statistics and token numbers. States
+    /// that differ only in these then compare equal.
     pub fn forget_time(&mut self) {
         for state in self.logs.values_mut() {
             state.repair.set_deadlines(LATER);
@@ -100,10 +107,11 @@ impl Broadcast {
         self.writing.since = Time::default();
         self.rng = Rng::new(0);
         self.counts = BroadcastStats::default();
+
+        // Tokens only need to differ from those that are still in use.
         if self.reads.is_empty() {
             self.last_read = 0;
         }
-
         self.writing.last = 0;
         if let Some((token, ..)) = &mut self.writing.in_flight {
             self.writing.last = 1;
@@ -138,19 +146,13 @@ impl Broadcast {
             }
         }
 
-        let under_way = self.writing.in_flight.as_mut();
-        let under_way = under_way.filter(|(_, b, _)| !b.disks.is_empty() || b.entries.len() > 1);
-        let under_way = under_way.map(|(_, batch, _)| Arc::make_mut(batch));
-        for batch in under_way.into_iter().chain([&mut self.writing.next]) {
-            let messages: BTreeSet<_> = batch.entries.iter().map(|e| e.event.identity()).collect();
-            if messages.len() == batch.entries.len() {
-                batch.entries.sort_by_key(|entry| entry.log);
-            }
-            match restarts {
-                Restarts::Never => batch.disks.clear(),
-                Restarts::Maybe => keep_newest(&mut batch.disks),
-            }
+        // The batch in flight may be shared, so avoid copying it when there is nothing to change.
+        if let Some((_, batch, _)) = &mut self.writing.in_flight
+            && (!batch.disks.is_empty() || batch.entries.len() > 1)
+        {
+            normalize_batch(Arc::make_mut(batch), restarts);
         }
+        normalize_batch(&mut self.writing.next, restarts);
     }
 
     /// Forgets the vector behind the last digest sent on a link. Call this when no more digests
@@ -161,7 +163,7 @@ impl Broadcast {
         }
     }
 
-    /// Whether such a vector is stored for the link.
+    /// Whether the vector behind the last digest sent on a link is still stored.
     pub fn has_pending_digest(&self, link: LinkId) -> bool {
         self.links.get(&link).is_some_and(|link| link.pending_digest.is_some())
     }
@@ -205,8 +207,8 @@ impl Broadcast {
             && self.members.all.len() <= self.feeds.max().saturating_add(1)
     }
 
-    /// Whether a frame contains only known information, whenever it arrives and whatever precedes
-    /// it. Handling it then changes at most what is counted for the sender's disk.
+    /// How little a frame would change, whenever it arrives and whatever precedes it. `None` means that it may
+    /// contain new information, apart from what is counted for the sender's disk.
     pub fn redundancy(&self, link: LinkId, frame: &Frame) -> Option<Redundancy> {
         match frame {
             Frame::Events(events) if self.has_feeds_for_all() => {
@@ -217,11 +219,14 @@ impl Broadcast {
                 if !haves.haves.iter().all(|have| self.holds(have.log, have.upto)) {
                     return None;
                 }
-                let disk = self.links.get(&link).and_then(|l| self.disks.get(&l.peer.server));
+
+                let disk = self.links.get(&link).and_then(|link| self.disks.get(&link.peer.server));
                 let counted = |log| disk.and_then(|disk| disk.get(&log)).copied().unwrap_or(0);
-                let known = haves.haves.iter().all(|have| have.upto <= counted(have.log));
-                let news = !known || matches!(frame, Frame::Vector(_));
-                Some(if news { Redundancy::ExceptDiskCount } else { Redundancy::Total })
+                let raises_count = haves.haves.iter().any(|have| have.upto > counted(have.log));
+
+                // A full vector can also lower what is counted.
+                let may_change_count = raises_count || matches!(frame, Frame::Vector(_));
+                Some(if may_change_count { Redundancy::ExceptDiskCount } else { Redundancy::Total })
             }
             _ => None,
         }
@@ -240,5 +245,19 @@ impl Broadcast {
     /// Whether a link is assumed not to push a log, because it was pruned or the plan says so.
     pub fn declines(&self, link: LinkId, log: Log) -> bool {
         self.logs.get(&log).is_some_and(|state| state.feeding.is_silent(link))
+    }
+}
+
+/// Removes the differences between batches that no later step depends on. See [`Broadcast::forget_redundant`].
+fn normalize_batch(batch: &mut Batch, restarts: Restarts) {
+    let messages: BTreeSet<_> = batch.entries.iter().map(|entry| entry.event.identity()).collect();
+    let are_messages_distinct = messages.len() == batch.entries.len();
+    if are_messages_distinct {
+        batch.entries.sort_by_key(|entry| entry.log);
+    }
+
+    match restarts {
+        Restarts::Never => batch.disks.clear(),
+        Restarts::Maybe => keep_newest(&mut batch.disks),
     }
 }

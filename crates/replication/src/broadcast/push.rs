@@ -1,11 +1,13 @@
 //! Pushes new events to all peers that may lack them, and sends control frames.
+//!
+//! Events are collected during a tick and pushed at its end, so that consecutive events of a log share a frame.
 
 use std::sync::Arc;
 
 use chatty_protocol::types::id::{LinkId, Log};
 use chatty_protocol::wire::frame::{Class, EVENTS_BYTES_MAX, Events, Frame};
 
-use super::Broadcast;
+use super::{Broadcast, SMALL_FRAME_COST};
 use crate::io::Output;
 use crate::store::Entry;
 
@@ -14,11 +16,14 @@ use crate::store::Entry;
 pub(super) struct PendingPush {
     log: Log,
     entries: Vec<Entry>,
+    /// How many servers have relayed the events, including this one.
     hops: u8,
+    /// The link on which the events arrived, or `None` if this server wrote them.
     from: Option<LinkId>,
 }
 
 impl Broadcast {
+    /// Queues an event to be pushed at the end of the tick, in one frame with the previous event if possible.
     pub(super) fn push_later(&mut self, log: Log, entry: Entry, hops: u8, from: Option<LinkId>) {
         if let Some(last) = self.pushing.last_mut()
             && (last.log, last.hops, last.from) == (log, hops, from)
@@ -29,39 +34,22 @@ impl Broadcast {
         self.pushing.push(PendingPush { log, entries: vec![entry], hops, from });
     }
 
+    /// Sends events to the peers that need them, in as many frames as their size requires.
     pub(super) fn push(&mut self, pushing: &PendingPush) {
-        let PendingPush { log, entries, hops, from } = pushing;
-        let Some(last) = entries.last() else { return };
-        let Some(state) = self.logs.get(log) else { return };
-        if state.forked {
-            return;
-        }
-
-        let links: Vec<LinkId> = self
-            .links
-            .iter()
-            .filter(|(id, link)| {
-                Some(**id) != *from
-                    && !state.feeding.is_muted(**id)
-                    && !link.is_spare()
-                    && link.peer.origin != log.origin
-                    && link.has(*log) < last.event.seq
-            })
-            .map(|(id, _)| *id)
-            .collect();
-
+        let links = self.push_targets(pushing);
         if links.is_empty() {
             return;
         }
 
-        for chunk in chunks(entries, EVENTS_BYTES_MAX) {
+        for chunk in chunks(&pushing.entries, EVENTS_BYTES_MAX) {
             let (Some(first), Some(last)) = (chunk.first(), chunk.last()) else { continue };
             let cost = chunk.iter().map(|entry| entry.event.cost()).sum();
             self.counts.payload_sends += (chunk.len() * links.len()) as u64;
+
             let frame = Frame::Events(Events {
-                log: *log,
+                log: pushing.log,
                 base: first.event.seq,
-                hops: *hops,
+                hops: pushing.hops,
                 events: chunk.iter().map(|entry| entry.event.clone()).collect(),
                 chain: last.chain,
             });
@@ -69,6 +57,27 @@ impl Broadcast {
         }
     }
 
+    /// The links whose peers expect the log from this server, and may lack some of these events.
+    fn push_targets(&self, pushing: &PendingPush) -> Vec<LinkId> {
+        let log = pushing.log;
+        let Some(last) = pushing.entries.last() else { return Vec::new() };
+        let Some(state) = self.logs.get(&log) else { return Vec::new() };
+        if state.forked {
+            return Vec::new();
+        }
+
+        let mut targets = Vec::new();
+        for (id, link) in &self.links {
+            let has_events =
+                pushing.from == Some(*id) || link.is_own(log) || link.has(log) >= last.event.seq;
+            if !has_events && !link.is_spare() && !state.feeding.is_muted(*id) {
+                targets.push(*id);
+            }
+        }
+        targets
+    }
+
+    /// Sends a frame of pushed events. A link whose send queue grows over its limit has that queue dropped.
     fn send_live(&mut self, links: &[LinkId], frame: Frame, cost: usize) {
         for id in links {
             if let Some(link) = self.links.get_mut(id) {
@@ -79,12 +88,13 @@ impl Broadcast {
 
         let frame = Arc::new(frame);
         self.out.push_back(Output::Send { links: links.to_vec(), class: Class::Live, frame, cost });
+
         for id in links {
-            let full = self
+            let is_over_limit = self
                 .links
                 .get(id)
                 .is_some_and(|link| link.live_queued > self.limits.live_queue_bytes);
-            if full {
+            if is_over_limit {
                 self.overflow(*id);
             }
         }
@@ -96,7 +106,7 @@ impl Broadcast {
             links: vec![link],
             class: Class::Control,
             frame,
-            cost: 64,
+            cost: SMALL_FRAME_COST,
         });
     }
 
@@ -115,20 +125,24 @@ impl Broadcast {
 pub(super) fn chunks(entries: &[Entry], bytes_max: usize) -> impl Iterator<Item = &[Entry]> {
     let mut rest = entries;
     std::iter::from_fn(move || {
-        let mut bytes = 0;
-        let fits = rest
-            .iter()
-            .take_while(|entry| {
-                bytes += entry.event.cost();
-                bytes <= bytes_max
-            })
-            .count();
         if rest.is_empty() {
             return None;
         }
 
-        let (piece, more) = rest.split_at(fits.max(1));
-        rest = more;
-        Some(piece)
+        let (chunk, remaining) = rest.split_at(count_fitting(rest, bytes_max).max(1));
+        rest = remaining;
+        Some(chunk)
     })
+}
+
+/// How many of the first entries fit in `bytes_max` bytes.
+fn count_fitting(entries: &[Entry], bytes_max: usize) -> usize {
+    let mut bytes = 0;
+    for (index, entry) in entries.iter().enumerate() {
+        bytes += entry.event.cost();
+        if bytes > bytes_max {
+            return index;
+        }
+    }
+    entries.len()
 }
