@@ -1,10 +1,13 @@
 //! The file ledger: which files exist, and which servers hold them whole.
 //!
-//! The bytes are the driver's business. It reports what is on this disk, and asks what to fetch.
-//! Each server tells its peers the same on the control stream: everything on a new link, and then
-//! the changes. What a peer has claimed is forgotten with its link.
+//! A file is *live* while its message is in a timeline on this disk. It is *whole* on a server once all of its bytes
+//! are synced to that server's disk.
 //!
-//! - `files/claims.rs`: telling the peers
+//! The ledger never sees the bytes. The driver stores and transfers them, reports which files are whole on this disk,
+//! and asks the ledger what to fetch. Each server also announces its whole files to its peers on the control stream:
+//! all of them on a new link, and then the changes. These *claims* are forgotten when the link goes down.
+//!
+//! - `files/claims.rs`: announcing files to the peers
 //! - `files/copies.rs`: counting copies
 
 mod claims;
@@ -33,7 +36,8 @@ const UPLOAD_REPEAT: Duration = Duration::from_secs(2);
 /// 70 kbit/s.
 const UPLOAD_LASTS: Duration = Duration::from_secs(60);
 
-/// How long the server at the carrier has to fetch a piece from another site, before this one does so itself.
+/// How long the server that has this site's carrier link gets to fetch a piece from another site. After that, this
+/// server fetches over its own spare links.
 const SPARE_AFTER: Duration = Duration::from_mins(10);
 
 /// What one server holds.
@@ -41,29 +45,44 @@ const SPARE_AFTER: Duration = Duration::from_mins(10);
 struct Holdings {
     /// The files that are whole on its disk.
     whole: BTreeSet<FileKey>,
-    /// When it last announced that a client is uploading each file to it.
+    /// For each file that a client is uploading to the server, when that upload was last announced.
     uploads: BTreeMap<FileKey, Time>,
 }
 
 impl Holdings {
+    /// Whether a client is uploading the file to this server.
     fn is_receiving(&self, now: Time, key: FileKey) -> bool {
         self.uploads.get(&key).is_some_and(|at| now.since(*at) < UPLOAD_LASTS)
     }
 
     fn apply(&mut self, now: Time, claims: &FileClaims) {
         self.whole.extend(&claims.whole);
-        claims.gone.iter().for_each(|key| _ = self.whole.remove(key));
+        for key in &claims.gone {
+            self.whole.remove(key);
+        }
+
         self.uploads.extend(claims.receiving.iter().map(|key| (*key, now)));
         self.uploads.retain(|key, at| now.since(*at) < UPLOAD_LASTS && !self.whole.contains(key));
     }
 }
 
+/// The kind of link over which a file can be fetched.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Route {
+    /// A link within this site.
+    Local,
+    /// The link that carries events and files to another site.
+    Carrier,
+    /// Any other link to another site.
+    Spare,
+}
+
 /// A file that this server lacks and can get.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WantedFile {
-    /// Its message.
+    /// The message that the file belongs to.
     pub message: Identity,
-    /// The linked servers that hold it whole, or else those to which it is being uploaded.
+    /// The linked servers that hold the file whole, or else those to which it is being uploaded.
     pub sources: Vec<ServerName>,
     /// Whether the sources hold it whole.
     pub is_whole: bool,
@@ -106,23 +125,27 @@ pub struct FileLedger {
     missing: BTreeSet<FileKey>,
     /// Each account's live files in each conversation.
     usage: BTreeMap<(AccountId, RoomId), Usage>,
+    /// The declared size of all live files.
     total_bytes: u64,
-    /// The files in this server's log that are not on disk yet, by sequence number.
+    /// The account and size of each file whose message is in this server's log but not on disk yet, by sequence number.
     reserved: BTreeMap<u64, (AccountId, u64)>,
     /// The bytes that still fit on this disk, once the driver has reported them.
     #[doc(hidden)]
     pub free_bytes: Option<u64>,
     own: Holdings,
+    /// What each linked server has claimed.
     peers: BTreeMap<LinkId, (Peer, Holdings)>,
-    /// The links that lack a part of the list of whole files, and the keys that are left.
+    /// The links that still lack a part of the list of whole files, with the upper bound of the keys left to send.
     listings: BTreeMap<LinkId, Bound<FileKey>>,
-    /// The live files that clients have completed here in this run. Replicated ones may be dropped.
+    /// The live files whose upload a client has completed here in this run. They may be forgotten once replicated.
     uploaded: BTreeSet<FileKey>,
-    /// The files whose holding changed since it was last announced.
+    /// The files that have become whole here, or stopped being whole, since the last announcement.
     unannounced: BTreeSet<FileKey>,
+    /// The uploads in progress that are due to be announced.
     unannounced_uploads: Vec<FileKey>,
-    /// The bytes fetched of each file since the last report, and when the next may be sent.
+    /// The bytes fetched of each file since the last report.
     unannounced_fetches: BTreeMap<FileKey, u64>,
+    /// When the next report of fetched bytes may be sent.
     fetch_report_at: Time,
     /// Files that are no longer live, until the driver takes them.
     removed: Vec<Identity>,
@@ -140,7 +163,9 @@ pub struct FileLedger {
 impl FileLedger {
     pub(crate) fn new(rows: &[(Identity, FileRow)]) -> Self {
         let mut ledger = Self::default();
-        rows.iter().for_each(|(message, row)| ledger.set_row(*message, Some(*row)));
+        for (message, row) in rows {
+            ledger.set_row(*message, Some(*row));
+        }
         ledger
     }
 
@@ -148,12 +173,15 @@ impl FileLedger {
     #[doc(hidden)]
     pub fn committed(&mut self, rows: &BTreeMap<Identity, Option<FileRow>>, own_upto: u64) {
         self.reserved.retain(|seq, _| *seq > own_upto);
-        rows.iter().for_each(|(message, row)| self.set_row(*message, *row));
+        for (message, row) in rows {
+            self.set_row(*message, *row);
+        }
     }
 
+    /// Records a message's file, or with `None` that the message no longer has one.
     fn set_row(&mut self, message: Identity, row: Option<FileRow>) {
         let key = FileKey::of(&message);
-        let old = match row {
+        let replaced = match row {
             Some(row) => {
                 self.by_room.insert((message.room, message.into()));
                 self.live.insert(key, (message, row))
@@ -165,21 +193,25 @@ impl FileLedger {
             }
         };
 
-        let Usage { files: count, bytes } =
-            self.usage.entry((message.account, message.room)).or_default();
-        *count = *count + usize::from(row.is_some()) - usize::from(old.is_some());
-
-        let old = old.map_or(0, |(_, row)| row.bytes);
-        let new = row.map_or(0, |row| row.bytes);
-        for sum in [bytes, &mut self.total_bytes] {
-            *sum = sum.saturating_add(new).saturating_sub(old);
-        }
-        if *count == 0 {
-            self.usage.remove(&(message.account, message.room));
-        }
+        self.update_usage(&message, replaced.map(|(_, row)| row), row);
         self.changed(key);
     }
 
+    /// Updates the number and size of files after a message's row has changed from `old` to `new`.
+    fn update_usage(&mut self, message: &Identity, old: Option<FileRow>, new: Option<FileRow>) {
+        let old_bytes = old.map_or(0, |row| row.bytes);
+        let new_bytes = new.map_or(0, |row| row.bytes);
+        self.total_bytes = self.total_bytes.saturating_add(new_bytes).saturating_sub(old_bytes);
+
+        let usage = self.usage.entry((message.account, message.room)).or_default();
+        usage.bytes = usage.bytes.saturating_add(new_bytes).saturating_sub(old_bytes);
+        usage.files = usage.files + usize::from(new.is_some()) - usize::from(old.is_some());
+        if usage.files == 0 {
+            self.usage.remove(&(message.account, message.room));
+        }
+    }
+
+    /// Updates `missing`, `uploaded` and `version` after a file has become, or stopped being, live or whole.
     fn changed(&mut self, key: FileKey) {
         let is_live = self.live.contains_key(&key);
         let is_whole = self.is_whole(key);
@@ -195,7 +227,7 @@ impl FileLedger {
         self.version += 1;
     }
 
-    /// Counts a file whose message is not on disk yet.
+    /// Counts a file towards the usage before its message, event `seq` of this server's log, is on disk.
     #[doc(hidden)]
     pub fn reserve(&mut self, seq: u64, account: AccountId, bytes: u64) {
         if !bug!(UnsavedFilesFree) {
@@ -206,26 +238,31 @@ impl FileLedger {
     /// The declared bytes of an account's files, or of all files.
     #[doc(hidden)]
     pub fn used_bytes(&self, account: Option<AccountId>) -> u64 {
-        let stored =
-            account.map_or(self.total_bytes, |account| self.usage_in(account, |_| true).bytes);
-        let reserved =
-            self.reserved.values().filter(|(of, _)| account.is_none_or(|account| account == *of));
+        let stored = match account {
+            Some(account) => self.usage_in(account, |_| true).bytes,
+            None => self.total_bytes,
+        };
+        let reserved = self
+            .reserved
+            .values()
+            .filter(|(uploader, _)| account.is_none_or(|account| account == *uploader));
         reserved.map(|(_, bytes)| *bytes).fold(stored, u64::saturating_add)
     }
 
     /// The number of an account's files.
     #[doc(hidden)]
     pub fn count_of(&self, account: AccountId) -> usize {
-        let reserved = self.reserved.values().filter(|(of, _)| *of == account).count();
+        let reserved = self.reserved.values().filter(|(uploader, _)| *uploader == account).count();
         self.usage_in(account, |_| true).files + reserved
     }
 
-    /// An account's stored files in some conversations.
+    /// An account's stored files in the conversations that `is_counted` accepts.
     #[doc(hidden)]
     pub fn usage_in(&self, account: AccountId, is_counted: impl Fn(RoomId) -> bool) -> Usage {
         let mut total = Usage::default();
-        let own = self.usage.range((account, RoomId::new(0))..=(account, RoomId::new(u128::MAX)));
-        for (_, usage) in own.filter(|((_, room), _)| is_counted(*room)) {
+        let conversations =
+            self.usage.range((account, RoomId::new(0))..=(account, RoomId::new(u128::MAX)));
+        for (_, usage) in conversations.filter(|((_, room), _)| is_counted(*room)) {
             total.files += usage.files;
             total.bytes = total.bytes.saturating_add(usage.bytes);
         }
@@ -239,16 +276,17 @@ impl FileLedger {
         room: RoomId,
         before: Option<MessageRef>,
     ) -> impl Iterator<Item = (MessageRef, EventId)> {
-        let limit = |bits: u128| MessageRef::new(AccountId::new(bits), Mid::new(bits));
-        let files =
-            self.by_room.range((room, limit(0))..(room, before.unwrap_or(limit(u128::MAX))));
+        let lowest = MessageRef::new(AccountId::new(0), Mid::new(0));
+        let highest = MessageRef::new(AccountId::new(u128::MAX), Mid::new(u128::MAX));
+        let files = self.by_room.range((room, lowest)..(room, before.unwrap_or(highest)));
+
         files.rev().filter_map(|(room, message)| {
             let (_, row) = self.live.get(&FileKey::of(&message.in_room(*room)))?;
             Some((*message, row.event))
         })
     }
 
-    /// The number of files.
+    /// The number of files, including those whose messages are not on disk yet.
     #[doc(hidden)]
     pub fn count(&self) -> usize {
         self.live.len() + self.reserved.len()
@@ -259,7 +297,9 @@ impl FileLedger {
     pub fn set_whole(&mut self, message: &Identity, is_whole: bool) {
         let key = FileKey::of(message);
         let whole = &mut self.own.whole;
-        if if is_whole { whole.insert(key) } else { whole.remove(&key) } {
+        let has_changed = if is_whole { whole.insert(key) } else { whole.remove(&key) };
+
+        if has_changed {
             self.own.uploads.remove(&key);
             self.unannounced.insert(key);
             self.changed(key);
@@ -270,8 +310,10 @@ impl FileLedger {
     #[doc(hidden)]
     pub fn on_upload(&mut self, now: Time, message: &Identity) {
         let key = FileKey::of(message);
-        let is_due = self.own.uploads.get(&key).is_none_or(|at| now.since(*at) >= UPLOAD_REPEAT);
-        if is_due && self.missing.contains(&key) {
+        let is_announcement_due =
+            self.own.uploads.get(&key).is_none_or(|at| now.since(*at) >= UPLOAD_REPEAT);
+
+        if is_announcement_due && self.missing.contains(&key) {
             self.own.apply(now, &FileClaims { receiving: vec![key], ..FileClaims::default() });
             self.unannounced_uploads.push(key);
         } else if self.is_whole(key) && self.live.contains_key(&key) {
@@ -286,17 +328,24 @@ impl FileLedger {
         *fetched = fetched.saturating_add(bytes);
     }
 
+    /// Records what a peer has claimed.
     pub(crate) fn receive(&mut self, now: Time, link: LinkId, peer: &Peer, claims: &FileClaims) {
         let (_, held) =
             self.peers.entry(link).or_insert_with(|| (peer.clone(), Holdings::default()));
         held.apply(now, claims);
-        let is_carrier_busy = match self.remote.get(&link) {
-            Some(_) => claims.whole.iter().chain(&claims.receiving).any(|key| !self.is_whole(*key)),
-            None => !claims.fetched.is_empty() && !self.remote.is_empty(),
+
+        // Spare links wait while the carrier is busy, so that a file crosses between sites only once.
+        let is_carrier_busy = if self.remote.contains_key(&link) {
+            // Another site has a new file, which the carrier has yet to bring here.
+            claims.whole.iter().chain(&claims.receiving).any(|key| !self.is_whole(*key))
+        } else {
+            // A server of this site reports progress in fetching.
+            !claims.fetched.is_empty() && !self.remote.is_empty()
         };
         if is_carrier_busy {
             self.spares_from = now + SPARE_AFTER;
         }
+
         self.version += 1;
     }
 
@@ -307,8 +356,10 @@ impl FileLedger {
     }
 
     pub(crate) fn set_on_demand(&mut self, is_on_demand: bool) {
-        self.version +=
-            u64::from(std::mem::replace(&mut self.is_on_demand, is_on_demand) != is_on_demand);
+        if self.is_on_demand != is_on_demand {
+            self.is_on_demand = is_on_demand;
+            self.version += 1;
+        }
     }
 
     /// Whether files are fetched from other sites only for readers.
@@ -322,30 +373,44 @@ impl FileLedger {
     }
 
     fn is_only_remote(&self, key: FileKey) -> bool {
-        self.is_held(key)
-            && !self.is_whole(key)
-            && self.peers.iter().all(|(link, (_, held))| {
-                self.remote.contains_key(link) || !held.whole.contains(&key)
-            })
+        self.is_held(key) && !self.is_held_at_this_site(key)
+    }
+
+    /// Whether this server, or a linked one at the same site, holds a file whole.
+    fn is_held_at_this_site(&self, key: FileKey) -> bool {
+        let mut local_peers =
+            self.peers.iter().filter(|(link, _)| self.route(**link) == Route::Local);
+        self.is_whole(key) || local_peers.any(|(_, (_, held))| held.whole.contains(&key))
+    }
+
+    fn route(&self, link: LinkId) -> Route {
+        match self.remote.get(&link).copied() {
+            None => Route::Local,
+            Some(true) => Route::Carrier,
+            Some(false) => Route::Spare,
+        }
     }
 
     pub(crate) fn link_down(&mut self, link: LinkId) {
         self.remote.remove(&link);
         self.known_ranges.remove(&link);
         self.listings.remove(&link);
-        if !bug!(ClaimsOutliveLinks) {
-            self.version += u64::from(self.peers.remove(&link).is_some());
+        if !bug!(ClaimsOutliveLinks) && self.peers.remove(&link).is_some() {
+            self.version += 1;
         }
     }
 
-    /// The linked servers of which something is true.
+    /// The linked servers whose holdings pass `test`.
     fn peers_where(&self, test: impl Fn(&Holdings) -> bool) -> impl Iterator<Item = &ServerName> {
         self.peers.values().filter(move |(_, held)| test(held)).map(|(peer, _)| &peer.slot)
     }
 
     /// The files that a peer has claimed to hold whole, or with `None` those on this disk.
     pub(crate) fn whole_on(&self, link: Option<LinkId>) -> impl Iterator<Item = FileKey> {
-        let held = link.map_or(Some(&self.own), |link| self.peers.get(&link).map(|(_, held)| held));
+        let held = match link {
+            Some(link) => self.peers.get(&link).map(|(_, held)| held),
+            None => Some(&self.own),
+        };
         held.into_iter().flat_map(|held| &held.whole).copied()
     }
 
@@ -374,7 +439,7 @@ impl FileLedger {
         self.live.contains_key(&FileKey::of(message))
     }
 
-    /// The next live file that is whole on this disk, or the first.
+    /// The first live file after `after` that is whole on this disk. `None` starts at the beginning.
     #[doc(hidden)]
     pub fn next_whole(&self, after: Option<&Identity>) -> Option<Identity> {
         let from = after.map_or(Bound::Unbounded, |after| Bound::Excluded(FileKey::of(after)));
@@ -390,41 +455,60 @@ impl FileLedger {
 
     /// Where this server can get a file, if it lacks it.
     pub fn wanted(&self, now: Time, message: &Identity) -> Option<WantedFile> {
-        self.wanted_by_key(now, *self.missing.get(&FileKey::of(message))?)
+        let key = FileKey::of(message);
+        if !self.missing.contains(&key) {
+            return None;
+        }
+        self.wanted_by_key(now, key)
     }
 
     /// The files that this server lacks and can get, newest first.
     pub fn all_wanted(&self, now: Time) -> impl Iterator<Item = WantedFile> {
+        // A server that fetches on demand lists only the files at its own site. Without a peer there, it can skip the
+        // scan.
         let has_source =
-            !self.is_on_demand || self.peers.keys().any(|link| !self.remote.contains_key(link));
+            !self.is_on_demand || self.peers.keys().any(|link| self.route(*link) == Route::Local);
         let missing = self.missing.iter().rev().take_while(move |_| has_source);
+
         missing
             .filter_map(move |key| self.wanted_by_key(now, *key))
             .filter(|wanted| !wanted.is_remote || !self.is_on_demand)
     }
 
+    /// The best sources of a live file. A nearer route wins. On the same route, servers that hold the file whole win
+    /// over those to which it is being uploaded.
     fn wanted_by_key(&self, now: Time, key: FileKey) -> Option<WantedFile> {
         let (message, _) = *self.live.get(&key)?;
-        // This site first, then the carrier, then spare links.
         let uses_spares = self.is_on_demand || now >= self.spares_from;
-        let kinds =
-            [None, Some(&true), Some(&false)].into_iter().take(2 + usize::from(uses_spares));
-        kinds.flat_map(|kind| [(kind, true), (kind, false)]).find_map(|(kind, is_whole)| {
-            let has = |held: &Holdings| {
-                if is_whole { held.whole.contains(&key) } else { held.is_receiving(now, key) }
-            };
-            let peers = self
-                .peers
-                .iter()
-                .filter(|(link, (_, held))| self.remote.get(link) == kind && has(held));
-            let sources: Vec<_> = peers.map(|(_, (peer, _))| peer.slot.clone()).collect();
-            (!sources.is_empty()).then_some(WantedFile {
-                message,
-                sources,
-                is_whole,
-                is_remote: kind.is_some(),
-            })
-        })
+
+        for route in [Route::Local, Route::Carrier, Route::Spare] {
+            if route == Route::Spare && !uses_spares {
+                break;
+            }
+            let is_remote = route != Route::Local;
+
+            let sources = self.sources_on(route, |held| held.whole.contains(&key));
+            if !sources.is_empty() {
+                return Some(WantedFile { message, sources, is_whole: true, is_remote });
+            }
+
+            let sources = self.sources_on(route, |held| held.is_receiving(now, key));
+            if !sources.is_empty() {
+                return Some(WantedFile { message, sources, is_whole: false, is_remote });
+            }
+        }
+        None
+    }
+
+    /// The servers on a route whose holdings pass `test`.
+    fn sources_on(&self, route: Route, test: impl Fn(&Holdings) -> bool) -> Vec<ServerName> {
+        let mut sources = Vec::new();
+        for (link, (peer, held)) in &self.peers {
+            if self.route(*link) == route && test(held) {
+                sources.push(peer.slot.clone());
+            }
+        }
+        sources
     }
 
     /// Counts the files.
@@ -436,11 +520,9 @@ impl FileLedger {
             .filter(|key| self.is_on_demand && self.is_only_remote(**key))
             .count();
 
-        let files = self.live.len();
-        let bytes = self.total_bytes;
         FileTotals {
-            files,
-            bytes,
+            files: self.live.len(),
+            bytes: self.total_bytes,
             to_fetch: held - elsewhere,
             incomplete: self.missing.len() - held,
             elsewhere,

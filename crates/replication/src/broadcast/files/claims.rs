@@ -1,18 +1,21 @@
-//! Tells peers which files this server holds.
+//! Announces to peers which files this server holds.
 //!
 //! Claims go through the broadcast layer's control queue, which orders them with rosters and marks.
-//! A new link gets the list of all whole files one frame at a time, each when the peer asks for it.
+//! A new link gets a *listing* of all whole files, one frame at a time, each when the peer asks for it.
 //! The list can have megabytes, and would otherwise delay acknowledgements and pings.
 //!
-//! Another site first gets hashes of ranges of the list. Where they match its own list of live files, the keys are not sent.
+//! A server at another site first gets a hash for each range of the list. It confirms the ranges that match its own
+//! list of live files, and the listing leaves those out.
 
 use std::ops::Bound;
 use std::time::Duration;
 
+use chatty_protocol::types::event::first_eight;
 use chatty_protocol::types::file::FileKey;
 use chatty_protocol::types::id::LinkId;
 use chatty_protocol::types::setting_table::FILES_LIMIT_MAX;
 use chatty_protocol::types::time::Time;
+use chatty_protocol::types::to_bytes;
 use chatty_protocol::wire::frame::{FILE_KEYS_MAX, FileClaims, FileRange};
 
 use super::FileLedger;
@@ -27,9 +30,7 @@ const RANGE_KEYS: usize = 256;
 pub(crate) const RANGES_MAX: usize = FILES_LIMIT_MAX as usize / RANGE_KEYS + 1;
 
 fn hash(keys: &[FileKey]) -> u64 {
-    chatty_protocol::types::event::first_eight(&blake3::hash(&chatty_protocol::types::to_bytes(
-        &keys,
-    )))
+    first_eight(&blake3::hash(&to_bytes(&keys)))
 }
 
 impl FileLedger {
@@ -55,7 +56,7 @@ impl FileLedger {
         Some(ranges.collect())
     }
 
-    /// The live files in a peer's range, if they are exactly those that it has hashed.
+    /// The live files in a peer's range, if they are exactly those that the peer has hashed.
     pub(crate) fn matching_files(&self, range: &FileRange) -> Option<Vec<FileKey>> {
         let live = self.live.range(range.first..).map(|(key, _)| *key);
         let keys: Vec<_> = live.take_while(|key| *key <= range.last).take(RANGE_KEYS).collect();
@@ -72,39 +73,31 @@ impl FileLedger {
         self.listings.contains_key(&link)
     }
 
-    /// The next part of a link's list. The newest files are first, since users wait for those.
+    /// The next part of a link's listing, or `None` if it has none in progress. The newest files are first, since
+    /// users wait for those.
     pub(crate) fn next_listed(&mut self, link: LinkId) -> Option<FileClaims> {
-        let below = self.listings.remove(&link)?;
+        let upper_bound = self.listings.remove(&link)?;
         let known = self.known_ranges.get(&link).map_or(&[][..], Vec::as_slice);
-        let is_known = |key: &FileKey| {
-            known
-                .get(known.partition_point(|range| range.last < *key))
-                .is_some_and(|range| range.first <= *key)
-        };
+        let newest_first = self.own.whole.range((Bound::Unbounded, upper_bound)).rev().copied();
+        let mut keys = newest_first.filter(|key| !is_in_ranges(known, *key));
 
-        let mut keys = self
-            .own
-            .whole
-            .range((Bound::Unbounded, below))
-            .rev()
-            .copied()
-            .filter(|key| !is_known(key));
         let count = if self.remote.contains_key(&link) { RANGE_KEYS } else { FILE_KEYS_MAX };
         let whole: Vec<FileKey> = keys.by_ref().take(count).collect();
         let has_more = keys.next().is_some();
-        if let Some(last) = whole.last().filter(|_| has_more) {
+        if has_more && let Some(last) = whole.last() {
             self.listings.insert(link, Bound::Excluded(*last));
         }
         Some(FileClaims { whole, has_more, ..FileClaims::default() })
     }
 
-    /// What has changed since the last call.
+    /// Takes the frames that announce what has changed since the last call: whole files, uploads and fetched bytes.
     pub(crate) fn take_new_claims(&mut self, now: Time) -> Vec<FileClaims> {
         let changed: Vec<_> = std::mem::take(&mut self.unannounced).into_iter().collect();
         let mut claims = in_frames(&changed, |keys| {
             let (whole, gone) = keys.into_iter().partition(|key| self.own.whole.contains(key));
             FileClaims { whole, gone, ..FileClaims::default() }
         });
+
         let uploads = std::mem::take(&mut self.unannounced_uploads);
         claims.extend(in_frames(&uploads, |receiving| FileClaims {
             receiving,
@@ -124,6 +117,13 @@ impl FileLedger {
     }
 }
 
+/// Whether one of `ranges`, which are in ascending order, contains `key`.
+fn is_in_ranges(ranges: &[FileRange], key: FileKey) -> bool {
+    let index = ranges.partition_point(|range| range.last < key);
+    ranges.get(index).is_some_and(|range| range.first <= key)
+}
+
+/// Splits `items` into pieces that fit in a frame, and builds each frame with `frame`.
 fn in_frames<T: Clone>(items: &[T], frame: impl Fn(Vec<T>) -> FileClaims) -> Vec<FileClaims> {
     items.chunks(FILE_KEYS_MAX).map(|chunk| frame(chunk.to_vec())).collect()
 }
