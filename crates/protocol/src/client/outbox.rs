@@ -1,8 +1,8 @@
 //! The outbox: submitted messages that are not replicated yet.
 //!
-//! A message is a draft until it can be sent. Only then is its id generated, from the server's
-//! clock. It stays in the outbox until it is replicated. After a failover all messages are resent
-//! in order under the same ids, and a server that knows an id responds with its state.
+//! A message is a *draft* until it can be sent. Only then is its id generated, from the server's
+//! clock. From then on it is *retained* until it is replicated. After a failover all retained messages
+//! are resent in order under the same ids, and a server that knows an id responds with its state.
 //!
 //! With a journal, a message is sent only after its text and id are persisted
 //! (`outbox/journaling.rs`). Rejected messages are retried or abandoned (`outbox/retry.rs`).
@@ -50,9 +50,13 @@ struct OutboxMessage {
     room: Option<RoomId>,
     text: String,
     extras: Extras,
+    /// The durability level that the application asked for.
     wanted: Level,
+    /// When the message was submitted.
     at: Time,
+    /// The highest durability level that a server has reported.
     reached: Option<Level>,
+    /// The message's position in the timeline, once a server has reported it.
     key: Option<Key>,
     /// Whether a server may have accepted it without acknowledging it.
     maybe_accepted: bool,
@@ -78,9 +82,10 @@ impl OutboxMessage {
         }
     }
 
-    /// Whether it is for that room.
+    /// Whether the message is addressed to `room`.
     fn is_for(&self, room: RoomRef<'_>) -> bool {
-        matches!(&self.to, Target::Room(name) if room.is_same_room(RoomRef { name, room: self.room }))
+        let Target::Room(name) = &self.to else { return false };
+        room.is_same_room(RoomRef { name, room: self.room })
     }
 }
 
@@ -102,31 +107,38 @@ pub(super) struct MessageProgress {
     pub(super) key: Option<Key>,
     pub(super) level: Level,
     pub(super) replicas: u16,
+    /// When the message was submitted.
     pub(super) at: Time,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Outbox {
+    /// The number of the last submitted message.
     last_nth: u64,
+    /// The messages that have no id yet, oldest first.
     drafts: VecDeque<OutboxMessage>,
-    /// Messages by id, which is submission order.
+    /// The messages that have an id. Ids sort in submission order.
     retained: BTreeMap<Mid, OutboxMessage>,
     /// The retained messages that must be sent or resent.
     unsent: BTreeSet<Mid>,
+    /// The messages that were sent to the current server and await its response.
     in_flight: BTreeMap<RequestId, Mid>,
     /// Retry times of messages whose id is in the server's future.
     postponed: BTreeMap<Mid, Time>,
     /// The current limit on messages in flight. It is halved when a message is rejected as busy and
     /// grows by one with every response, so that few messages overtake a rejected one.
     window: usize,
+    /// Until when nothing is sent, after a temporary rejection.
     paused_until: Option<Time>,
-    /// When pacing allows a full burst again, and when it allows the next waiting message.
+    /// When pacing allows a full burst again. Each message that is sent moves this later.
     burst_ready_at: Time,
+    /// When pacing allows the next message, if one is waiting for that.
     paced_until: Option<Time>,
     /// How many retained messages have not reached any level.
     unanswered: usize,
     /// Abandoned messages that a lost server may have accepted. They reappear if it comes back.
     given_up: BTreeMap<Ticket, Mid>,
+    /// The records on their way to the journal, and the messages that wait for them.
     notes: JournalQueue,
 }
 
@@ -170,6 +182,7 @@ impl Outbox {
         self.drafts.len() + self.retained.len()
     }
 
+    /// How many messages no server has acknowledged yet, including drafts.
     pub(super) fn unanswered(&self) -> usize {
         self.drafts.len() + self.unanswered
     }
@@ -184,17 +197,21 @@ impl Outbox {
         self.last_nth
     }
 
-    /// Whether this server has accepted all messages for `room`, or for any room, up to number
-    /// `upto`, including resent ones.
+    /// Whether the current server has accepted all messages up to number `upto`, including resent ones. With a `room`,
+    /// only the messages for that room count.
     pub(super) fn is_flushed(&self, room: Option<RoomRef<'_>>, upto: u64) -> bool {
-        let is_it = |message: &OutboxMessage| {
+        let counts = |message: &OutboxMessage| {
             message.nth <= upto && room.is_none_or(|room| message.is_for(room))
         };
-        let being_stored = self.notes.flushing.values().chain([&self.notes.waits]);
-        let waits = being_stored.flat_map(|waits| &waits.named).chain(&self.unsent);
-        let mut waits = waits.chain(self.in_flight.values()).chain(self.postponed.keys());
-        !self.drafts.iter().any(is_it)
-            && !waits.any(|mid| self.retained.get(mid).is_some_and(is_it))
+        if self.drafts.iter().any(counts) {
+            return false;
+        }
+
+        let mut unaccepted = unjournaled_ids(&self.notes)
+            .chain(&self.unsent)
+            .chain(self.in_flight.values())
+            .chain(self.postponed.keys());
+        !unaccepted.any(|mid| self.retained.get(mid).is_some_and(counts))
     }
 
     /// When a waiting message can next be sent.
@@ -247,49 +264,62 @@ impl Outbox {
         let Some(draft) = self.drafts.iter_mut().find(|draft| draft.ticket == ticket) else {
             return;
         };
-        draft.extras.kind =
-            draft.extras.kind.unwrap_or_else(|| Kind::of_form(&draft.text)).mark_for(&text);
+
+        // The draft is still meant as the same kind of message, even if its new text looks like another kind.
+        let intended_kind = draft.extras.kind.unwrap_or_else(|| Kind::of_form(&draft.text));
+        draft.extras.kind = intended_kind.mark_for(&text);
         draft.text.clone_from(&text);
+
         let to = journal_target(&draft.to, draft.room, &draft.extras);
         self.notes.add(|| JournalRecord::Said { nth: draft.nth, to, text, level: draft.wanted });
     }
 
     /// Removes a draft.
     pub(super) fn withdraw(&mut self, ticket: Ticket) {
-        let at = self.drafts.iter().position(|draft| draft.ticket == ticket);
-        if let Some(draft) = at.and_then(|at| self.drafts.remove(at)) {
+        let Some(index) = self.drafts.iter().position(|draft| draft.ticket == ticket) else {
+            return;
+        };
+        if let Some(draft) = self.drafts.remove(index) {
             self.notes.add(|| JournalRecord::Done { nth: draft.nth });
         }
     }
 
-    /// The action that is possible now.
+    /// Updates the timers, and returns the action that is possible now, if any.
     pub(super) fn next_step(&mut self, now: Time) -> Option<SendStep> {
+        self.expire_delays(now);
+
+        // Each message uses up a share of `BURST`. Pacing starts when all of it is used.
+        let has_waiting = !self.unsent.is_empty() || !self.drafts.is_empty();
+        let burst_used = self.burst_ready_at.since(now);
+        let must_pace = has_waiting && burst_used > BURST;
+        self.paced_until = must_pace.then(|| now + (burst_used - BURST));
+
+        let is_window_full = self.in_flight.len() + self.awaiting_flush() >= self.window;
+        if !has_waiting || must_pace || self.is_paused() || is_window_full {
+            return None;
+        }
+
+        if !self.unsent.is_empty() {
+            Some(SendStep::Send)
+        } else if self.retained.len() < RETAINED_MAX {
+            Some(SendStep::AssignId)
+        } else {
+            None
+        }
+    }
+
+    /// Ends a pause that is over, and queues the postponed messages that are due.
+    fn expire_delays(&mut self, now: Time) {
         if self.paused_until.is_some_and(|until| until <= now) {
             self.paused_until = None;
         }
 
-        let due = self.postponed.iter().filter(|(_, at)| **at <= now).map(|(mid, _)| *mid);
-        for mid in due.collect::<Vec<_>>() {
-            self.postponed.remove(&mid);
+        for (mid, _) in self.postponed.extract_if(.., |_, retry_at| *retry_at <= now) {
             self.unsent.insert(mid);
-        }
-
-        let waits = !(self.unsent.is_empty() && self.drafts.is_empty());
-        let rest = self.burst_ready_at.since(now);
-        self.paced_until = (waits && rest > BURST).then(|| now + (rest - BURST));
-
-        let under_way = self.in_flight.len() + self.awaiting_flush();
-        let held = self.paused_until.is_some() || self.paced_until.is_some();
-        if !waits || held || under_way >= self.window {
-            None
-        } else if !self.unsent.is_empty() {
-            Some(SendStep::Send)
-        } else {
-            (self.retained.len() < RETAINED_MAX).then_some(SendStep::AssignId)
         }
     }
 
-    /// Assigns `mid` to the oldest draft.
+    /// Assigns `mid` to the oldest draft. With a journal, the message can only be sent once that id is persisted.
     pub(super) fn assign_id(&mut self, mid: Mid) {
         let Some(draft) = self.drafts.pop_front() else { return };
         let nth = draft.nth;
@@ -307,12 +337,13 @@ impl Outbox {
         }
     }
 
-    /// The next message in order, encoded for a server of version `minor`.
+    /// Takes the next unsent message in order, as a request for a server of version `minor`.
     pub(super) fn next(&mut self, now: Time, request: RequestId, minor: u16) -> Option<Send> {
         let mid = self.unsent.pop_first()?;
         let message = self.retained.get(&mid)?;
         self.burst_ready_at = self.burst_ready_at.max(now) + BURST / MESSAGES_PER_SECOND;
         self.in_flight.insert(request, mid);
+
         Some(Send {
             request,
             to: encode_target(&message.to, message.room, minor),
@@ -331,21 +362,23 @@ impl Outbox {
         Some(message)
     }
 
+    /// Whether `request` sent a message and has not been answered.
     pub(super) fn expects(&self, request: RequestId) -> bool {
         self.in_flight.contains_key(&request)
     }
 
-    /// The server answered with a message's state.
+    /// Handles the server's response with a message's state. Returns the progress to report, if there is any.
     pub(super) fn sent(&mut self, sent: &Sent) -> Option<MessageProgress> {
         let mid = self.in_flight.remove(&sent.request)?;
         self.window = (self.window + 1).min(WINDOW_MAX);
+
         let message = self.retained.get_mut(&mid)?;
         let is_newly_bound = message.room != Some(sent.room) && message.to.room_name().is_some();
         message.room = Some(sent.room);
         message.key = Some(sent.key);
 
-        // A later run must resend it to this room, wherever the name leads at its server. Both records are written at
-        // once, and replace the earlier ones.
+        // After a restart, the client must resend the message to this room, even if the name leads to another room at
+        // its next server. Both records are written at once, and replace the earlier ones.
         if is_newly_bound && sent.level < Level::Replicated {
             let OutboxMessage { nth, wanted: level, .. } = *message;
             let to = journal_target(&message.to, message.room, &message.extras);
@@ -369,12 +402,9 @@ impl Outbox {
         if message.reached.is_none() {
             self.unanswered -= 1;
         }
-
         message.reached = Some(level);
-        let ticket = message.ticket;
-        let room = message.room;
-        let key = message.key;
-        let at = message.at;
+
+        let OutboxMessage { ticket, room, key, at, .. } = *message;
         if level == Level::Replicated {
             self.remove(mid);
         }
@@ -383,26 +413,30 @@ impl Outbox {
 
     /// Handles a lost connection by queueing all unreplicated messages again.
     pub(super) fn lost(&mut self) {
-        for mid in std::mem::take(&mut self.in_flight).into_values() {
-            if let Some(message) = self.retained.get_mut(&mid) {
-                message.maybe_accepted = true;
-            }
-        }
-
+        self.forget_in_flight();
         self.postponed.clear();
-        self.unsent = self.retained.keys().copied().collect();
-        for waits in self.notes.flushing.values().chain([&self.notes.waits]) {
-            for mid in &waits.named {
-                self.unsent.remove(mid);
-            }
-        }
         self.paused_until = None;
+
+        // Everything is sent again, except for the messages whose ids are not in the journal yet.
+        self.unsent = self.retained.keys().copied().collect();
+        for mid in unjournaled_ids(&self.notes) {
+            self.unsent.remove(mid);
+        }
 
         // The next server has its own rate limit. Keep the window at 1 if no server accepts writes:
         // see `hold`.
         self.burst_ready_at = Time::default();
         if self.window > 1 {
             self.window = WINDOW_MAX;
+        }
+    }
+
+    /// Stops waiting for responses. The server may have accepted any of the messages in flight.
+    fn forget_in_flight(&mut self) {
+        for mid in std::mem::take(&mut self.in_flight).into_values() {
+            if let Some(message) = self.retained.get_mut(&mid) {
+                message.maybe_accepted = true;
+            }
         }
     }
 
@@ -418,22 +452,25 @@ impl Outbox {
         }
     }
 
-    /// Empties the outbox and returns the tickets that have not been answered.
+    /// Empties the outbox. Returns the ticket of each unacknowledged message, and whether a server may have accepted it.
     pub(super) fn drain(&mut self) -> Vec<(Ticket, bool)> {
-        for mid in self.in_flight.values() {
-            if let Some(message) = self.retained.get_mut(mid) {
-                message.maybe_accepted = true;
-            }
-        }
+        self.forget_in_flight();
 
         let retained = std::mem::take(&mut self.retained).into_values();
         let drafts = std::mem::take(&mut self.drafts);
-        let owed = retained.filter(|message| message.reached.is_none()).chain(drafts);
-        let tickets = owed.map(|message| (message.ticket, message.maybe_accepted)).collect();
+        let unanswered = retained.filter(|message| message.reached.is_none()).chain(drafts);
+        let tickets = unanswered.map(|message| (message.ticket, message.maybe_accepted)).collect();
+
         let notes = std::mem::take(&mut self.notes);
         *self = Self { notes, ..Self::new() };
         tickets
     }
+}
+
+/// The messages that can't be sent yet, because their ids have not been persisted in the journal.
+fn unjournaled_ids(notes: &JournalQueue) -> impl Iterator<Item = &Mid> {
+    let batches = notes.flushing.values().chain([&notes.waits]);
+    batches.flat_map(|waits| &waits.named)
 }
 
 #[cfg(test)]

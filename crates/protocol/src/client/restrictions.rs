@@ -1,8 +1,15 @@
 //! The unreplicated restrictions, such as bans, that this account made or its messages rely on.
 //!
-//! A new server must have each of them before it gets anything else, or it would show a message to the user who was just
-//! banned. Most can be resent. The others, and all if either server is too old, keep the client from choosing a server that lacks
-//! them. If it has to move to one, the messages that rely on them are held back.
+//! When the client moves to another server, that server must have each restriction before it gets anything else.
+//! Otherwise it would show a message to the user who was just banned. The client is *arriving* until it knows which
+//! restrictions the new server has. The messages that rely on a restriction are its *dependents*.
+//!
+//! A server *hands over* most restrictions in a *sealed* form that only servers can read, and the client resends that
+//! to its next server. This is not possible for some kinds of change, or if either server is too old. The client then
+//! avoids moving to a server that lacks the restriction. If it has to:
+//!
+//! - Dependents that were already stored are held back until the restriction is replicated.
+//! - Other dependents fail, and so does the user's next one. The user then knows, and can choose to send it again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -35,38 +42,44 @@ pub(super) const RESTRICTIONS_MAX: usize = 2048;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Restrictions {
+    /// The restrictions, by the key of their event.
     all: BTreeMap<Key, Restriction>,
-    /// Whether the new server has yet to be sent anything but restrictions.
+    /// Whether the client is still finding out which restrictions a new server has. Other requests wait until then.
     is_arriving: bool,
-    /// The destinations of the new messages that were refused since then. One refusal answers for all restrictions.
+    /// The destinations of the new messages that were refused while arriving. One refusal warns the user about all
+    /// restrictions that are missing for its destination.
     refused_on_arrival: Vec<Destination>,
-    /// The restrictions in the journal, with what it says relies on each, and the names of that room.
+    /// What the journal has recorded for each restriction: its dependents, each with the names of their room.
     journaled: BTreeMap<Key, BTreeSet<(Dependents, Vec<String>)>>,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Restriction {
     dependents: BTreeSet<Dependents>,
-    /// The folded names that led to the rooms among those at the server that handed it over, as far as it has given them.
+    /// For each room in `dependents`, the case-folded names that led to it at the server that handed the restriction
+    /// over. A room is absent if that server gave no names.
     room_names: BTreeMap<RoomId, Vec<String>>,
-    /// The folded names that lead to those rooms at the current server.
+    /// The case-folded names that lead to the same rooms at the current server.
     names_at_server: BTreeMap<RoomId, Vec<String>>,
+    /// What to send to another server, or `None` if the restriction can't be resent.
     sealed: Option<Vec<u8>>,
     state: State,
-    /// Whether a new message has failed because the restriction is missing. The user then knows, and later ones are their choice.
-    has_asked: bool,
+    /// Whether a new message has failed because the restriction is missing. The user then knows, so later messages are
+    /// their choice and are not refused.
+    is_user_warned: bool,
 }
 
 /// Whether the current server has a restriction.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 enum State {
+    /// The server has it.
     #[default]
     Present,
-    /// It will have once this request is done.
+    /// The server will have it once this request is done.
     Resending(RequestId),
-    /// This request asks whether the restriction has been replicated after all.
+    /// It can't be resent, so this request asks whether it has been replicated after all.
     Checking(RequestId),
-    /// It doesn't, so these stored messages are held back.
+    /// The server lacks it, so these stored messages are held back.
     Missing(BTreeSet<Mid>),
 }
 
@@ -79,7 +92,13 @@ impl Restriction {
         matches!(&self.state, State::Missing(held) if !held.is_empty())
     }
 
-    /// Whether a new message would go to a room that needs it. Its `room` is unknown if that is not open.
+    /// Whether this stored message is held back for the restriction.
+    fn holds_back(&self, mid: Mid) -> bool {
+        matches!(&self.state, State::Missing(held) if held.contains(&mid))
+    }
+
+    /// Whether a new message to `to` would go to a room that needs the restriction. `room` is the ID of the message's
+    /// room, which is only known if that room is open.
     fn is_needed_by(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
         self.dependents.iter().any(|dependents| match (dependents, room) {
             (Dependents::None, _) => false,
@@ -89,12 +108,12 @@ impl Restriction {
         })
     }
 
-    /// Whether the current server may take a target for this room.
+    /// Whether the current server may resolve the target `to` to `room`.
     fn may_lead_to(&self, rooms: &Rooms, to: &Target, room: RoomId) -> bool {
         let handed_over = self.room_names.get(&room).into_iter().flatten().cloned();
         let known: Vec<String> = handed_over.chain(rooms.known_name(room).map(fold)).collect();
         if known.is_empty() {
-            return true;
+            return true; // Without a name for the room, no target can be ruled out.
         }
 
         let Some(name) = to.room_name() else { return false };
@@ -105,30 +124,32 @@ impl Restriction {
         }
     }
 
-    /// Whether a user may mean a new message for a room that needs it. They may know the room by a name that leads elsewhere
-    /// at the current server.
+    /// Whether the user may intend a new message for a room that needs the restriction. They may know that room by a
+    /// name that leads elsewhere at the current server.
     fn may_be_meant(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
-        let name = to.room_name().filter(|_| room.is_none()).map(fold);
+        let name = unresolved_room_name(to, room).map(fold);
         let is_known_name =
             self.room_names.values().flatten().any(|known| Some(known) == name.as_ref());
         is_known_name || self.is_needed_by(rooms, to, room)
     }
 
-    /// Whether a message that went to an earlier server may rely on it. Its room's first name was valid there too.
+    /// Whether a message that went to an earlier server may rely on the restriction. Besides the known names, a room's
+    /// first name also led to the room at that server.
     fn may_be_relied_on(&self, rooms: &Rooms, to: &Target, room: Option<RoomId>) -> bool {
-        let first_named = to.room_name().filter(|_| room.is_none()).map(RoomId::public);
-        first_named.is_some_and(|room| self.dependents.contains(&Dependents::Room(room)))
+        let room_by_first_name = unresolved_room_name(to, room).map(RoomId::public);
+        room_by_first_name.is_some_and(|room| self.dependents.contains(&Dependents::Room(room)))
             || self.may_be_meant(rooms, to, room)
     }
 
     /// Records that a message was refused, so that the user's next one to that destination is their choice.
     fn note_refusal(&mut self, rooms: &Rooms, to: &Target, room: Option<RoomId>) {
         if self.is_needed_by(rooms, to, room) {
-            self.has_asked = true;
+            self.is_user_warned = true;
             return;
         }
 
-        // The name leads elsewhere now. The user has yet to be asked about the room itself, under its name at this server.
+        // The refused name leads elsewhere at this server, so forget it. The user has yet to be warned about the
+        // restricted room itself, under its name here.
         let Some(refused) = to.room_name().map(fold) else { return };
         for (room, known) in &mut self.room_names {
             known.retain(|name| *name != refused);
@@ -146,12 +167,13 @@ impl Restriction {
         rooms.collect()
     }
 
-    /// The update that would tell another client about it and these dependents.
+    /// The restriction, for these dependents, in the form in which a server hands it over.
     fn to_update(&self, key: Key, dependents: Dependents) -> UnreplicatedRestriction {
         let room_names = self.names_of(dependents);
         UnreplicatedRestriction { key, dependents, sealed: self.sealed.clone(), room_names }
     }
 
+    /// The names that were handed over for the room of these dependents.
     fn names_of(&self, dependents: Dependents) -> Vec<String> {
         match dependents {
             Dependents::Room(room) => self.room_names.get(&room).cloned().unwrap_or_default(),
@@ -159,6 +181,7 @@ impl Restriction {
         }
     }
 
+    /// The outstanding request that resends or checks the restriction.
     const fn request(&self) -> Option<RequestId> {
         match self.state {
             State::Resending(request) | State::Checking(request) => Some(request),
@@ -172,11 +195,8 @@ impl Restrictions {
     pub(super) fn restore(journal: &Journal) -> Self {
         let mut restrictions = Self::default();
         for restriction in journal.restrictions() {
-            restrictions
-                .journaled
-                .entry(restriction.key)
-                .or_default()
-                .insert((restriction.dependents, restriction.room_names.clone()));
+            let recorded = restrictions.journaled.entry(restriction.key).or_default();
+            recorded.insert((restriction.dependents, restriction.room_names.clone()));
             restrictions.insert(restriction);
         }
         restrictions
@@ -186,8 +206,8 @@ impl Restrictions {
         self.all.clear();
     }
 
-    /// The restrictions at the current server that messages rely on and that can't be resent. The client moves by choice only
-    /// to a server that has them.
+    /// The events that another server must have before the client moves there by choice. These are the restrictions at
+    /// the current server that have dependents and can't be resent.
     pub(super) fn needed_elsewhere(&self) -> Vector {
         let needed = self.all.iter().filter(|(_, restriction)| {
             restriction.state == State::Present
@@ -202,7 +222,7 @@ impl Restrictions {
         self.all.values().any(|restriction| matches!(restriction.state, State::Missing(_)))
     }
 
-    /// Whether a request can be sent now.
+    /// Whether a request can be sent now. While arriving, only those that resend or check a restriction can.
     pub(super) fn allows(&self, request: RequestId) -> bool {
         !self.is_arriving || self.key_of(request).is_some()
     }
@@ -211,9 +231,21 @@ impl Restrictions {
         self.is_arriving
     }
 
+    /// The key of the restriction that a request resends or checks.
     fn key_of(&self, request: RequestId) -> Option<Key> {
-        let mut all = self.all.iter();
-        all.find(|(_, restriction)| restriction.request() == Some(request)).map(|(key, _)| *key)
+        let (key, _) =
+            self.all.iter().find(|(_, restriction)| restriction.request() == Some(request))?;
+        Some(*key)
+    }
+
+    /// Whether any restriction is waiting for the response to a request.
+    fn has_open_requests(&self) -> bool {
+        self.all.values().any(|restriction| restriction.request().is_some())
+    }
+
+    /// Whether a stored message is held back for any restriction.
+    fn is_held_back(&self, mid: Mid) -> bool {
+        self.all.values().any(|restriction| restriction.holds_back(mid))
     }
 
     /// Records a restriction that the current server has.
@@ -224,6 +256,7 @@ impl Restrictions {
         }
     }
 
+    /// Records the names that lead to a restriction's rooms at the current server.
     pub(super) fn set_names(&mut self, update: &RestrictedRoomNames) {
         let Some(restriction) = self.all.get_mut(&update.key) else { return };
 
@@ -233,7 +266,7 @@ impl Restrictions {
         }
     }
 
-    /// Adds to what is known about a restriction.
+    /// Adds to what is known about a restriction, without changing the state of one that is already known.
     fn merge(&mut self, update: UnreplicatedRestriction) -> &mut Restriction {
         let UnreplicatedRestriction { key, dependents, sealed, room_names } = update;
         if self.all.len() >= RESTRICTIONS_MAX && !self.all.contains_key(&key) {
@@ -248,7 +281,7 @@ impl Restrictions {
             restriction.room_names.insert(room, room_names.iter().map(|name| fold(name)).collect());
         }
 
-        // A server that has restarted can't seal it again.
+        // Keep the earlier sealed form if the update has none. A server that has restarted can't seal it again.
         restriction.sealed = sealed.or(restriction.sealed.take());
         restriction
     }
@@ -264,7 +297,8 @@ impl Client {
         }
     }
 
-    /// Records a kick that this client is shown, if the server is too old to hand it over. A ban comes with a kick too.
+    /// Records a kick in the timeline as a restriction, if the server is too old to hand it over. This covers bans too,
+    /// because each comes with a kick.
     pub(super) fn note_kick(&mut self, now: Time, entry: &Line) {
         let Phase::Attached(session) = &self.phase else { return };
         let is_old = (CHANGE_STATUS_SINCE..MAJORITY_SINCE).contains(&session.minor);
@@ -273,11 +307,12 @@ impl Client {
         }
 
         self.assume_restriction(entry.key(), Dependents::Room(entry.event.room));
-        self.ask_first(&WatchChange::new(Mid::default(), entry.key()));
+        self.queue_own_request(&WatchChange::new(Mid::default(), entry.key()));
         self.pump(now);
     }
 
-    /// Brings the restrictions to a new server, which runs as `origin` and lacks the events that `stale` counts.
+    /// Brings the restrictions to a new server, which speaks version `minor` and runs as `origin`. For each log, `stale`
+    /// has the number of events that the cursor covers but the server lacks.
     pub(super) fn resume_restrictions(
         &mut self,
         minor: u16,
@@ -293,9 +328,11 @@ impl Client {
         let keys: Vec<Key> = self.restrictions.all.keys().copied().collect();
         for key in keys {
             // The server has fetched what the cursor covers, apart from the newest events that it says it lacks.
-            let lacked = stale.iter().find(|(log, _)| *log == key.origin).map_or(0, |(_, n)| *n);
+            let lacked =
+                stale.iter().find(|(log, _)| *log == key.origin).map_or(0, |(_, count)| *count);
             let fetched = self.cursor.upto(key.event().log).saturating_sub(lacked);
-            self.bring_restriction(key, minor, key.origin == origin || fetched >= key.seq);
+            let is_present = key.origin == origin || fetched >= key.seq;
+            self.bring_restriction(key, minor, is_present);
         }
     }
 
@@ -313,54 +350,65 @@ impl Client {
 
     /// Takes over the restrictions of a client that has ended, along with its messages.
     pub(super) fn adopt_restrictions(&mut self, journal: &Journal) {
-        // The server hands a restriction over once, so one that this client holds must not be resent to it.
+        // A server hands each restriction over only once, so those that this client already holds must not be resent.
         let keys = journal.restrictions().map(|restriction| restriction.key);
-        let keys: BTreeSet<Key> =
+        let new_keys: BTreeSet<Key> =
             keys.filter(|key| !self.restrictions.all.contains_key(key)).collect();
-        journal.restrictions().for_each(|restriction| _ = self.restrictions.merge(restriction));
+        for restriction in journal.restrictions() {
+            self.restrictions.merge(restriction);
+        }
 
         let Phase::Attached(session) = &self.phase else { return };
         let minor = session.minor;
-        for key in keys {
+        for key in new_keys {
             self.restrictions.is_arriving = true;
             self.bring_restriction(key, minor, false);
         }
     }
 
-    /// Makes sure that a server of version `minor` has a restriction, and that it reports when that is replicated.
+    /// Makes sure that the current server, of version `minor`, has a restriction and reports when it is replicated.
+    /// `is_present` says whether the server is known to have it already.
     fn bring_restriction(&mut self, key: Key, minor: u16, is_present: bool) {
         let Some(restriction) = self.restrictions.all.get(&key).cloned() else { return };
         let rooms = restriction.dependent_rooms();
         let can_watch = minor >= CHANGE_STATUS_SINCE;
-        let sealed = restriction.sealed.filter(|_| minor >= MAJORITY_SINCE);
+        let can_resend = minor >= MAJORITY_SINCE;
 
-        let state = match (restriction.state, sealed) {
-            _ if is_present => State::Present,
-            (_, Some(sealed)) => State::Resending(self.ask_first(&ResendRestriction { sealed })),
-            (State::Missing(held), None) => {
-                self.outbox.hold_back(&held);
-                State::Missing(held)
-            }
-            (_, None) if can_watch => State::Checking(self.watch_restriction(key, &rooms, minor)),
-            (_, None) => return self.on_restriction_missing(key),
+        let state = if is_present {
+            State::Present
+        } else if can_resend && let Some(sealed) = restriction.sealed {
+            State::Resending(self.queue_own_request(&ResendRestriction { sealed }))
+        } else if let State::Missing(held) = restriction.state {
+            // Losing the last connection has queued these messages for sending again.
+            self.outbox.hold_back(&held);
+            State::Missing(held)
+        } else if can_watch {
+            State::Checking(self.watch_restriction(key, &rooms, minor))
+        } else {
+            self.on_restriction_missing(key);
+            return;
         };
+
+        // In the other states, a request about the restriction is queued already.
         if can_watch && matches!(state, State::Present | State::Missing(_)) {
             self.watch_restriction(key, &rooms, minor);
         }
-        self.restrictions.all.entry(key).and_modify(|restriction| restriction.state = state);
+        if let Some(restriction) = self.restrictions.all.get_mut(&key) {
+            restriction.state = state;
+        }
     }
 
     /// Asks a server of version `minor` for a restriction's status, and for the names of its rooms if it can give them.
     fn watch_restriction(&mut self, key: Key, rooms: &[RoomId], minor: u16) -> RequestId {
         if minor >= MAJORITY_SINCE {
-            self.ask_first(&WatchRestriction::new(key, rooms.to_vec()))
+            self.queue_own_request(&WatchRestriction::new(key, rooms.to_vec()))
         } else {
-            self.ask_first(&WatchChange::new(Mid::default(), key))
+            self.queue_own_request(&WatchChange::new(Mid::default(), key))
         }
     }
 
-    /// Brings the journal's restrictions up to date. After a restart, the client may first reach a server that lacks them,
-    /// while its user still relies on them.
+    /// Brings the journal's restrictions up to date. After a restart, the client may first reach a server that lacks
+    /// them, while its user still relies on them.
     pub(super) fn journal_restrictions(&mut self) {
         let Restrictions { all, journaled, .. } = &mut self.restrictions;
 
@@ -379,25 +427,25 @@ impl Client {
         }
     }
 
-    fn ask_first<F: Feature>(&mut self, feature: &F) -> RequestId {
+    /// Queues one of the client's own requests, which has no ticket, and returns its ID.
+    fn queue_own_request<F: Feature>(&mut self, feature: &F) -> RequestId {
         let id = self.request_id();
         let request = OutgoingRequest::feature(feature, Mid::default());
         self.requests.insert(id, None, request, None, None);
         id
     }
 
-    /// Goes on with everything else, once it is clear which restrictions the new server has.
+    /// Lets all other requests proceed, once it is clear which restrictions the new server has.
     pub(super) fn finish_arriving(&mut self, now: Time, minor: u16) {
         let restrictions = &mut self.restrictions;
-        if restrictions.is_arriving && restrictions.all.values().all(|one| one.request().is_none())
-        {
+        if restrictions.is_arriving && !restrictions.has_open_requests() {
             restrictions.is_arriving = false;
             restrictions.refused_on_arrival.clear();
             self.resume_changes(now, minor);
         }
     }
 
-    /// Handles the `Done` of any request.
+    /// Handles a `Done` response. It is ignored unless its request resent a restriction.
     pub(super) fn on_restriction_done(&mut self, request: RequestId) {
         let Some(key) = self.restrictions.key_of(request) else { return };
         let Some(restriction) = self.restrictions.all.get(&key) else { return };
@@ -405,30 +453,30 @@ impl Client {
             return;
         }
 
-        // The server has handed over its own event for the restriction, unless that is replicated already.
+        // The old key is no longer needed. The server has handed over its own event for the restriction, unless that
+        // event is replicated already.
         self.restrictions.all.remove(&key);
     }
 
-    /// Handles the permanent rejection of any request.
+    /// Handles a permanent rejection. It is ignored unless its request resent or checked a restriction.
     pub(super) fn on_restriction_refused(&mut self, request: RequestId) {
         if let Some(key) = self.restrictions.key_of(request) {
             self.on_restriction_missing(key);
         }
     }
 
-    /// Handles the status of any change.
+    /// Handles the status of a change. It is ignored unless the change is a known restriction.
     pub(super) fn on_restriction_status(&mut self, key: Key, level: Option<Level>) {
         let Some(restriction) = self.restrictions.all.get(&key) else { return };
         match (level, &restriction.state) {
             (Some(Level::Stored), State::Checking(_)) => self.on_restriction_missing(key),
             (Some(Level::Replicated), _) => {
-                // A message can rely on several restrictions.
                 let held = self.remove_restriction(key);
-                let is_still_held = |mid: &Mid| {
-                    let mut states = self.restrictions.all.values().map(|other| &other.state);
-                    states.any(|state| matches!(state, State::Missing(held) if held.contains(mid)))
-                };
-                self.outbox.release_held(held.into_iter().filter(|mid| !is_still_held(mid)));
+
+                // A message can rely on several restrictions.
+                let restrictions = &self.restrictions;
+                let released = held.into_iter().filter(|mid| !restrictions.is_held_back(*mid));
+                self.outbox.release_held(released);
             }
             _ => {}
         }
@@ -443,31 +491,35 @@ impl Client {
         };
         let held = std::mem::take(held);
 
-        // The user may not be looking, so they are still asked about their next message.
-        if restriction.has_asked {
+        // The user may not see these failures. Unless they were warned before, keep the restriction, so that their
+        // next message is refused too.
+        if restriction.is_user_warned {
             self.restrictions.all.remove(&key);
         }
         self.fail_dependents(held);
     }
 
-    /// Refuses the first new message that relies on a missing restriction, because its user may think that it is in force.
+    /// Refuses the first new message that relies on a missing restriction, because the user may think that the
+    /// restriction is in force.
     pub(super) fn check_restrictions(
         &mut self,
         to: &Target,
         room: Option<RoomId>,
     ) -> Result<(), Failure> {
-        let mut must_ask = false;
+        let mut must_refuse = false;
         self.restrictions.all.retain(|_, restriction| {
             let State::Missing(held) = &restriction.state else { return true };
             let holds_messages = !held.is_empty();
-            if !restriction.has_asked && restriction.may_be_meant(&self.rooms, to, room) {
+            if !restriction.is_user_warned && restriction.may_be_meant(&self.rooms, to, room) {
                 restriction.note_refusal(&self.rooms, to, room);
-                must_ask = true;
+                must_refuse = true;
             }
-            holds_messages || !restriction.has_asked
+
+            // Once the user is warned, a missing restriction only matters to the messages that it holds back.
+            holds_messages || !restriction.is_user_warned
         });
 
-        if must_ask {
+        if must_refuse {
             return Err(Failure::Refused(Code::Conflict, self.held_back_reason()));
         }
         Ok(())
@@ -479,22 +531,7 @@ impl Client {
             return;
         }
 
-        let edits = self.requests.of_feature::<EditMessage>().into_iter();
-        let edits = edits
-            .map(|(request, edit)| (request, Target::Room(String::new()), Some(edit.message.room)));
-        let scheduled = self.requests.of_feature::<ScheduleMessage>().into_iter();
-        let scheduled = scheduled.map(|(request, message)| match message.to {
-            Target::Room(room_ref) => {
-                let (room, name) = id_and_name(&room_ref);
-                (request, Target::Room(name.to_owned()), room)
-            }
-            user => (request, user, None),
-        });
-
-        let topics = self.requests.topic_changes().into_iter();
-        let topics = topics.map(|(request, name, room)| (request, Target::Room(name), room));
-
-        for (request, to, room) in edits.chain(scheduled).chain(topics) {
+        for (request, Destination { to, room }) in self.pending_texts() {
             let may_be_applied = self.requests.may_be_applied(request);
             if self.check_restrictions(&to, room).is_err()
                 && let Some((Some(ticket), _)) = self.requests.take(request)
@@ -506,7 +543,34 @@ impl Client {
         }
     }
 
-    /// Returns the messages that were held back for it.
+    /// The pending edits, scheduled messages and topic changes, each with the destination of its text.
+    fn pending_texts(&self) -> Vec<(RequestId, Destination)> {
+        let mut texts = Vec::new();
+
+        for (request, edit) in self.requests.of_feature::<EditMessage>() {
+            // An edit identifies its room only by ID.
+            let to = Target::Room(String::new());
+            texts.push((request, Destination { to, room: Some(edit.message.room) }));
+        }
+
+        for (request, message) in self.requests.of_feature::<ScheduleMessage>() {
+            let destination = match message.to {
+                Target::Room(room_ref) => {
+                    let (room, name) = id_and_name(&room_ref);
+                    Destination { to: Target::Room(name.to_owned()), room }
+                }
+                user => Destination { to: user, room: None },
+            };
+            texts.push((request, destination));
+        }
+
+        for (request, name, room) in self.requests.topic_changes() {
+            texts.push((request, Destination { to: Target::Room(name), room }));
+        }
+        texts
+    }
+
+    /// Forgets a restriction, and returns the messages that were held back for it.
     fn remove_restriction(&mut self, key: Key) -> BTreeSet<Mid> {
         match self.restrictions.all.remove(&key).map(|restriction| restriction.state) {
             Some(State::Missing(held)) => held,
@@ -514,25 +578,43 @@ impl Client {
         }
     }
 
-    /// Keeps the messages that rely on a restriction from the current server. The stored ones reach it by replication
-    /// together with the restriction, so they only wait. The user decides about the others.
+    /// Handles a restriction that the current server lacks, by keeping its dependents from that server. Stored messages
+    /// reach the server by replication, together with the restriction, so they only wait. The other messages fail, and
+    /// the user decides about them.
     fn on_restriction_missing(&mut self, key: Key) {
         let Some(mut restriction) = self.restrictions.all.remove(&key) else { return };
         if bug!(DependentMessageResent) {
             return;
         }
+
         let rooms = &self.rooms;
         let (stored, unanswered) = self
             .outbox
             .stored_and_unanswered(|to, room| restriction.may_be_relied_on(rooms, to, room));
+
+        // The failure of a message from an earlier run is no warning, because the user may not be looking.
+        let mut unanswered_tickets =
+            unanswered.iter().filter_map(|mid| self.outbox.ticket_of(*mid));
+        restriction.is_user_warned = unanswered_tickets.any(|ticket| !ticket.is_restored());
+
+        self.refuse_dependent_drafts(&mut restriction);
+        self.fail_dependents(unanswered);
+        self.hold_back_stored(&stored);
+
+        let must_warn_later = restriction.has_dependents() && !restriction.is_user_warned;
+        if !stored.is_empty() || must_warn_later {
+            restriction.state = State::Missing(stored);
+            self.restrictions.all.insert(key, restriction);
+        }
+    }
+
+    /// Fails the drafts that may rely on a missing restriction, and records what the user has thereby been warned about.
+    fn refuse_dependent_drafts(&mut self, restriction: &mut Restriction) {
+        let rooms = &self.rooms;
         let drafts =
             self.outbox.remove_drafts(|to, room| restriction.may_be_meant(rooms, to, room));
 
-        // The failure of a message from an earlier run doesn't ask the user, who may not be looking.
-        let mut unanswered_tickets =
-            unanswered.iter().filter_map(|mid| self.outbox.ticket_of(*mid));
-        restriction.has_asked = unanswered_tickets.any(|ticket| !ticket.is_restored());
-
+        // Drafts that were refused for another restriction during this arrival count as a warning for this one too.
         let refused = &mut self.restrictions.refused_on_arrival;
         let new_drafts = drafts.iter().filter(|(ticket, _)| !ticket.is_restored());
         refused.extend(new_drafts.map(|(_, destination)| destination.clone()));
@@ -544,25 +626,24 @@ impl Client {
             let failure = Failure::Refused(Code::Conflict, self.held_back_reason());
             self.emit(ClientEvent::Failed { ticket, failure });
         }
-        self.fail_dependents(unanswered);
+    }
 
-        // Several restrictions may be missing. The user is told once.
-        let is_news = !stored.is_empty()
+    /// Keeps stored messages from being resent. The user is notified only once, even if several restrictions are missing.
+    fn hold_back_stored(&mut self, stored: &BTreeSet<Mid>) {
+        let is_first_held = !stored.is_empty()
             && !self.restrictions.all.values().any(Restriction::holds_messages_back);
-        self.outbox.hold_back(&stored);
-        if is_news {
+        self.outbox.hold_back(stored);
+
+        if is_first_held {
             self.notify(text!(
                 "messages-held-back",
                 "a recent ban or change of access is not in force until your last server is back; the \
                  messages that you sent after it will only be delivered then"
             ));
         }
-        if !stored.is_empty() || (restriction.has_dependents() && !restriction.has_asked) {
-            restriction.state = State::Missing(stored);
-            self.restrictions.all.insert(key, restriction);
-        }
     }
 
+    /// Abandons these messages and reports their failure, so that the user can decide whether to send them again.
     fn fail_dependents(&mut self, messages: BTreeSet<Mid>) {
         for mid in messages {
             let Some(RejectedMessage { ticket, maybe_accepted, .. }) = self.outbox.abandon(mid)
@@ -581,4 +662,9 @@ impl Client {
              before you send it again"
         ))
     }
+}
+
+/// The room name in `to`, if the client doesn't know which `room` it leads to.
+fn unresolved_room_name(to: &Target, room: Option<RoomId>) -> Option<&str> {
+    if room.is_some() { None } else { to.room_name() }
 }
