@@ -1,9 +1,9 @@
 //! TLS 1.3 configuration for peer and client connections. Certificates are verified in
 //! `tls/verify.rs`.
 //!
-//! One server configuration offers all protocols and makes the client certificate optional: a
-//! client has none, and TLS rejects one from a foreign authority. The endpoint checks after the
-//! handshake that a server presented one.
+//! A server accepts all protocols with one configuration. That configuration makes the dialling side's certificate
+//! optional, because chat clients have none. TLS still rejects a certificate from a foreign authority. After the
+//! handshake, the endpoint checks that a peer which uses the server protocol has presented a certificate.
 //!
 //! 0-RTT is disabled, because its data can be replayed.
 
@@ -90,14 +90,19 @@ pub(crate) struct ServerTls {
     pub(crate) cluster: ClusterId,
     pub(crate) identity: Identity,
     pub(crate) validity: Validity,
+    /// For incoming connections of all protocols.
     pub(crate) accept: Arc<QuicServerConfig>,
+    /// For dialling another server to link with it.
     pub(crate) dial: Arc<QuicClientConfig>,
+    /// For dialling another server to transfer files.
     pub(crate) dial_transfer: Arc<QuicClientConfig>,
     /// The DNS name of the cluster's servers.
     pub(crate) name: String,
 }
 
 impl ServerTls {
+    /// Verifies a server's certificate and key, and builds its configurations.
+    ///
     /// `authority_pem` may hold several authorities of the cluster, while one replaces another.
     pub(crate) fn new(
         credentials: &Credentials,
@@ -111,13 +116,16 @@ impl ServerTls {
         let server_name = ServerName::try_from(name.clone())
             .map_err(|_| PkiError::NotOfChatty { expected: "server" })?;
 
-        // A server with a wrong clock still starts, but accepts no writes: see `check_validity`.
+        // Verify at a time within the certificate's validity, whatever the clock says. A server with a wrong clock
+        // then still starts, but accepts no writes: see `check_validity`.
         verify_leaf(&leaf, &roots, &server_name, unix(validity.not_after())).map_err(leaf_error)?;
+
         let key = PrivateKeyDer::from_pem_slice(credentials.key_pem.as_bytes())
             .map_err(|_| CredentialsError::UnreadableKey)?;
         let chain = std::iter::once(leaf).chain(authorities).collect();
         let certified = Arc::new(certified_key(chain, key)?);
         let roots = Arc::new(roots);
+
         Ok(Self {
             cluster: identity.cluster,
             identity,
@@ -153,9 +161,11 @@ fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
+/// Parses the authorities in `pem`, which must all belong to `cluster`. Returns them as certificates to present, and as
+/// roots to trust.
 fn read_authorities(
     pem: &str,
-    certificate: ClusterId,
+    cluster: ClusterId,
 ) -> Result<(Vec<CertificateDer<'static>>, RootCertStore), CredentialsError> {
     let authorities: Vec<_> = CertificateDer::pem_slice_iter(pem.as_bytes())
         .collect::<Result<_, _>>()
@@ -167,24 +177,25 @@ fn read_authorities(
     let mut roots = RootCertStore::empty();
     for der in &authorities {
         let authority = authority_cluster(der)?;
-        if authority != certificate {
-            return Err(CredentialsError::OtherCluster { certificate, authority });
+        if authority != cluster {
+            return Err(CredentialsError::OtherCluster { certificate: cluster, authority });
         }
         roots.add(der.clone()).map_err(CredentialsError::Tls)?;
     }
     Ok((authorities, roots))
 }
 
+/// Translates a failure to verify this server's own certificate.
 fn leaf_error(error: Error) -> CredentialsError {
-    use CertificateError as Bad;
     match error {
-        Error::InvalidCertificate(Bad::UnknownIssuer | Bad::BadSignature) => {
-            CredentialsError::NotSigned
-        }
+        Error::InvalidCertificate(
+            CertificateError::UnknownIssuer | CertificateError::BadSignature,
+        ) => CredentialsError::NotSigned,
         other => CredentialsError::Tls(other),
     }
 }
 
+/// Pairs a certificate chain with its private key, and checks that they belong together.
 fn certified_key(
     chain: Vec<CertificateDer<'static>>,
     key: PrivateKeyDer<'static>,
@@ -196,6 +207,7 @@ fn certified_key(
     })
 }
 
+/// The configuration with which a server accepts connections of all protocols.
 fn accept_config(
     certified: &Arc<CertifiedKey>,
     roots: &Arc<RootCertStore>,
@@ -205,6 +217,7 @@ fn accept_config(
         .build()
         .map_err(|error| CredentialsError::Tls(Error::General(error.to_string())))?;
     let verifier = Arc::new(PeerVerifier { inner, own: own_validity(certified)? });
+
     let mut tls = ServerConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&TLS13])
         .map_err(CredentialsError::Tls)?
@@ -215,6 +228,7 @@ fn accept_config(
     QuicServerConfig::try_from(tls).map(Arc::new).map_err(no_initial_suite)
 }
 
+/// The configuration with which a server dials another one for the protocol `alpn`, presenting its own certificate.
 fn dial_config(
     certified: &Arc<CertifiedKey>,
     roots: &Arc<RootCertStore>,
@@ -224,6 +238,7 @@ fn dial_config(
         .build()
         .map_err(|error| CredentialsError::Tls(Error::General(error.to_string())))?;
     let verifier = Arc::new(PeerVerifier { inner, own: own_validity(certified)? });
+
     let mut tls = client_builder()
         .map_err(CredentialsError::Tls)?
         .dangerous()
@@ -255,9 +270,11 @@ fn no_initial_suite(error: quinn::crypto::rustls::NoInitialCipherSuite) -> Crede
 #[derive(Clone)]
 pub struct Trust {
     fingerprint: Fingerprint,
+    /// The configuration for QUIC.
     pub(crate) dial: Arc<QuicClientConfig>,
     /// The configuration for TCP.
     pub(crate) tcp: Arc<ClientConfig>,
+    /// Whether connections go without frequent keep-alives.
     pub(crate) is_quiet: bool,
 }
 
@@ -296,8 +313,8 @@ impl Trust {
         )
     }
 
-    /// Like [`Self::for_enrolment`], but it accepts any server. The caller must have it prove a shared secret, bound to
-    /// the connection.
+    /// Like [`Self::for_enrolment`], but it accepts any server. The caller must make the server prove that it knows a
+    /// shared secret, in a way that is bound to the connection.
     ///
     /// # Errors
     /// As for [`Self::pinned`].
@@ -335,12 +352,13 @@ impl Trust {
             .with_custom_certificate_verifier(Arc::new(verifier))
             .with_no_client_auth();
         tls.alpn_protocols = vec![alpn.to_vec()];
-        let mut plain = tls.clone();
 
         // QUIC session tickets must not be used over TCP.
-        plain.resumption = Resumption::disabled();
+        let mut tcp = tls.clone();
+        tcp.resumption = Resumption::disabled();
+
         let dial = QuicClientConfig::try_from(tls).map(Arc::new).map_err(no_initial_suite)?;
-        Ok(Self { fingerprint, dial, tcp: Arc::new(plain), is_quiet: false })
+        Ok(Self { fingerprint, dial, tcp: Arc::new(tcp), is_quiet: false })
     }
 
     /// Returns the pinned fingerprint.
