@@ -1,8 +1,8 @@
 //! Event fan-out: who receives an event, whether it is late, and how slow clients are handled.
 //!
-//! An entry is delivered once it is on this server's disk. Its item is built once for all sessions
-//! that see it identically. A session whose queue is full loses entries, not its connection. Once
-//! the queue drains, it is told which rooms are affected ([`Gap`]) and refetches them.
+//! A timeline entry is delivered once it is on this server's disk. Its item is built once for all
+//! sessions that see it identically. A session whose queue is full loses entries, not its connection.
+//! Once the queue drains, the client is told which rooms are affected ([`Gap`]) and refetches them.
 //!
 //! An event's kind determines how it becomes a timeline entry, here and in `change_dedup.rs`. Other
 //! effects of a feature's event are in the feature's file.
@@ -34,19 +34,21 @@ const LATE_MS: u64 = 1000;
 #[derive(Clone, Debug)]
 pub(crate) struct AddressedEntry {
     line: Line,
+    /// `None` if the event does not appear in timelines.
     audience: Option<Audience>,
-    /// Its previous position, if it moved.
+    /// The entry's previous position, if it moved.
     from: Option<Key>,
 }
 
 impl AddressedEntry {
+    /// Addresses an entry to the audience that its kind has.
     pub(crate) fn of(entry: Line) -> Self {
         let body = entry.event.body();
-        Self::with(entry, body.as_ref())
+        Self::with_body(entry, body.as_ref())
     }
 
-    /// Like `of`, with the body already decoded.
-    fn with(entry: Line, body: Option<&Body>) -> Self {
+    /// Like [`Self::of`], with the body already decoded.
+    fn with_body(entry: Line, body: Option<&Body>) -> Self {
         let audience = match body {
             _ if entry.event.is_update() => Some(Audience::Updates),
             Some(
@@ -70,19 +72,92 @@ impl AddressedEntry {
         };
         Self { line: entry, audience, from: None }
     }
+
+    /// The item that puts this entry into a client's timeline.
+    fn timeline_item(&self, is_late: bool) -> Item {
+        let shown = Shown { line: self.line.clone(), late: is_late };
+        match self.from {
+            Some(from) if !self.line.event.is_update() => Item::Moved(Moved { shown, from }),
+            _ => Item::Event(shown),
+        }
+    }
+}
+
+/// The sessions that receive an entry.
+struct Receivers {
+    on_time: Vec<SessionId>,
+    /// The sessions that have already been sent a much newer entry of the room. See [`LATE_MS`].
+    late: Vec<SessionId>,
 }
 
 impl Sessions {
     /// The sessions of an account that take direct messages.
     pub(crate) fn taking_direct(&self, account: AccountId) -> impl Iterator<Item = SessionId> + '_ {
-        let takes = move |id: &SessionId| self.all.get(id).is_some_and(|s| s.client.direct);
-        self.index.of(account).filter(takes)
+        let ids = self.index.of(account);
+        ids.filter(move |id| self.all.get(id).is_some_and(|session| session.client.direct))
+    }
+
+    /// Charges an entry of `cost` bytes to the send queues of the sessions `ids`, and sorts them into those for which
+    /// it is on time and those for which it is late. Sessions that are not live or have fallen behind are left out.
+    fn charge_queues(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        mut ids: Vec<SessionId>,
+        entry: &Line,
+        cost: usize,
+    ) -> Receivers {
+        let key = entry.key();
+        let room = entry.event.room;
+        let is_update = entry.event.is_update();
+        let limit = node.config.limits.session_queue_bytes;
+        let horizon_ms = now.wall_ms.saturating_add(node.clock.lead_max_ms());
+        let recipients = Recipients::of(&ids);
+        let traffic = self.traffic;
+
+        let mut late = Vec::new();
+        let mut fell_behind = false;
+        ids.retain(|id| {
+            let Some(session) = self.all.get_mut(id) else { return false };
+            if !session.is_live() {
+                return false;
+            }
+
+            // After one entry is dropped, drop all until the client is told. A later entry of the
+            // same log in another room would otherwise advance its cursor past the lost one.
+            let is_dropping = !session.pending.gapped.is_empty();
+            if session.pending.queue.bytes() + cost > limit || is_dropping {
+                fell_behind |= !is_dropping;
+                let gap_start = session.pending.gapped.entry(room).or_insert(key);
+                *gap_start = key.min(*gap_start);
+                return false;
+            }
+
+            session.pending.queue.add(traffic, cost, recipients);
+            if !is_update
+                && let Some(open_room) = session.rooms.get_mut(&room)
+                && track_lateness(open_room, key, horizon_ms)
+            {
+                late.push(*id);
+                return false;
+            }
+            true
+        });
+
+        if fell_behind {
+            let message = "slow client: send queue full, it will refetch the missed messages";
+            node.log(Severity::Info, message.into());
+        }
+        if !ids.is_empty() || !late.is_empty() {
+            self.traffic.add(cost, recipients);
+        }
+        Receivers { on_time: ids, late }
     }
 }
 
 impl Chat {
-    /// Delivers and caches an event that has reached the disk. If it is a message that is already
-    /// annotated, returns it in that state.
+    /// Delivers and caches an event that has reached the disk. If the event is a message that already
+    /// has annotations, returns the message with them applied.
     pub(crate) fn on_durable(
         &mut self,
         node: &mut Node,
@@ -94,43 +169,48 @@ impl Chat {
         let event = &entry.event;
         let mut timeline_entry = Line { origin: entry.log.origin, event: event.clone() };
         let body = event.body();
+
+        // Remember the IDs of messages and changes, so that a retry is recognized.
         if let Some(identity) = event.identity() {
             let content = || body.as_ref().map_or(0, content_hash);
             self.sessions.recent.mids.record(identity, timeline_entry.key(), content);
         }
-
         if let Some(change) = event.asked_as() {
             self.sessions.recent.mids.record(change, timeline_entry.key(), || 0);
         }
 
         let is_annotated = timeline_entry.refresh(|message| annotated.get(message));
-        let current = is_annotated.then(|| Entry { event: timeline_entry.event.clone(), ..*entry });
+        let annotated_entry =
+            is_annotated.then(|| Entry { event: timeline_entry.event.clone(), ..*entry });
+
         let from = match outcome {
             Outcome::Alias { of } => {
                 // The message is already in the timeline.
                 self.sessions.recent.entries.alias(of, timeline_entry.key());
-                return current;
+                return annotated_entry;
             }
-            Outcome::Expired => return None, // it is gone already
+            Outcome::Expired => return None,
             Outcome::Moved { from } => Some(from),
-            // Its sender may have resent it, and gets an update that it is deleted.
+            // A deleted message is delivered too, as an update, because its sender may have resent it.
             Outcome::New | Outcome::Deleted | Outcome::NoMessage => None,
         };
 
-        let shown = AddressedEntry { from, ..AddressedEntry::with(timeline_entry, body.as_ref()) };
-        let news = self.deduplicate(&shown.line, body.as_ref());
-        if let DedupOutcome::Repetition { of } = news {
-            // A client that got this duplicate from another server does not need the original from
-            // this one.
-            self.sessions.recent.entries.alias(of, shown.line.key());
-            return None;
+        let shown =
+            AddressedEntry { from, ..AddressedEntry::with_body(timeline_entry, body.as_ref()) };
+        match self.deduplicate(&shown.line, body.as_ref()) {
+            DedupOutcome::Change => self.show_to_all(node, now, &shown),
+            DedupOutcome::Superseded { by } => {
+                self.show_to_all(node, now, &shown);
+                self.show_to_all(node, now, &AddressedEntry::of(by));
+            }
+            DedupOutcome::Repetition { of } => {
+                // A client that got this duplicate from another server does not need the original
+                // from this one.
+                self.sessions.recent.entries.alias(of, shown.line.key());
+                return None;
+            }
         }
-
-        self.show_to_all(node, now, &shown);
-        if let DedupOutcome::Superseded { by } = news {
-            self.show_to_all(node, now, &AddressedEntry::of(by));
-        }
-        current
+        annotated_entry
     }
 
     /// Decides what to show for an event, given those already shown.
@@ -144,7 +224,12 @@ impl Chat {
     /// Delivers an entry to its audience and caches it for clients that attach later, unless it
     /// must be withheld for now.
     pub(super) fn show_to_all(&mut self, node: &mut Node, now: Now, shown: &AddressedEntry) {
-        if shown.audience.is_some() && !self.withheld.withhold(node, &shown.line, shown.from) {
+        if shown.audience.is_none() {
+            return;
+        }
+
+        let is_withheld = self.withheld.withhold(node, &shown.line, shown.from);
+        if !is_withheld {
             self.show_now(node, now, shown);
         }
     }
@@ -157,11 +242,13 @@ impl Chat {
         entry: Line,
         from: Option<Key>,
     ) {
-        if !entry.origin.is_import() || entry.event.is_update() || bug!(ImportReleasedLive) {
+        let is_imported_message = entry.origin.is_import() && !entry.event.is_update();
+        if !is_imported_message || bug!(ImportReleasedLive) {
             self.show_now(node, now, &AddressedEntry { from, ..AddressedEntry::of(entry) });
         }
     }
 
+    /// Delivers an entry to its audience and caches it, without checking whether it must be withheld.
     fn show_now(&mut self, node: &mut Node, now: Now, shown: &AddressedEntry) {
         let Some(audience) = shown.audience else { return };
         let ids = match audience {
@@ -182,14 +269,17 @@ impl Chat {
     /// Delivers an entry to everyone who shares a room with its author.
     pub(crate) fn show_to_neighbours(&mut self, node: &mut Node, now: Now, entry: Line) {
         let actor = entry.event.actor;
-        let open = self.sessions.index.rooms.iter();
-        let shared = open.filter(|(room, _)| self.is_participant(**room, actor));
-        let ids: BTreeSet<SessionId> = shared.flat_map(|(_, ids)| ids.iter().copied()).collect();
+        let open_rooms = self.sessions.index.rooms.iter();
+        let shared_rooms = open_rooms.filter(|(room, _)| self.is_participant(**room, actor));
+        let ids: BTreeSet<SessionId> =
+            shared_rooms.flat_map(|(_, ids)| ids.iter().copied()).collect();
+
         let shown = AddressedEntry { line: entry, audience: Some(Audience::Room), from: None };
         self.show(node, now, ids.into_iter().collect(), &shown);
     }
 
-    /// Closes a room in the sessions of an account: all, or those that opened it before `before`.
+    /// Closes a room in an account's sessions. If `before` is given, sessions that opened the room at that time or
+    /// later keep it open.
     pub(crate) fn close_rooms(
         &mut self,
         node: &mut Node,
@@ -200,11 +290,12 @@ impl Chat {
     ) {
         let ids: Vec<SessionId> = self.sessions.index.of(account).collect();
         for id in ids {
-            let view = self.sessions.all.get(&id).and_then(|s| s.rooms.get(&room));
-            let stays = |view: &OpenRoom| before.is_some_and(|before| view.since >= before);
-            if view.is_none_or(stays) {
+            let Some(session) = self.sessions.all.get(&id) else { continue };
+            let Some(open_room) = session.rooms.get(&room) else { continue };
+            if before.is_some_and(|before| open_room.since >= before) {
                 continue;
             }
+
             let Some(OpenRoom { name, .. }) = self.leave_room(id, room, None) else { continue };
             let closed = RoomClosed { room, name, why: reason.clone() };
             self.deliver_answer(node, vec![id], Item::RoomClosed(closed));
@@ -217,9 +308,12 @@ impl Chat {
         let ids: Vec<SessionId> = self.sessions.index.of(account).collect();
         for id in ids {
             let Some(session) = self.sessions.all.get_mut(&id) else { continue };
-            let is_requested =
-                session.pending.answers.iter().any(|(_, a)| matches!(a, PendingResponse::Named(_)))
-                    || session.claim.is_some();
+
+            // A session that has requested a nickname learns the outcome from the response.
+            let mut held_responses = session.pending.answers.iter();
+            let is_requested = held_responses
+                .any(|(_, response)| matches!(response, PendingResponse::Named(_)))
+                || session.claim.is_some();
             if session.nick == nick || is_requested || !session.is_live() || bug!(LoserUntold) {
                 continue;
             }
@@ -230,6 +324,7 @@ impl Chat {
         }
     }
 
+    /// The item that reports an account's nickname, and the name that it wanted if that is taken.
     pub(crate) fn named(&self, request: RequestId, account: AccountId) -> Item {
         let nick = self.nick_of(account);
         let wanted = self.state.wanted_nick(account);
@@ -241,79 +336,36 @@ impl Chat {
         self.state.display_name(account)
     }
 
-    /// Delivers an entry to live sessions.
+    /// Delivers an entry to those of the sessions `ids` that are live and can take it.
     fn show(&mut self, node: &mut Node, now: Now, mut ids: Vec<SessionId>, shown: &AddressedEntry) {
-        let key = shown.line.key();
-        let room = shown.line.event.room;
-        if !is_retained(&shown.line.event, self.state.cutoff_ms(room)) {
+        let entry = &shown.line;
+        if !is_retained(&entry.event, self.state.cutoff_ms(entry.event.room)) {
             return;
         }
 
-        let is_update = shown.line.event.is_update();
+        let is_update = entry.event.is_update();
         if is_update {
             ids.retain(|id| self.sessions.takes_message_updates(*id));
         }
 
-        let limit = node.config.limits.session_queue_bytes;
-        let cost = shown.line.event.cost();
-        let to = Recipients::of(&ids);
-        let traffic = self.sessions.traffic;
-        let horizon = now.wall_ms.saturating_add(node.clock.lead_max_ms());
-        let mut late = Vec::new();
-        let mut fell_behind = false;
-        ids.retain(|id| {
-            let Some(session) = self.sessions.all.get_mut(id) else { return false };
-            if !session.is_live() {
-                return false;
-            }
-
-            // After one entry is dropped, drop all until the client is told. A later entry of the
-            // same log in another room would otherwise advance its cursor past the lost one.
-            if session.pending.queue.bytes() + cost > limit || !session.pending.gapped.is_empty() {
-                fell_behind |= session.pending.gapped.is_empty();
-                let least = session.pending.gapped.entry(room).or_insert(key);
-                *least = key.min(*least);
-                return false;
-            }
-
-            session.pending.queue.add(traffic, cost, to);
-            let is_late = !is_update
-                && session
-                    .rooms
-                    .get_mut(&room)
-                    .is_some_and(|view| track_lateness(view, key, horizon));
-            if is_late {
-                late.push(*id);
-            }
-            !is_late
-        });
-
-        if fell_behind {
-            let message = "slow client: send queue full, it will refetch the missed messages";
-            node.log(Severity::Info, message.into());
-        }
-
-        if !(ids.is_empty() && late.is_empty()) {
-            self.sessions.traffic.add(cost, to);
-        }
+        let cost = entry.event.cost();
+        let Receivers { mut on_time, late } =
+            self.sessions.charge_queues(node, now, ids, entry, cost);
 
         if is_update {
-            // An event stream gets the update as an entry, because it resumes from the entry's key.
-            let clients: Vec<_> = ids.extract_if(.., |id| !self.sessions.is_api(*id)).collect();
+            // An API session stays in `on_time` and gets the update as an entry, because its event stream resumes
+            // from the entry's key.
+            let clients: Vec<_> = on_time.extract_if(.., |id| !self.sessions.is_api(*id)).collect();
             if !clients.is_empty() {
-                self.output_translated(node, clients, update_item(&shown.line), cost);
+                self.output_translated(node, clients, update_item(entry), cost);
             }
         }
 
-        for (sessions, late) in [(ids, false), (late, true)] {
-            if !sessions.is_empty() {
-                let copy = Shown { line: shown.line.clone(), late };
-                let item = match shown.from.filter(|_| !is_update) {
-                    Some(from) => Item::Moved(Moved { shown: copy, from }),
-                    None => Item::Event(copy),
-                };
-                self.output_translated(node, sessions, item, cost);
-            }
+        if !on_time.is_empty() {
+            self.output_translated(node, on_time, shown.timeline_item(false), cost);
+        }
+        if !late.is_empty() {
+            self.output_translated(node, late, shown.timeline_item(true), cost);
         }
     }
 
@@ -327,7 +379,7 @@ impl Chat {
     ) {
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
         let room = shown.line.event.room;
-        let sees = match shown.audience {
+        let is_in_audience = match shown.audience {
             Some(Audience::Room) => session.rooms.contains_key(&room),
             Some(Audience::Direct(from, to)) => {
                 session.client.direct && [from, to].contains(&session.account)
@@ -338,11 +390,11 @@ impl Chat {
             }
             None => false,
         };
-
-        if !sees {
+        if !is_in_audience {
             return;
         }
 
+        // `show` skips sessions that are not live, so an attaching one counts as live for this call.
         let phase = std::mem::replace(&mut session.phase, Phase::Live);
         self.show(node, now, vec![id], shown);
         if let Some(session) = self.sessions.all.get_mut(&id) {
@@ -350,8 +402,8 @@ impl Chat {
         }
     }
 
-    /// Delivers the cached entries from a position on that the session's cursor does not cover.
-    /// Returns false if some have been evicted.
+    /// Delivers the cached entries from `position` on, except those that the session's cursor covers.
+    /// Returns false, and delivers nothing, if some of them have been evicted from the cache.
     pub(crate) fn show_from(
         &mut self,
         node: &mut Node,
@@ -381,15 +433,17 @@ impl Chat {
         let traffic = self.sessions.traffic;
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
         session.pending.queue.take(traffic, bytes);
-        if session.pending.gapped.is_empty() || session.pending.queue.bytes() > limit / 2 {
+        let has_space = session.pending.queue.bytes() <= limit / 2;
+        if session.pending.gapped.is_empty() || !has_space {
             return;
         }
 
-        let rooms = std::mem::take(&mut session.pending.gapped);
-        for (room, since) in rooms {
+        let gaps = std::mem::take(&mut session.pending.gapped);
+        for (room, since) in gaps {
             self.send_gap(node, id, room, since);
         }
 
+        // Proofs imply that the client has everything before them, so they had to wait until it knew of the gaps.
         while let Some(session) = self.sessions.all.get_mut(&id)
             && let Some(proof) = session.pending.take_proof()
         {
@@ -408,16 +462,18 @@ impl Chat {
     }
 }
 
-/// Records an entry's position in its room, and returns whether it is late.
-fn track_lateness(view: &mut OpenRoom, key: Key, horizon_ms: u64) -> bool {
-    if view.newest.hlc.ms() > horizon_ms {
-        view.newest = Key::MIN; // this server's clock was ahead and has been corrected
+/// Records an entry's position in its room, and returns whether it is late. Timestamps after `horizon_ms` are too far
+/// ahead of the clock to be trusted.
+fn track_lateness(room: &mut OpenRoom, key: Key, horizon_ms: u64) -> bool {
+    if room.newest.hlc.ms() > horizon_ms {
+        // This server's clock was ahead, and has been corrected.
+        room.newest = Key::MIN;
     }
-    let late = key.hlc.ms().saturating_add(LATE_MS) < view.newest.hlc.ms();
+    let is_late = key.hlc.ms().saturating_add(LATE_MS) < room.newest.hlc.ms();
 
     // A timestamp far ahead of the clock must not make everything after it late.
-    if key > view.newest && key.hlc.ms() <= horizon_ms {
-        view.newest = key;
+    if key > room.newest && key.hlc.ms() <= horizon_ms {
+        room.newest = key;
     }
-    late
+    is_late
 }

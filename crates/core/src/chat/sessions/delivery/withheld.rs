@@ -1,38 +1,41 @@
 //! Withholds messages until this server knows who may not read them.
 //!
 //! Logs are not ordered relative to each other. A server that is catching up may receive a message
-//! before a ban that the sender's server knew of, and would show it to the banned user. Each
-//! message in a private room therefore names the latest access changes
-//! ([`TrailingFields::access`](crate::types::event::TrailingFields::access)): the newest one, and every one that
-//! some server may lack. A server that lacks one withholds the message. It is still stored,
-//! forwarded and acknowledged, but neither shown nor counted.
+//! before a ban that the sender's server knew of, and would show it to the banned user. So a message
+//! *names* the *access changes* that it depends on, which are the events that may have ended someone's
+//! access ([`TrailingFields::access`](crate::types::event::TrailingFields::access)). A server that lacks
+//! one of them withholds the message. The message is still stored, forwarded and acknowledged, but it is
+//! neither shown nor counted.
 //!
-//! A room with a key or a ban mask counts as private here.
+//! # What a message names
 //!
-//! Suspending or deleting an account revokes access to all rooms, and a change of the cluster's owner
-//! revokes it for rooms that the old owner never joined. These are stored in the cluster's own room,
-//! and messages name them only while some server may lack them.
+//! - A message in a private room names the room's newest access change, and every one that some server
+//!   may lack. A room with a key or a ban mask counts as private here.
+//! - Suspending or deleting an account ends its access to all rooms, and a change of the cluster's owner
+//!   ends it for rooms that the old owner never joined. These changes are stored in the cluster's own
+//!   room, and messages name them only while some server may lack them.
+//! - The same goes for *revocations*, which end tokens: a revoked device or API token, a new password, or
+//!   a guest's first password. Messages name the revocations of all accounts, because the accepting
+//!   server may not know every member of the room yet.
+//! - Direct messages name suspensions and revocations too.
+//! - Edits and reactions name access changes in the same way. While one is withheld, its message is
+//!   shown without any of its annotations.
 //!
-//! The same goes for revocations, which end tokens: a revoked device or API token, a new password, or a guest's
-//! first password. Messages name those of all accounts, because the accepting server may not know
-//! every member of the room yet. Direct messages name suspensions and revocations too.
+//! # Waiting and release
 //!
-//! All later entries of that log wait behind a withheld one, because a client takes an entry as
-//! proof that it has the earlier ones. This is cheap: the server that wrote the message has
-//! everything it names and forwards that. Only entries of a crashed server, whose log has ended,
-//! wait long.
+//! All later entries of a log wait behind a withheld one, because a client takes an entry as proof
+//! that it has the earlier ones. This is cheap: the server that wrote the message has everything that
+//! it names, and forwards those events. Only entries of a crashed server, whose log has ended, wait long.
 //!
 //! A message is released when everything it names has arrived. It is also released when all servers
-//! have been linked for a while and none has the missing change, which then removed nobody. Nothing
-//! is known to be withheld after a restart, so each entry read from disk is checked, and withheld
-//! from then on.
-//!
-//! Edits and reactions name access changes in the same way. While one is withheld, its message is
-//! shown without any of its annotations.
+//! have been linked for a while and none has the missing change, which then removed nobody. A restart
+//! forgets what was withheld, so each entry that is read from disk is checked, and withheld from then on
+//! if necessary.
 //!
 //! A message counts as replicated only together with everything it names. Otherwise losing a few
 //! disks could leave it only on servers that cannot show it.
 
+use std::cmp::Reverse;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -78,25 +81,32 @@ pub(crate) struct Withheld {
     overflow: BTreeMap<RoomId, Key>,
     /// Access changes that are on disk but still being applied.
     applying: BTreeSet<EventId>,
-    /// The last durable vector, and the vector derived from it for clients. All clients share this
-    /// copy.
-    shown_cache: Option<(Arc<Vector>, Arc<Vector>)>,
+    /// The last result of [`Self::shown`], so that all clients share one copy.
+    shown_cache: Option<ShownCache>,
     /// Events that no server has any more.
     lost: Vector,
-    /// Since when all servers have been linked with nothing that this one lacks, and no entry was
-    /// newly withheld.
+    /// The start of the current period in which all servers are linked, none has an event that this
+    /// one lacks, and no entry is newly withheld.
     converged_since: Option<Time>,
     /// Each log's last access change per room. [`RoomId::cluster`] stands for all rooms.
     changes: BTreeMap<RoomId, BTreeMap<Log, Key>>,
     /// The last revocation in each log.
     revocations: BTreeMap<Log, Key>,
     checkpoints: Checkpoints,
-    /// Messages in this server's log, with their dependencies that are not replicated yet.
+    /// The messages in this server's log whose dependencies are not all replicated yet. Each is given by its
+    /// sequence number and those dependencies.
     own: VecDeque<(u64, Vec<EventId>)>,
 }
 
-/// An entry's sequence number, and whether it is the last with that number. A reply follows the
-/// update of its thread.
+/// The vector for clients, and the durable vector that it was derived from.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct ShownCache {
+    durable: Arc<Vector>,
+    shown: Arc<Vector>,
+}
+
+/// An entry's sequence number, and whether it is the last entry with that number. A reply shares its
+/// number with the update of its thread, and sorts after that update.
 type Position = (u64, bool);
 
 fn position_of(entry: &Line) -> Position {
@@ -145,11 +155,11 @@ impl Withheld {
         &self.lost
     }
 
-    /// Whether an entry is withheld, including one that did not fit.
+    /// Whether an entry is withheld, even if it was not stored because of [`ENTRIES_MAX`].
     pub(crate) fn has(&self, node: &Node, entry: &Line) -> bool {
-        let event = entry.key().event();
-        self.logs.get(&event.log).is_some_and(|entries| entries.contains_key(&position_of(entry)))
-            || (!self.overflow.is_empty() && self.lacks(node, entry))
+        let entries = self.logs.get(&entry.key().event().log);
+        let is_stored = entries.is_some_and(|entries| entries.contains_key(&position_of(entry)));
+        is_stored || (!self.overflow.is_empty() && self.lacks(node, entry))
     }
 
     /// Starts applying a persisted batch. Its access changes count once the whole batch is applied.
@@ -182,51 +192,52 @@ impl Withheld {
 
     /// Whether these access changes are in effect here.
     pub(crate) fn has_all(&self, node: &Node, access: &[EventId]) -> bool {
-        let is_here = |event: &EventId| {
-            let is_durable =
-                node.broadcast.durable().covers(*event) && !self.checkpoints.is_incomplete(*event);
-            (is_durable && (!self.applying.contains(event) || bug!(BanTakenInLate)))
-                || self.lost.covers(*event)
-        };
-        access.iter().all(is_here) || bug!(WithheldShown)
+        access.iter().all(|change| !self.must_wait_for(node, *change)) || bug!(WithheldShown)
     }
 
-    /// The first withheld entry of a log.
-    fn first(&self, log: Log) -> Option<u64> {
-        self.logs.get(&log)?.keys().next().map(|(seq, _)| *seq)
+    /// Whether an access change is neither in effect here nor lost.
+    fn must_wait_for(&self, node: &Node, change: EventId) -> bool {
+        let is_durable =
+            node.broadcast.durable().covers(change) && !self.checkpoints.is_incomplete(change);
+        let is_in_effect = is_durable && (!self.applying.contains(&change) || bug!(BanTakenInLate));
+        !is_in_effect && !self.lost.covers(change)
+    }
+
+    /// The position of a log's first withheld entry.
+    fn first_position(&self, log: Log) -> Option<Position> {
+        self.logs.get(&log)?.keys().next().copied()
     }
 
     /// Withholds an entry if it cannot be shown yet, and returns whether it did.
     pub(crate) fn withhold(&mut self, node: &Node, entry: &Line, from: Option<Key>) -> bool {
-        let event = entry.key().event();
-        let first = self.logs.get(&event.log).and_then(|entries| entries.keys().next());
-        let is_behind = first.is_some_and(|first| *first < position_of(entry));
-        if entry.event.is_update() && !is_behind && self.withhold_annotations(node, entry) {
+        let first = self.first_position(entry.key().event().log);
+        let is_behind_withheld = first.is_some_and(|first| first < position_of(entry));
+        if entry.event.is_update() && !is_behind_withheld && self.withhold_annotations(node, entry)
+        {
             return true;
         }
 
-        let waits = self.lacks(node, entry) || (is_behind && self.entry_count < ENTRIES_MAX);
-        if waits {
+        let has_space = self.entry_count < ENTRIES_MAX;
+        let must_wait = self.lacks(node, entry) || (is_behind_withheld && has_space);
+        if must_wait {
             self.put(entry, from);
         }
-        waits
+        must_wait
     }
 
     /// If an entry lacks nothing itself but its annotations do, withholds those and returns true.
     /// They wait in the log of the annotation that named the change, so that the entry's own log is
     /// not held up.
     fn withhold_annotations(&mut self, node: &Node, entry: &Line) -> bool {
-        let (Some(annotations), own) = entry.event.annotations_and_access() else { return false };
-        let (Some(message), Some((key, _))) = (entry.event.subject(), &annotations.access) else {
-            return false;
-        };
-        if self.allows(node, &annotations) || !self.has_all(node, &own) {
+        let (annotations, own_access) = entry.event.annotations_and_access();
+        let Some(annotations) = annotations else { return false };
+        let Some(message) = entry.event.subject() else { return false };
+        let Some((key, _)) = &annotations.access else { return false };
+        if self.allows(node, &annotations) || !self.has_all(node, &own_access) {
             return false;
         }
 
-        let mut waiting =
-            self.logs.values().flat_map(BTreeMap::values).map(|held| &held.entry.event);
-        if !waiting.any(|event| event.is_update() && event.subject() == Some(message)) {
+        if !self.holds_update_of(message) {
             let key = *key;
             let event = MessageUpdate::new(message, annotations).to_event(SECOND_UPDATE, key);
             self.put(&Line { origin: key.origin, event }, None);
@@ -234,14 +245,21 @@ impl Withheld {
         true
     }
 
+    /// Whether an update of this message is already withheld.
+    fn holds_update_of(&self, message: Identity) -> bool {
+        let mut events =
+            self.logs.values().flat_map(BTreeMap::values).map(|held| &held.entry.event);
+        events.any(|event| event.is_update() && event.subject() == Some(message))
+    }
+
     /// Applies the annotations that `current` has for the withheld entries.
     pub(crate) fn refresh<'a>(&mut self, current: impl Fn(&Identity) -> Option<&'a Annotations>) {
-        for entry in self.logs.values_mut().flat_map(BTreeMap::values_mut) {
-            entry.entry.refresh(&current);
+        for held in self.logs.values_mut().flat_map(BTreeMap::values_mut) {
+            held.entry.refresh(&current);
         }
     }
 
-    /// Stores a withheld entry, or only its position if it does not fit.
+    /// Stores a withheld entry. Beyond [`ENTRIES_MAX`], it only records from where the room must be reread.
     fn put(&mut self, entry: &Line, from: Option<Key>) {
         let key = entry.key();
         if self.entry_count >= ENTRIES_MAX {
@@ -250,8 +268,8 @@ impl Withheld {
             return;
         }
 
-        let log = self.logs.entry(key.event().log).or_default();
-        if let Entry::Vacant(vacant) = log.entry(position_of(entry)) {
+        let entries = self.logs.entry(key.event().log).or_default();
+        if let Entry::Vacant(vacant) = entries.entry(position_of(entry)) {
             vacant.insert(WithheldEntry { entry: entry.clone(), from });
             self.entry_count += 1;
             self.converged_since = None;
@@ -265,11 +283,12 @@ impl Withheld {
             if self.withhold_annotations(node, entry) {
                 entry.event = Arc::new(entry.event.with_annotations_withheld());
             }
-            let lacks = self.lacks(node, entry) && !bug!(WithheldRead);
-            if lacks {
+
+            let must_wait = self.lacks(node, entry) && !bug!(WithheldRead);
+            if must_wait {
                 self.put(entry, None);
             }
-            !lacks
+            !must_wait
         });
         entries
     }
@@ -280,26 +299,35 @@ impl Withheld {
         if self.logs.is_empty() {
             return Arc::clone(durable);
         }
-        if let Some((of, shown)) = &self.shown_cache
-            && Arc::ptr_eq(of, durable)
+        if let Some(cache) = &self.shown_cache
+            && Arc::ptr_eq(&cache.durable, durable)
         {
-            return Arc::clone(shown);
+            return Arc::clone(&cache.shown);
         }
 
-        let upto_first = |(log, upto): (Log, u64)| {
-            let first = self.first(log).unwrap_or(u64::MAX);
-            (log, upto.min(first.saturating_sub(1)))
-        };
-        let shown: Arc<Vector> = Arc::new(durable.iter().map(upto_first).collect());
-        self.shown_cache = Some((Arc::clone(durable), Arc::clone(&shown)));
+        let shown_logs = durable.iter().map(|(log, upto)| {
+            let first_withheld = self.first_position(log).map_or(u64::MAX, |(seq, _)| seq);
+            (log, upto.min(first_withheld.saturating_sub(1)))
+        });
+        let shown: Arc<Vector> = Arc::new(shown_logs.collect());
+        self.shown_cache =
+            Some(ShownCache { durable: Arc::clone(durable), shown: Arc::clone(&shown) });
         shown
     }
 
-    /// Removes the entries that can be shown now, in order within each log.
-    fn take_ready(&mut self, node: &Node, now: Now) -> Vec<(Line, Option<Key>)> {
-        let all_here = node.is_fully_synced().then(|| self.converged_since.unwrap_or(now.time));
-        self.converged_since = all_here;
-        let has_all = all_here.is_some_and(|since| now.time.since(since) >= LOST_AFTER);
+    /// Updates `converged_since`, and returns whether the changes that are still missing count as lost.
+    fn track_convergence(&mut self, node: &Node, now: Now) -> bool {
+        if !node.is_fully_synced() {
+            self.converged_since = None;
+            return false;
+        }
+        let since = *self.converged_since.get_or_insert(now.time);
+        now.time.since(since) >= LOST_AFTER
+    }
+
+    /// Removes and returns the entries that can be shown now, in order within each log.
+    fn take_ready(&mut self, node: &Node, now: Now) -> Vec<WithheldEntry> {
+        let missing_are_lost = self.track_convergence(node, now);
 
         let durable = node.broadcast.durable();
         let lost = &mut self.lost;
@@ -308,19 +336,19 @@ impl Withheld {
             while let Some(first) = entries.first_entry() {
                 let mut missing = first.get().entry.event.access_dependencies();
                 missing.retain(|event| {
-                    (!durable.covers(*event) || self.checkpoints.is_incomplete(*event))
-                        && !lost.covers(*event)
+                    let is_durable =
+                        durable.covers(*event) && !self.checkpoints.is_incomplete(*event);
+                    !is_durable && !lost.covers(*event)
                 });
-                if !missing.is_empty() && !has_all {
+                if !missing.is_empty() && !missing_are_lost {
                     break;
                 }
 
                 for event in missing {
                     lost.raise(event.log, event.seq);
                 }
-                let WithheldEntry { entry, from } = first.remove();
+                ready.push(first.remove());
                 self.entry_count -= 1;
-                ready.push((entry, from));
             }
         }
 
@@ -338,7 +366,7 @@ impl Withheld {
         node: &mut Node,
         room: Option<RoomId>,
     ) -> Vec<EventId> {
-        // A server that has an event also has its predecessors in the same log.
+        // Changes in this server's log need no naming: whoever has the message also has its predecessors there.
         let own = node.own_log();
         self.newest_changes_except(state, node, room, Some(own))
     }
@@ -351,39 +379,55 @@ impl Withheld {
         room: Option<RoomId>,
         implied: Option<Log>,
     ) -> Vec<EventId> {
-        if room.is_some_and(|room| !is_restricted(state, room)) || bug!(AccessUnnamed) {
+        let is_public_room = room.is_some_and(|room| !is_restricted(state, room));
+        if is_public_room || bug!(AccessUnnamed) {
             return Vec::new();
         }
 
-        let mut others =
-            room.map_or_else(Vec::new, |room| self.changes_elsewhere(state, implied, room));
-        let newest = others.iter().max().copied();
+        let mut changes = match room {
+            Some(room) => self.changes_elsewhere(state, implied, room),
+            None => Vec::new(),
+        };
+        let newest_in_room = changes.iter().max().copied();
         if !bug!(SuspensionUnnamed) {
-            others.extend(self.changes_elsewhere(state, implied, RoomId::cluster()));
+            changes.extend(self.changes_elsewhere(state, implied, RoomId::cluster()));
         }
-        others.retain(|key| Some(*key) == newest || !is_everywhere(node, key.event()));
-        others.sort_unstable_by(|one, other| other.cmp(one));
+        changes.retain(|key| Some(*key) == newest_in_room || !is_everywhere(node, key.event()));
+        changes.sort_unstable_by_key(|key| Reverse(*key));
 
         // Revocations come last, so that those of unrelated accounts never displace a change of this room.
-        let is_needed = |key: &Key| {
-            let event = key.event();
-            let is_implied = |other: &Key| other.event().log == event.log && other.seq >= event.seq;
-            Some(event.log) != implied
-                && !is_everywhere(node, event)
-                && !others.iter().any(is_implied)
-        };
-        let mut revocations: Vec<Key> =
-            self.revocations.values().copied().filter(is_needed).collect();
-        revocations.sort_unstable_by(|one, other| other.cmp(one));
-        others.extend(revocations);
+        let revocations = self.revocations_to_name(node, implied, &changes);
+        changes.extend(revocations);
 
-        let events: Vec<_> = others.into_iter().map(Key::event).collect();
+        let events: Vec<_> = changes.into_iter().map(Key::event).collect();
         if events.len() > ACCESS_MAX {
-            // The message is replicated only together with what its checkpoint names.
+            // The list is about to be shortened to a checkpoint. The message counts as replicated only together
+            // with everything that the checkpoint names.
             self.record_own(node, node.broadcast.next_seq(), events.clone());
         }
         let now = node.last_tick();
         self.checkpoints.shorten(node, now, events)
+    }
+
+    /// The revocations that a new message has to name in addition to the changes `named`, newest first.
+    fn revocations_to_name(&self, node: &Node, implied: Option<Log>, named: &[Key]) -> Vec<Key> {
+        let mut revocations = Vec::new();
+        for key in self.revocations.values() {
+            let event = key.event();
+            if Some(event.log) == implied || is_everywhere(node, event) {
+                continue;
+            }
+
+            // Naming an event also names its predecessors in the same log.
+            let is_named = named
+                .iter()
+                .any(|change| change.event().log == event.log && change.seq >= event.seq);
+            if !is_named {
+                revocations.push(*key);
+            }
+        }
+        revocations.sort_unstable_by_key(|key| Reverse(*key));
+        revocations
     }
 
     /// Each log's last access change in a room, except for the log `implied`.
@@ -396,6 +440,7 @@ impl Withheld {
         if self.changes.len() >= ROOMS_MAX && !self.changes.contains_key(&room) {
             self.changes.pop_first();
         }
+
         let changes = self.changes.entry(room).or_insert_with(|| state.access_changes(room));
         changes.iter().filter(|(log, _)| Some(**log) != implied).map(|(_, key)| *key).collect()
     }
@@ -437,10 +482,10 @@ fn is_replicated(node: &Node, events: &[EventId]) -> bool {
     events.iter().all(|event| node.broadcast.replicated_upto(event.log) >= event.seq)
 }
 
-/// Whether every server is known to have that event.
+/// Whether every server is known to have an event on its disk.
 fn is_everywhere(node: &Node, event: EventId) -> bool {
-    let mut all = node.members().all.iter();
-    all.all(|server| node.broadcast.on_disk_of(&server.name, event.log) >= event.seq)
+    let mut servers = node.members().all.iter();
+    servers.all(|server| node.broadcast.on_disk_of(&server.name, event.log) >= event.seq)
 }
 
 impl Chat {
@@ -451,7 +496,7 @@ impl Chat {
         }
 
         let mut has_released = false;
-        for (entry, from) in self.withheld.take_ready(node, now) {
+        for WithheldEntry { entry, from } in self.withheld.take_ready(node, now) {
             let room = entry.event.room;
             self.on_update_released(&entry);
             self.show_released(node, now, entry, from);
@@ -460,6 +505,7 @@ impl Chat {
             self.changed(now, room);
         }
 
+        // The entries beyond `ENTRIES_MAX` were not stored, so clients have to refetch their rooms.
         if self.withheld.logs.is_empty() {
             for (room, since) in std::mem::take(&mut self.withheld.overflow) {
                 for id in self.sessions_in(room) {
