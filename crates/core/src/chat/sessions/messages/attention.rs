@@ -1,7 +1,10 @@
 //! Decides whom a new message mentions and how it asks for their attention, for users and webhooks alike.
 //!
-//! Until every server is upgraded, `@channel` is plain text and a reply is shown in its room, so that no ordinary
-//! message is refused.
+//! The *recipients* of an urgent message are the users who are notified until they acknowledge it.
+//!
+//! Room mentions, group mentions, thread-only replies and urgent messages need the Activity feature, which older
+//! servers lack. Until every server is upgraded, `@channel` is plain text and a reply is shown in its room, so that no
+//! ordinary message is refused.
 
 use chatty_protocol::types::attention::AttentionFields;
 
@@ -27,7 +30,6 @@ use crate::types::id::{AccountId, Mid};
 use crate::types::mentioned::MentionedUsers;
 use crate::types::message::{Extras, MessageDetails};
 use crate::types::time::{Hlc, Key, Now};
-use crate::types::translatable::Text;
 use crate::wire::session::ErrorReason;
 
 /// A message that is about to be accepted.
@@ -39,164 +41,178 @@ pub(crate) struct Draft<'a> {
     pub(crate) extras: &'a Extras,
 }
 
+/// Whom a message addresses.
+#[derive(Default)]
+struct Addressees {
+    /// The users who are mentioned, by name or through a group.
+    mentioned: Vec<AccountId>,
+    /// The users for whom the message is urgent. Empty for an ordinary message.
+    recipients: Vec<AccountId>,
+    room_mention: Option<RoomMention>,
+    groups: Vec<GroupMention>,
+}
+
+impl Addressees {
+    /// Drops the recipients who are not reachable, and then those beyond [`MENTIONS_MAX`].
+    fn trim_recipients(&mut self, chat: &Chat, now_ms: u64) {
+        let Self { recipients, groups, .. } = self;
+        recipients.retain(|user| is_reachable(chat, now_ms, *user));
+
+        if recipients.len() > MENTIONS_MAX {
+            // A large group must not leave a later one without anybody. So users who are in no group come first,
+            // then the first member of each group, then the second of each, and so on.
+            recipients.sort_by_key(|user| {
+                let positions = groups
+                    .iter()
+                    .filter_map(|group| group.any_of.iter().position(|member| member == user));
+                positions.min()
+            });
+            recipients.truncate(MENTIONS_MAX);
+        }
+
+        for group in groups {
+            group.any_of.retain(|user| recipients.contains(user));
+        }
+    }
+}
+
 impl Draft<'_> {
-    /// The participants that it mentions, excluding its author, and how it asks for attention. A direct message
-    /// always notifies its recipient, and mentions nobody.
+    /// Returns the participants that the message mentions, excluding its author, and how it asks for attention. A
+    /// direct message always notifies its recipient, and mentions nobody.
     pub(super) fn resolve(
         self,
         chat: &Chat,
         node: &Node,
         now: Now,
     ) -> Result<(Vec<AccountId>, Attention), Refusal> {
-        let Self { to, author, body, extras } = self;
-        if let Some(alert) = &extras.alert {
-            // What its sender wrote mentions nobody.
+        if let Some(alert) = &self.extras.alert {
+            // An alert is urgent for its own list of recipients. Names in its text mention nobody.
             let mut attention = Attention::default();
-            attention
-                .urgent_for
-                .extend(alert.recipients.iter().map(|user| (*user, chat.nick_of(*user))));
+            attention.urgent_for = with_nicks(chat, alert.recipients.iter().copied());
             return Ok((Vec::new(), attention));
         }
 
-        let room = to.room();
-        let is_mentionable = |who: &AccountId| *who != author && chat.is_participant(room, *who);
-        let mut mentioned = Vec::new();
-        let mut recipients = Vec::new();
-        let mut room_mention = None;
         let now_ms = node.clock.client_time_ms(now);
-        let mut groups = Vec::new();
-        match body {
-            Body::Msg(Msg { text, .. }) => {
-                let text = extras.file.as_ref().map_or(text.as_str(), |file| file.caption(text));
-                if extras.is_urgent {
-                    recipients =
-                        at_mentions(text, |name| chat.state.account(name).filter(is_mentionable));
-                }
-
-                if is_group_direct(&chat.state, room) && !self.is_from_bot() {
-                    let cut_off = |name: &str| {
-                        chat.state.account(name).filter(|user| chat.state.is_cut_off(room, *user))
-                    };
-                    if let Some(user) = at_mentions(text, cut_off).first() {
-                        let reason = text!(
-                            "mention-cut-off",
-                            "{nick} can't read this conversation, because they no longer share a room with everyone in it",
-                            nick = chat.nick_of(*user)
-                        );
-                        return Err((ErrorReason::Forbidden, reason));
-                    }
-                }
-
-                let mut others = mentions(text, &chat.state, is_mentionable);
-                others.retain(|account| !recipients.contains(account));
-                mentioned.extend(recipients.iter().copied().chain(others).take(MENTIONS_MAX));
-                groups = self.expand_groups(chat, now_ms, text, &mut mentioned, &mut recipients)?;
-                room_mention = RoomMention::find(text, |name| {
-                    chat.state.account(name).is_some_and(|user| chat.is_participant(room, user))
-                })
-                .filter(|_| self.can_mention_room(chat, now_ms));
+        let mut addressees = match self.body {
+            Body::Msg(Msg { text, .. }) => self.addressees_in_room(chat, now_ms, text)?,
+            Body::Direct(Direct { to, .. }) if self.extras.is_urgent && *to != self.author => {
+                Addressees { recipients: vec![*to], ..Addressees::default() }
             }
-            Body::Direct(Direct { to, .. }) if extras.is_urgent && *to != author => {
-                recipients.push(*to);
-            }
-            _ => {}
+            _ => Addressees::default(),
+        };
+
+        let needs_activity = self.extras.needs_activity()
+            || addressees.room_mention.is_some()
+            || !addressees.groups.is_empty();
+        if !needs_activity {
+            return Ok((addressees.mentioned, Attention::default()));
         }
 
-        if !extras.needs_activity() && room_mention.is_none() && groups.is_empty() {
-            return Ok((mentioned, Attention::default()));
-        }
-
-        match node.check_feature(ACTIVITY_USED) {
-            Err(error) if extras.is_urgent => Err((
-                ErrorReason::Forbidden,
-                text!(
-                    "urgent-unavailable",
-                    "urgent messages are not available yet: {error}",
-                    error
-                ),
-            )),
-            Err(_) => Ok((mentioned, Attention::default())),
-            Ok(()) => {
-                if self.is_from_bot() {
-                    recipients.retain(|user| is_reachable(chat, now_ms, *user));
-                    if recipients.len() > MENTIONS_MAX {
-                        // A large group must not leave a later one without anybody.
-                        recipients.sort_by_key(|user| {
-                            groups
-                                .iter()
-                                .filter_map(|group| {
-                                    group.any_of.iter().position(|member| member == user)
-                                })
-                                .min()
-                        });
-                    }
-
-                    recipients.truncate(MENTIONS_MAX);
-                    for group in &mut groups {
-                        group.any_of.retain(|user| recipients.contains(user));
-                    }
-                } else if let Some(user) =
-                    recipients.iter().find(|user| !is_reachable(chat, now_ms, **user))
-                {
-                    let reason = text!(
-                        "user-inactive",
-                        "the account of {nick} is not active",
-                        nick = chat.nick_of(*user)
-                    );
-                    return Err((ErrorReason::NoSuchPerson, reason));
-                } else {
-                    self.check_recipients(recipients.len())?;
-                }
-
-                let urgent_for = recipients
-                    .into_iter()
-                    .map(|recipient| (recipient, chat.nick_of(recipient)))
-                    .collect();
-                let is_thread_only = extras.is_thread_only;
-                Ok((
-                    mentioned,
-                    AttentionFields { is_thread_only, room_mention, urgent_for, groups }.build(),
-                ))
+        // While some server is too old for Activity, only an urgent message is refused.
+        if let Err(error) = node.check_feature(ACTIVITY_USED) {
+            if !self.extras.is_urgent {
+                return Ok((addressees.mentioned, Attention::default()));
             }
+            let reason = text!(
+                "urgent-unavailable",
+                "urgent messages are not available yet: {error}",
+                error
+            );
+            return Err((ErrorReason::Forbidden, reason));
         }
+
+        if self.is_from_bot() {
+            addressees.trim_recipients(chat, now_ms);
+        } else {
+            check_reachable(chat, now_ms, &addressees.recipients)?;
+            self.check_recipient_count(addressees.recipients.len())?;
+        }
+
+        let Addressees { mentioned, recipients, room_mention, groups } = addressees;
+        let urgent_for = with_nicks(chat, recipients.into_iter());
+        let is_thread_only = self.extras.is_thread_only;
+        let attention =
+            AttentionFields { is_thread_only, room_mention, urgent_for, groups }.build();
+        Ok((mentioned, attention))
     }
 
-    /// Adds the members of the mentioned groups who are in the room.
+    /// Finds whom the text of a room's message addresses.
+    fn addressees_in_room(
+        self,
+        chat: &Chat,
+        now_ms: u64,
+        text: &str,
+    ) -> Result<Addressees, Refusal> {
+        let room = self.to.room();
+        let text = self.extras.file.as_ref().map_or(text, |file| file.caption(text));
+        let is_mentionable =
+            |user: &AccountId| *user != self.author && chat.is_participant(room, *user);
+
+        // Only a mention with `@` makes a user the recipient of an urgent message.
+        let recipients = if self.extras.is_urgent {
+            at_mentions(text, |name| chat.state.account(name).filter(is_mentionable))
+        } else {
+            Vec::new()
+        };
+
+        if is_group_direct(&chat.state, room) && !self.is_from_bot() {
+            self.check_mentioned_can_read(chat, text)?;
+        }
+
+        // The recipients come first, so that other mentions don't displace them.
+        let mut others = mentions(text, &chat.state, is_mentionable);
+        others.retain(|account| !recipients.contains(account));
+        let mentioned = recipients.iter().copied().chain(others).take(MENTIONS_MAX).collect();
+
+        let mut addressees = Addressees { mentioned, recipients, ..Addressees::default() };
+        self.expand_groups(chat, now_ms, text, &mut addressees)?;
+
+        let room_mention = RoomMention::find(text, |name| {
+            chat.state.account(name).is_some_and(|user| chat.is_participant(room, user))
+        });
+        if room_mention.is_some() && self.can_mention_room(chat, now_ms) {
+            addressees.room_mention = room_mention;
+        }
+        Ok(addressees)
+    }
+
+    /// Refuses a text that mentions a user who can no longer read this group conversation.
+    fn check_mentioned_can_read(self, chat: &Chat, text: &str) -> Result<(), Refusal> {
+        let room = self.to.room();
+        let cut_off = at_mentions(text, |name| {
+            chat.state.account(name).filter(|user| chat.state.is_cut_off(room, *user))
+        });
+        let Some(user) = cut_off.first() else { return Ok(()) };
+
+        let reason = text!(
+            "mention-cut-off",
+            "{nick} can't read this conversation, because they no longer share a room with everyone in it",
+            nick = chat.nick_of(*user)
+        );
+        Err((ErrorReason::Forbidden, reason))
+    }
+
+    /// Adds the user groups that a text mentions to the addressees, together with their members.
     fn expand_groups(
         self,
         chat: &Chat,
         now_ms: u64,
         text: &str,
-        mentioned: &mut Vec<AccountId>,
-        recipients: &mut Vec<AccountId>,
-    ) -> Result<Vec<GroupMention>, Refusal> {
-        let mut groups = Vec::new();
-        let named = recipients.clone();
-        let limit = mentioned.len() + GROUP_MENTIONS_MAX;
+        addressees: &mut Addressees,
+    ) -> Result<(), Refusal> {
+        let named_recipients = addressees.recipients.clone();
+        let limit = addressees.mentioned.len() + GROUP_MENTIONS_MAX;
 
         for name in mentioned_groups(text, &chat.state, self.author) {
-            let mut members = chat.state.user_group_members(name);
-            members.retain(|member| {
-                *member != self.author && chat.is_participant(self.to.room(), *member)
-            });
-            if self.extras.is_urgent {
-                members.retain(|member| {
-                    chat.state.account_kind(*member).can(Ability::BePaged)
-                        && is_reachable(chat, now_ms, *member)
-                });
-            }
-
-            for member in &members {
-                mentioned.extend(Some(member).filter(|member| !mentioned.contains(member)));
-                recipients.extend(
-                    Some(member)
-                        .filter(|member| self.extras.is_urgent && !recipients.contains(member)),
-                );
-            }
-
+            let members = self.addressed_members(chat, now_ms, name);
+            add_missing(&mut addressees.mentioned, &members);
             if !self.extras.is_urgent {
-                members.clear();
-            } else if members.is_empty() && !self.is_from_bot() {
+                // A group lists its members only if one of them has to acknowledge the message.
+                addressees.groups.push(GroupMention::new(name.to_owned(), Vec::new()));
+                continue;
+            }
+
+            if members.is_empty() && !self.is_from_bot() {
                 let reason = text!(
                     "urgent-empty-group",
                     "nobody else in @{name} is in this room with an active account; add them, or mention someone else",
@@ -204,15 +220,19 @@ impl Draft<'_> {
                 );
                 return Err((ErrorReason::NoSuchPerson, reason));
             }
+            add_missing(&mut addressees.recipients, &members);
 
-            let also_named = members.iter().filter(|member| named.contains(member));
-            groups.extend(also_named.map(|member| GroupMention::new(String::new(), vec![*member])));
-            groups.push(GroupMention::new(name.to_owned(), members));
+            // Any member can acknowledge for a group. One who is also mentioned by name has to acknowledge
+            // personally, and therefore gets a nameless group of their own.
+            for member in members.iter().filter(|member| named_recipients.contains(member)) {
+                addressees.groups.push(GroupMention::new(String::new(), vec![*member]));
+            }
+            addressees.groups.push(GroupMention::new(name.to_owned(), members));
         }
 
         if self.is_from_bot() {
-            mentioned.truncate(limit);
-        } else if mentioned.len() > limit {
+            addressees.mentioned.truncate(limit);
+        } else if addressees.mentioned.len() > limit {
             let reason = text!(
                 "limit-group-mentions",
                 "the groups in one message can have at most {max} people; send several",
@@ -220,10 +240,25 @@ impl Draft<'_> {
             );
             return Err((ErrorReason::Full, reason));
         }
-        Ok(groups)
+        Ok(())
     }
 
-    /// Appends a message that no session of its author sends.
+    /// The members of a user group who are in the room, except the author. For an urgent message, they must also be
+    /// able to receive one.
+    fn addressed_members(self, chat: &Chat, now_ms: u64, group: &str) -> Vec<AccountId> {
+        let room = self.to.room();
+        let mut members = chat.state.user_group_members(group);
+        members.retain(|member| *member != self.author && chat.is_participant(room, *member));
+        if self.extras.is_urgent {
+            members.retain(|member| {
+                chat.state.account_kind(*member).can(Ability::BePaged)
+                    && is_reachable(chat, now_ms, *member)
+            });
+        }
+        members
+    }
+
+    /// Appends a message that does not come from a session of its author, such as a webhook's.
     pub(crate) fn append(
         self,
         chat: &mut Chat,
@@ -234,6 +269,7 @@ impl Draft<'_> {
         let Self { to, author: account, body, .. } = self;
         let room = to.room();
         let (mentions, attention) = self.resolve(chat, node, now)?;
+
         let in_room = matches!(body, Body::Msg(_)).then_some(room);
         let mut trailing_fields = TrailingFields {
             mentions,
@@ -248,11 +284,10 @@ impl Draft<'_> {
         let key = node
             .append_kind(now, Hlc::default(), (room, account, mid), (body.kind(), bytes))
             .map_err(|error| (ErrorReason::Invalid, error))?;
+
         chat.withheld.record_own(node, key.seq, trailing_fields.access);
-        chat.sessions
-            .recent
-            .mids
-            .record(Identity { room, account, mid }, key, || content_hash(body));
+        let identity = Identity { room, account, mid };
+        chat.sessions.recent.mids.record(identity, key, || content_hash(body));
         Ok(key)
     }
 
@@ -261,32 +296,37 @@ impl Draft<'_> {
         self.author.is_bot() && !bug!(AlertRefused)
     }
 
+    /// Whether the author may use `@channel` or `@here` in this room.
     fn can_mention_room(self, chat: &Chat, now_ms: u64) -> bool {
-        chat.state.get(registers::room_mentions_restricted(self.to.room())) != Some(true)
-            || chat.check_access(now_ms, self.author, self.to.room(), Permission::SetRoom).is_ok()
+        let room = self.to.room();
+        let is_restricted = chat.state.get(registers::room_mentions_restricted(room)) == Some(true);
+        !is_restricted || chat.check_access(now_ms, self.author, room, Permission::SetRoom).is_ok()
     }
 
-    fn check_recipients(self, count: usize) -> Result<(), Refusal> {
-        let nobody = |reason: Text| Err((ErrorReason::NoSuchPerson, reason));
-        match (count, self.body) {
-            (0, _) if !self.extras.is_urgent => Ok(()),
-            (0, Body::Direct(_)) => {
-                nobody(text!("urgent-to-yourself", "you can't send an urgent message to yourself"))
-            }
-            (0, _) => nobody(text!(
-                "urgent-needs-mention",
-                "an urgent message must mention someone else in the room, as in @name"
-            )),
-            (1..=MENTIONS_MAX, _) => Ok(()),
-            _ => Err((
-                ErrorReason::Full,
-                text!(
-                    "limit-urgent-mentions",
-                    "an urgent message can mention at most {max} people; send several",
-                    max = MENTIONS_MAX
+    /// Checks that an urgent message has at least one recipient, and not too many.
+    fn check_recipient_count(self, count: usize) -> Result<(), Refusal> {
+        if count == 0 && self.extras.is_urgent {
+            let reason = match self.body {
+                Body::Direct(_) => {
+                    text!("urgent-to-yourself", "you can't send an urgent message to yourself")
+                }
+                _ => text!(
+                    "urgent-needs-mention",
+                    "an urgent message must mention someone else in the room, as in @name"
                 ),
-            )),
+            };
+            return Err((ErrorReason::NoSuchPerson, reason));
         }
+
+        if count > MENTIONS_MAX {
+            let reason = text!(
+                "limit-urgent-mentions",
+                "an urgent message can mention at most {max} people; send several",
+                max = MENTIONS_MAX
+            );
+            return Err((ErrorReason::Full, reason));
+        }
+        Ok(())
     }
 
     /// Encodes the message, and writes the marker that must precede it if it concerns anyone's Activity.
@@ -298,8 +338,37 @@ impl Draft<'_> {
         trailing_fields: &TrailingFields,
         attention: Attention,
     ) -> Result<Vec<u8>, Refusal> {
+        let mut details = self.details(chat, node, now, attention);
+        let bytes = self.encode_to_fit(&mut details, trailing_fields);
+        if details.attention.is_urgent() && bytes.len() > BODY_BYTES_MAX {
+            let reason = text!(
+                "urgent-too-long",
+                "with the names of its recipients, this urgent message is {excess} bytes too long; shorten it",
+                excess = bytes.len() - BODY_BYTES_MAX
+            );
+            return Err((ErrorReason::Invalid, reason));
+        }
+
+        if details.attention != Attention::default() {
+            activity::begin_using(chat, node, now)?;
+        } else if !trailing_fields.mentions.is_empty() {
+            // A plain mention works without Activity. Until this succeeds, mentions follow the read markers.
+            _ = activity::begin_using(chat, node, now);
+        }
+        Ok(bytes)
+    }
+
+    /// Collects the message's details. If they need format 7, this writes its marker the first time.
+    fn details(
+        self,
+        chat: &mut Chat,
+        node: &mut Node,
+        now: Now,
+        attention: Attention,
+    ) -> MessageDetails {
         let mut details = MessageDetails::with_extras(chat.salts.next(), self.extras.clone());
         details.attention = attention;
+
         if let Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. }) = self.body {
             details.extensions = format::extensions(chat, node, now, self.extras.mark_for(text));
             if let Some(layout) = &self.extras.layout
@@ -308,18 +377,24 @@ impl Draft<'_> {
                 details.extensions.set_layout(layout);
             }
 
-            details.mentioned = mentioned_users(
-                details.caption(text),
-                &chat.state,
-                self.author,
-                &MentionedUsers::UNRECORDED,
-            );
+            let caption = details.caption(text);
+            details.mentioned =
+                mentioned_users(caption, &chat.state, self.author, &MentionedUsers::UNRECORDED);
         }
 
         if let Some(alert) = &self.extras.alert {
             details.extensions.set_alert(&alert.content);
         }
+        details
+    }
 
+    /// Encodes the message, and drops optional details one by one while it exceeds [`BODY_BYTES_MAX`]. The result may
+    /// still be too long.
+    fn encode_to_fit(
+        self,
+        details: &mut MessageDetails,
+        trailing_fields: &TrailingFields,
+    ) -> Vec<u8> {
         let mut bytes = details.encode_after(self.body, trailing_fields);
         if bytes.len() > BODY_BYTES_MAX {
             details.extensions.remove_layout();
@@ -336,28 +411,36 @@ impl Draft<'_> {
             details.attention.groups.clear();
             bytes = details.encode_after(self.body, trailing_fields);
         }
-
-        if details.attention.is_urgent() && bytes.len() > BODY_BYTES_MAX {
-            let reason = text!(
-                "urgent-too-long",
-                "with the names of its recipients, this urgent message is {excess} bytes too long; shorten it",
-                excess = bytes.len() - BODY_BYTES_MAX
-            );
-            return Err((ErrorReason::Invalid, reason));
-        }
-
-        if details.attention != Attention::default() {
-            activity::begin_using(chat, node, now)?;
-        } else if !trailing_fields.mentions.is_empty() {
-            // Until this succeeds, mentions follow the read markers.
-            _ = activity::begin_using(chat, node, now);
-        }
-        Ok(bytes)
+        bytes
     }
 }
 
+/// Whether a user's account is active and can read, so that an urgent message would reach them.
 fn is_reachable(chat: &Chat, now_ms: u64, user: AccountId) -> bool {
-    (check_active(&chat.state, now_ms, user, Scope::Login).is_ok()
-        && !chat.state.can_only_post(user))
-        || bug!(InactiveUserPaged)
+    let is_active = check_active(&chat.state, now_ms, user, Scope::Login).is_ok();
+    (is_active && !chat.state.can_only_post(user)) || bug!(InactiveUserPaged)
+}
+
+/// Refuses an urgent message if one of its recipients is not reachable.
+fn check_reachable(chat: &Chat, now_ms: u64, recipients: &[AccountId]) -> Result<(), Refusal> {
+    let inactive = recipients.iter().find(|user| !is_reachable(chat, now_ms, **user));
+    let Some(user) = inactive else { return Ok(()) };
+
+    let reason =
+        text!("user-inactive", "the account of {nick} is not active", nick = chat.nick_of(*user));
+    Err((ErrorReason::NoSuchPerson, reason))
+}
+
+/// Pairs each user with their current nickname.
+fn with_nicks(chat: &Chat, users: impl Iterator<Item = AccountId>) -> Vec<(AccountId, String)> {
+    users.map(|user| (user, chat.nick_of(user))).collect()
+}
+
+/// Appends those of `users` that `list` doesn't have yet.
+fn add_missing(list: &mut Vec<AccountId>, users: &[AccountId]) {
+    for user in users {
+        if !list.contains(user) {
+            list.push(*user);
+        }
+    }
 }

@@ -4,6 +4,9 @@
 //! A message's identity is (room, account, mid). A known identity is answered with that message's
 //! state and appends nothing. A second event for it can only come from a server that did not know
 //! the first yet, and the store makes it an alias.
+//!
+//! A client retries a message that was refused as busy. To keep its messages in order, the later ones
+//! are refused as busy too until that message comes back.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -17,6 +20,7 @@ use super::attention::Draft;
 use super::recent::{KnownMessage, MidLookup};
 use crate::bugs::bug;
 use crate::chat::features::timeline::{files, previews};
+use crate::chat::gate::Writable;
 use crate::chat::sessions::delivery::message_updates::update_item;
 use crate::chat::sessions::request::change_acks;
 use crate::chat::sessions::request::disk_reads::ReadPurpose;
@@ -30,11 +34,10 @@ use crate::node::Node;
 use crate::store::is_before_cutoff;
 use crate::text;
 use crate::types::event::{Body, Direct, Identity, Msg, TrailingFields};
-use crate::types::id::{EventId, Log, Mid, RequestId, RoomId, SessionId};
+use crate::types::id::{AccountId, EventId, Log, Mid, RequestId, RoomId, SessionId};
 use crate::types::message::Extras;
 use crate::types::message_style::Manner;
 use crate::types::time::{Key, Now, Time};
-use crate::types::translatable::Text;
 use crate::wire::session::{
     ErrorReason, Item, Level, Line, Replicated, Send, Sent, Target, id_and_name, validate_text,
 };
@@ -42,29 +45,36 @@ use crate::wire::session::{
 /// How long to wait for a message that was refused as busy, beyond its retry delay.
 const RETRY_GRACE: Duration = Duration::from_secs(3);
 
-/// The most message ids in one notice.
+/// The retry delay for a message that is refused because too many others await their acknowledgement.
+const ACKS_FULL_RETRY_MS: u32 = 1000;
+
+/// The maximum number of message IDs in one [`Replicated`] notice.
 const NOTICES_MAX: usize = 4096;
 
 impl RequestState {
-    /// Reserves a busy-refused message's place in the order. Of several, the earliest goes first.
+    /// If a message was refused as busy, makes later messages wait for its retry. Of several such messages, the
+    /// earliest is awaited.
     pub(crate) fn await_retry(&mut self, now: Time, mid: Mid, rejection: &RequestRejection) {
-        if rejection.code == ErrorReason::Busy
-            && self.awaited.is_none_or(|(first, until)| mid <= first || until <= now)
-        {
+        let goes_first = self.awaited.is_none_or(|(awaited, until)| mid <= awaited || until <= now);
+        if rejection.code == ErrorReason::Busy && goes_first {
             let wait = Duration::from_millis(rejection.retry_ms.into());
             self.awaited = Some((mid, now + wait + RETRY_GRACE));
         }
     }
 
-    /// Ends the wait for a message that has come back. Whatever becomes of it, later ones need not wait any more, unless it
-    /// is refused as busy again.
+    /// Ends the wait for a message that has come back. Later messages need not wait any more, unless this one is
+    /// refused as busy again.
     pub(crate) fn end_wait_for(&mut self, mid: Mid) {
-        self.awaited.take_if(|(first, _)| *first == mid);
+        self.awaited.take_if(|(awaited, _)| *awaited == mid);
     }
 
     /// How many milliseconds a message must still wait for an earlier one, if any.
     fn waits_for_earlier(&self, now: Time, mid: Mid) -> Option<u32> {
-        let (_, until) = self.awaited.filter(|(first, until)| *first < mid && now < *until)?;
+        let (awaited, until) = self.awaited?;
+        if mid <= awaited || until <= now {
+            return None;
+        }
+
         let wait = until.since(now).saturating_sub(RETRY_GRACE);
         Some(u32::try_from(wait.as_millis()).unwrap_or(u32::MAX))
     }
@@ -93,8 +103,8 @@ impl Chat {
         }
     }
 
-    /// Refuses a message. One that will be retried keeps its place: later ones already in flight
-    /// are also refused until it returns or its sender must have given up.
+    /// Refuses a message. If the client will retry it, it keeps its place in the order: later messages
+    /// that are already in flight are also refused, until it returns or its sender must have given up.
     pub(crate) fn refuse_message(
         &mut self,
         node: &mut Node,
@@ -109,6 +119,8 @@ impl Chat {
         self.refuse(node, id, rejection);
     }
 
+    /// Appends a new message, or acknowledges a retry of a known one. If only the disk knows which it is, this starts
+    /// a read that ends in [`Self::send_looked_up`].
     fn accept(
         &mut self,
         node: &mut Node,
@@ -118,18 +130,19 @@ impl Chat {
         extras: &Extras,
     ) -> Result<(), RequestRejection> {
         let request = send.request;
-        let invalid = |reason: Text| refusal(request, ErrorReason::Invalid, reason);
-        validate_text(&send.text).map_err(invalid)?;
+        validate_text(&send.text)
+            .map_err(|reason| refusal(request, ErrorReason::Invalid, reason))?;
         Self::check_writable(node, request)?;
         if self.sessions.acks.is_full() {
-            return Err(busy(request, "too many messages are waiting for other servers", 1000));
+            let reason = "too many messages are waiting for other servers";
+            return Err(busy(request, reason, ACKS_FULL_RETRY_MS));
         }
 
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         let account = session.account;
         let (room, body) = self.address(node, now, id, send)?;
         if let Err(rejection) = self.check_retained(request, room, send.mid) {
-            // A user who must not know of the room does not learn its retention cutoff.
+            // A user who must not know of a private room gets the usual refusal, which hides its retention cutoff.
             if let Some(name) = send.to.room_name()
                 && RoomRules::of(&self.state, room).door == Door::Invited
             {
@@ -144,15 +157,15 @@ impl Chat {
             MidLookup::KnownMessage(known) => self.answer_known(node, now, id, message, known),
             MidLookup::New => self.append_message(node, now, id, message, extras),
             MidLookup::TooOld => {
-                let reason = ReadPurpose::Message(send.clone(), extras.clone());
+                let purpose = ReadPurpose::Message(send.clone(), extras.clone());
                 let query = self.message_query(identity, &send.to);
-                self.sessions.read(node, id, reason, query);
+                self.sessions.read(node, id, purpose, query);
                 Ok(())
             }
         }
     }
 
-    /// Resumes a message after it was looked up on disk.
+    /// Resumes a message after it was looked up on disk. `found` is the earlier message with the same identity, if any.
     pub(crate) fn send_looked_up(
         &mut self,
         node: &mut Node,
@@ -162,41 +175,44 @@ impl Chat {
         extras: &Extras,
         found: Option<Line>,
     ) {
-        let Some(account) = self.sessions.all.get(&id).map(|s| s.account) else { return };
-        let result = self.address(node, now, id, send).and_then(|(room, body)| {
-            let found = found.map(|entry| {
-                if entry.event.is_update() && self.sessions.takes_message_updates(id) {
-                    self.deliver_answer(node, vec![id], update_item(&entry));
-                }
-                // The original text of an edited or deleted message cannot be compared.
-                let is_edited = entry.event.details().annotations.is_some_and(|a| a.edit.is_some());
-                let original = entry.event.body().filter(|_| !is_edited);
-                let content = content_hash(original.as_ref().unwrap_or(&body));
-                (entry.event.room, KnownMessage { key: entry.key(), content })
-            });
-
-            // Another session of the account may have sent it during the read.
-            let identity = Identity { room, account, mid: send.mid };
-            let known = found.or_else(|| match self.sessions.recent.mids.lookup(&identity) {
-                MidLookup::KnownMessage(known) => Some((room, known)),
-                MidLookup::New | MidLookup::TooOld => None,
-            });
-            let message = ResolvedMessage { send, room, body: &body };
-            match known {
-                Some((room, known)) => {
-                    self.answer_known(node, now, id, ResolvedMessage { room, ..message }, known)
-                }
-                None => {
-                    // The state of the disk and the clock may also have changed.
-                    Self::check_writable(node, send.request)?;
-                    self.append_message(node, now, id, message, extras)
-                }
-            }
-        });
-
-        if let Err(rejection) = result {
+        if let Err(rejection) = self.accept_looked_up(node, now, id, send, extras, found) {
             self.refuse_message(node, now, id, send.mid, rejection);
         }
+    }
+
+    /// Continues [`Self::accept`] with the result of its disk read.
+    fn accept_looked_up(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        send: &Send,
+        extras: &Extras,
+        found: Option<Line>,
+    ) -> Result<(), RequestRejection> {
+        let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
+        let account = session.account;
+        let (room, body) = self.address(node, now, id, send)?;
+        let message = ResolvedMessage { send, room, body: &body };
+
+        if let Some(entry) = found {
+            if entry.event.is_update() && self.sessions.takes_message_updates(id) {
+                self.deliver_answer(node, vec![id], update_item(&entry));
+            }
+            let known = known_from_disk(&entry, &body);
+            let message = ResolvedMessage { room: entry.event.room, ..message };
+            return self.answer_known(node, now, id, message, known);
+        }
+
+        // Another session of the account may have sent the message during the read.
+        let identity = Identity { room, account, mid: send.mid };
+        if let MidLookup::KnownMessage(known) = self.sessions.recent.mids.lookup(&identity) {
+            return self.answer_known(node, now, id, message, known);
+        }
+
+        // The state of the disk and the clock may also have changed.
+        Self::check_writable(node, send.request)?;
+        self.append_message(node, now, id, message, extras)
     }
 
     /// Refuses a message whose ID predates the room's retention cutoff. It would be erased
@@ -207,15 +223,16 @@ impl Chat {
         room: RoomId,
         mid: Mid,
     ) -> Result<(), RequestRejection> {
+        // The ID's time counts, because the event's timestamp would be after every retention cutoff.
         if !is_before_cutoff(mid, self.state.cutoff_ms(room)) || bug!(FloorOnStamp) {
-            return Ok(()); // a current timestamp is after every retention cutoff
+            return Ok(());
         }
         let reason =
             text!("message-too-old", "the message is older than this room's retention limit");
         Err(refusal(request, ErrorReason::Expired, reason))
     }
 
-    /// A message's room and body.
+    /// Resolves a message's target to a room, and builds the body of its event.
     fn address(
         &mut self,
         node: &Node,
@@ -235,28 +252,23 @@ impl Chat {
             }
             Target::Account(to) => *to,
             Target::Nick(to) => self.state.account_for(account, to).ok_or_else(|| {
-                refusal(
-                    request,
-                    ErrorReason::NoSuchPerson,
-                    text!("no-such-user", "no user is named {nick:?}", nick = to),
-                )
+                let reason = text!("no-such-user", "no user is named {nick:?}", nick = to);
+                refusal(request, ErrorReason::NoSuchPerson, reason)
             })?,
         };
 
         // A message that was accepted before its recipient was deleted can still be retried.
         let is_unknown = self.state.wanted_nick(to).is_none() && !self.state.is_account_deleted(to);
         if is_unknown || self.state.hides_user(account, to) {
-            return Err(refusal(
-                request,
-                ErrorReason::NoSuchPerson,
-                text!("no-such-account", "there is no such account"),
-            ));
+            let reason = text!("no-such-account", "there is no such account");
+            return Err(refusal(request, ErrorReason::NoSuchPerson, reason));
         }
 
         let body = Body::Direct(Direct { nick, to, to_nick: self.nick_of(to), text });
         Ok((RoomId::direct(account, to), body))
     }
 
+    /// Checks a message that is known to be new, and appends it to this server's log.
     fn append_message(
         &mut self,
         node: &mut Node,
@@ -268,95 +280,37 @@ impl Chat {
         let ResolvedMessage { send, room, body } = message;
         let request = send.request;
         let refused = |(code, reason): Refusal| refusal(request, code, reason);
-        if send.mid.unix_ms() > node.latest_id_ms(now) {
-            let reason = "the message id's time is in the future: use the server's clock";
-            return Err(refusal(request, ErrorReason::BadMid, reason));
-        }
-
-        if extras.reply.is_some_and(|reply| reply.root.mid.unix_ms() > node.latest_id_ms(now)) {
-            return Err(refusal(
-                request,
-                ErrorReason::Invalid,
-                "the replied-to message's id is in the future",
-            ));
-        }
-
-        let to = if let Body::Direct(direct) = body {
-            self.permit_direct(self.sessions.account(id), direct.to).map_err(refused)?
-        } else {
-            let Target::Room(room_ref) = &send.to else {
-                return Err(refused(access::no_such_room_id()));
-            };
-
-            let (by_id, name) = id_and_name(room_ref);
-            if by_id.is_none() {
-                let account = self.sessions.account(id);
-                access::check_unambiguous(&self.state, account, name, room).map_err(refused)?;
-            }
-
-            // A removed user cannot post anything new. A retry of an earlier message still
-            // succeeds.
-            let permit = self.authorize_send(node, now, id, request, room, name)?;
-            self.check_can_create(node, now, id, room, name, Naming::Implicit).map_err(refused)?;
-            permit
-        };
-
-        if let Some(file) = &extras.file {
-            files::check_limits(
-                node,
-                self.sessions.account(id),
-                files::stranded(self, node, now, self.sessions.account(id)),
-                file.size,
-                file.stored_bytes(),
-            )
-            .map_err(refused)?;
-        }
         let author = self.sessions.account(id);
-        let mut extras = Cow::Borrowed(extras);
 
-        // Beyond the limit, an ordinary message is better than a lost alert.
-        if extras.is_urgent
-            && author.is_app()
-            && self.sessions.rates.check_urgent(now.time, author).is_err()
-        {
-            extras.to_mut().is_urgent = false;
+        check_ids_not_in_future(node, now, send, extras)?;
+        let to = self.permit_message(node, now, id, message)?;
+        if let Some(file) = &extras.file {
+            let stranded = files::stranded(self, node, now, author);
+            files::check_limits(node, author, stranded, file.size, file.stored_bytes())
+                .map_err(refused)?;
         }
 
-        let extras = &*extras;
+        let extras = self.limit_app_urgency(now, author, extras);
+        let extras: &Extras = &extras;
         let draft = Draft { to, author, body, extras };
         let (mentions, attention) = draft.resolve(self, node, now).map_err(refused)?;
         if extras.is_urgent {
-            // `Busy` would hold back the sender's later messages.
-            self.sessions.rates.check_urgent(now.time, draft.author).map_err(|ms| {
-                let reason = text!("urgent-throttled", "you have sent too many urgent messages; wait {seconds} s, or send it as an ordinary one", seconds = ms.div_ceil(1000));
-                refusal(request, ErrorReason::Full, reason)
-            })?;
+            self.check_urgent_rate(now, author).map_err(refused)?;
         }
 
-        let begins = matches!(body, Body::Direct(_)) && !self.state.has_direct(room);
-        if begins {
+        let starts_conversation = matches!(body, Body::Direct(_)) && !self.state.has_direct(room);
+        if starts_conversation {
             self.check_conversation_limit(node, id, room).map_err(refused)?;
             self.sessions.charge_extra(now, id, NEW_CONVERSATION);
         }
 
-        let room_rate = node.config.limits.room_rate;
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
-        let account = session.account;
         let seen = session.causal.seen;
-        if let Some(wait) = session.requests.waits_for_earlier(now.time, send.mid) {
-            return Err(busy(request, "an earlier message of yours must be sent first", wait));
+        if let Some(wait_ms) = session.requests.waits_for_earlier(now.time, send.mid) {
+            return Err(busy(request, "an earlier message of yours must be sent first", wait_ms));
         }
 
-        let rate = self.sessions.rates.room(now.time, room, room_rate);
-        rate.take(now.time, 1).map_err(|ms| {
-            busy(request, text!("room-busy", "this room is receiving too many messages"), ms)
-        })?;
-        if !extras.is_empty() {
-            self.begin_using_annotations(node, now, account).map_err(refused)?;
-        }
-        if let Some(name) = send.to.room_name() {
-            self.create_room(node, now, id, room, name, None).map_err(refused)?;
-        }
+        self.prepare_room_for_message(node, now, id, message, extras)?;
         if attention.room_mention.is_some() {
             self.sessions.charge_extra(now, id, ROOM_MENTION);
         }
@@ -367,32 +321,139 @@ impl Chat {
         let trailing_fields = TrailingFields { mentions, access, manner };
         let bytes = draft.encode(self, node, now, &trailing_fields, attention).map_err(refused)?;
         let key = node
-            .append_kind(now, seen, (room, account, send.mid), (body.kind(), bytes))
+            .append_kind(now, seen, (room, author, send.mid), (body.kind(), bytes))
             .map_err(|reason| refusal(request, ErrorReason::Invalid, reason))?;
+
         self.withheld.record_own(node, key.seq, trailing_fields.access);
+        if starts_conversation {
+            self.sessions.rates.conversations_started.entry(author).or_default().insert(room);
+        }
+        self.on_message_appended(node, now, id, message, extras, key);
+        Ok(())
+    }
+
+    /// Checks that a session can post a new message. A removed user fails here, but their retry of an earlier message
+    /// doesn't get this far, and still succeeds.
+    fn permit_message(
+        &self,
+        node: &Node,
+        now: Now,
+        id: SessionId,
+        message: ResolvedMessage<'_>,
+    ) -> Result<Writable, RequestRejection> {
+        let ResolvedMessage { send, room, body } = message;
+        let refused = |(code, reason): Refusal| refusal(send.request, code, reason);
+        let author = self.sessions.account(id);
+        if let Body::Direct(direct) = body {
+            return self.permit_direct(author, direct.to).map_err(refused);
+        }
+
+        let Target::Room(room_ref) = &send.to else {
+            return Err(refused(access::no_such_room_id()));
+        };
+        let (by_id, name) = id_and_name(room_ref);
+        if by_id.is_none() {
+            access::check_unambiguous(&self.state, author, name, room).map_err(refused)?;
+        }
+
+        let permit = self.authorize_send(node, now, id, send.request, room, name)?;
+        self.check_can_create(node, now, id, room, name, Naming::Implicit).map_err(refused)?;
+        Ok(permit)
+    }
+
+    /// Makes an app's urgent message an ordinary one if the app has sent too many, which is better than a lost alert.
+    fn limit_app_urgency<'a>(
+        &self,
+        now: Now,
+        author: AccountId,
+        extras: &'a Extras,
+    ) -> Cow<'a, Extras> {
+        let mut extras = Cow::Borrowed(extras);
+        if extras.is_urgent
+            && author.is_app()
+            && self.sessions.rates.check_urgent(now.time, author).is_err()
+        {
+            extras.to_mut().is_urgent = false;
+        }
+        extras
+    }
+
+    /// Refuses an urgent message if its author has sent too many.
+    fn check_urgent_rate(&self, now: Now, author: AccountId) -> Result<(), Refusal> {
+        let Err(wait_ms) = self.sessions.rates.check_urgent(now.time, author) else {
+            return Ok(());
+        };
+        let reason = text!(
+            "urgent-throttled",
+            "you have sent too many urgent messages; wait {seconds} s, or send it as an ordinary one",
+            seconds = wait_ms.div_ceil(1000)
+        );
+        // `Busy` would hold back the sender's later messages.
+        Err((ErrorReason::Full, reason))
+    }
+
+    /// Charges a message to its room's rate limit, and writes the events that must precede it: the marker that its
+    /// extras need, and the room's creation if the room is new.
+    fn prepare_room_for_message(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        message: ResolvedMessage<'_>,
+        extras: &Extras,
+    ) -> Result<(), RequestRejection> {
+        let ResolvedMessage { send, room, .. } = message;
+        let request = send.request;
+        let refused = |(code, reason): Refusal| refusal(request, code, reason);
+
+        let bucket = self.sessions.rates.room(now.time, room, node.config.limits.room_rate);
+        bucket.take(now.time, 1).map_err(|ms| {
+            busy(request, text!("room-busy", "this room is receiving too many messages"), ms)
+        })?;
+
+        if !extras.is_empty() {
+            let author = self.sessions.account(id);
+            self.begin_using_annotations(node, now, author).map_err(refused)?;
+        }
+        if let Some(name) = send.to.room_name() {
+            self.create_room(node, now, id, room, name, None).map_err(refused)?;
+        }
+        Ok(())
+    }
+
+    /// Does the bookkeeping for a message that was appended with this key, and starts waiting until it is safe.
+    fn on_message_appended(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        message: ResolvedMessage<'_>,
+        extras: &Extras,
+        key: Key,
+    ) {
+        let ResolvedMessage { send, room, body } = message;
+        let account = self.sessions.account(id);
         if extras.is_urgent {
             self.sessions.rates.count_urgent(now.time, account);
         }
         if let Some(file) = &extras.file {
             node.broadcast.files.reserve(key.seq, account, file.stored_bytes());
         }
-        if begins {
-            self.sessions.rates.conversations_started.entry(account).or_default().insert(room);
-        }
 
         let identity = Identity { room, account, mid: send.mid };
         self.sessions.recent.mids.record(identity, key, || content_hash(body));
         previews::request(self, node, identity, &send.text, send.mid);
+
+        // The session's later requests that read shared state wait until the message is on disk.
         if let Some(session) = self.sessions.all.get_mut(&id) {
             session.causal.barrier = key.seq;
         }
-        self.wait_for(node, now, id, send, room, key);
-        Ok(())
+        self.await_message_ack(node, now, id, send, room, key);
     }
 
-    /// Checks that this session can start a direct conversation. The total counts only persisted
-    /// ones, so a few concurrent extras may pass. The per-account limit counts only those that the
-    /// account started, so that others cannot use it up by writing to them.
+    /// Checks that this session can start a direct conversation. The cluster's limit counts only
+    /// persisted conversations, so concurrent ones may exceed it slightly. A user's limit counts only
+    /// the conversations that they started, so that others cannot use it up by writing to them.
     pub(crate) fn check_conversation_limit(
         &self,
         node: &Node,
@@ -400,31 +461,32 @@ impl Chat {
         room: RoomId,
     ) -> Result<(), Refusal> {
         let limits = &node.config.limits;
-        let full = |reason: Text| Err((ErrorReason::Full, reason));
         let max = limits.conversations;
         if self.state.conversations() >= max {
-            return full(text!(
+            let reason = text!(
                 "limit-conversations",
                 "the cluster has reached the limit of {max} conversations; the server operator can raise the limit",
                 max
-            ));
+            );
+            return Err((ErrorReason::Full, reason));
         }
 
         let max = limits.conversations_each;
         let account = self.sessions.all.get(&id).map(|session| session.account);
-        let begun =
+        let started =
             account.and_then(|account| self.sessions.rates.conversations_started.get(&account));
-        if begun.is_some_and(|begun| begun.len() >= max && !begun.contains(&room)) {
+        if started.is_some_and(|rooms| rooms.len() >= max && !rooms.contains(&room)) {
             let reason = text!(
                 "limit-own-conversations",
                 "you have reached the limit of {max} conversations started on this server; the server operator can raise the limit",
                 max
             );
-            return full(reason);
+            return Err((ErrorReason::Full, reason));
         }
         Ok(())
     }
 
+    /// Acknowledges the retry of a known message, or refuses it if its text differs.
     fn answer_known(
         &mut self,
         node: &mut Node,
@@ -439,7 +501,7 @@ impl Chat {
             return Err(refusal(send.request, ErrorReason::Conflict, reason));
         }
 
-        self.wait_for(node, now, id, send, room, known.key);
+        self.await_message_ack(node, now, id, send, room, known.key);
         let event = known.key.event();
         if node.broadcast.durable().covers(event) {
             self.answer_stored(node, event);
@@ -447,7 +509,8 @@ impl Chat {
         Ok(())
     }
 
-    fn wait_for(
+    /// Registers a session to be answered once the message with this key is as safe as it has requested.
+    fn await_message_ack(
         &mut self,
         node: &mut Node,
         now: Now,
@@ -473,6 +536,7 @@ impl Chat {
     pub(crate) fn check_acks(&mut self, node: &mut Node, now: Now) {
         change_acks::poll(self, node, now);
         restrictions::end_replicated(self, node);
+
         for log in self.sessions.acks.logs() {
             self.answer_replicated(node, log);
             let durable = node.broadcast.durable().upto(log);
@@ -481,6 +545,7 @@ impl Chat {
             }
         }
 
+        // A sender whose wait for replication has timed out is told that the message is stored.
         for event in self.sessions.acks.expire(now.time) {
             if node.broadcast.durable().covers(event) {
                 self.answer_stored(node, event);
@@ -492,14 +557,12 @@ impl Chat {
     fn answer_replicated(&mut self, node: &mut Node, log: Log) {
         // Only up to what was delivered here. An acknowledgement implies everything before it in
         // the log, so it must not overtake entries that wait for a slow disk.
-        let upto = node.broadcast.replicated_upto(log).min(node.broadcast.durable().upto(log));
+        let mut upto = node.broadcast.replicated_upto(log).min(node.broadcast.durable().upto(log));
 
-        // A message that no server would show is not safe yet.
-        let upto = if log == node.own_log() {
-            self.withheld.replicated_with_dependencies(node, upto)
-        } else {
-            upto
-        };
+        // A message is not safe until the access changes that it names are, because no server shows it without them.
+        if log == node.own_log() {
+            upto = self.withheld.replicated_with_dependencies(node, upto);
+        }
 
         let mut notices: BTreeMap<SessionId, Vec<(Mid, u16)>> = BTreeMap::new();
         for (seq, waiters) in self.sessions.acks.replicated(log, upto) {
@@ -507,6 +570,7 @@ impl Chat {
             for waiter in waiters {
                 match waiter.answer_at {
                     Some(_) => self.answer_sent(node, &waiter, Level::Replicated, replicas),
+                    // The request was already answered as stored, so the client gets a notice instead.
                     None => {
                         notices.entry(waiter.session).or_default().push((waiter.mid, replicas));
                     }
@@ -515,14 +579,14 @@ impl Chat {
         }
 
         for (session, mids) in notices {
-            for mids in mids.chunks(NOTICES_MAX) {
-                let mids = mids.to_vec();
+            for chunk in mids.chunks(NOTICES_MAX) {
+                let mids = chunk.to_vec();
                 self.deliver_proof(node, session, Item::Replicated(Replicated { mids }));
             }
         }
     }
 
-    /// Acknowledges a locally stored event to waiters that asked for no more, or have timed out.
+    /// Acknowledges an event as stored, to the waiters that requested only that level or have timed out.
     fn answer_stored(&mut self, node: &mut Node, event: EventId) {
         // This server's disk has it, even if the server has no vote and so isn't counted.
         let replicas = self.replicas(node, event).max(1);
@@ -544,7 +608,35 @@ impl Chat {
     }
 }
 
-/// The manner of a message, such as an action.
+/// Refuses a message if its own ID, or that of the message it replies to, has a time in the future.
+fn check_ids_not_in_future(
+    node: &Node,
+    now: Now,
+    send: &Send,
+    extras: &Extras,
+) -> Result<(), RequestRejection> {
+    let latest_ms = node.latest_id_ms(now);
+    if send.mid.unix_ms() > latest_ms {
+        let reason = "the message id's time is in the future: use the server's clock";
+        return Err(refusal(send.request, ErrorReason::BadMid, reason));
+    }
+    if extras.reply.is_some_and(|reply| reply.root.mid.unix_ms() > latest_ms) {
+        let reason = "the replied-to message's id is in the future";
+        return Err(refusal(send.request, ErrorReason::Invalid, reason));
+    }
+    Ok(())
+}
+
+/// The key and content hash of a message on disk, to compare with its retry.
+fn known_from_disk(entry: &Line, retry: &Body) -> KnownMessage {
+    // The original text of an edited or deleted message is not available, so the retry is assumed to match it.
+    let annotations = entry.event.details().annotations;
+    let is_edited = annotations.is_some_and(|annotations| annotations.edit.is_some());
+    let original = if is_edited { None } else { entry.event.body() };
+    KnownMessage { key: entry.key(), content: content_hash(original.as_ref().unwrap_or(retry)) }
+}
+
+/// Whether a message is an ordinary one, an action or a notice, according to its text.
 pub(super) fn manner_of(body: &Body) -> Manner {
     match body {
         Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. }) => Manner::of(text).0,
