@@ -1,7 +1,10 @@
-//! What a handler can do. It has no other access to the server.
+//! [`RequestContext`], which is a request handler's only access to the server.
 //!
-//! This file has the requester and their permissions, and each file in the folder has one further subject. Operations that
-//! need a session's private state are defined with that state, such as claiming a name in `auth/nick_claims.rs`.
+//! This file identifies the requester and checks their permissions. Each file in the `context` folder adds the methods
+//! for one further subject. Operations that need a session's private state are defined with that state, such as
+//! claiming a name in `auth/nick_claims.rs`.
+//!
+//! A *room reference* is the string by which a request names a room, either by name or by ID.
 
 mod apps;
 mod calls;
@@ -42,17 +45,17 @@ pub(crate) struct RequestContext<'a> {
     pub(crate) id: SessionId,
     /// The request's ID.
     pub(crate) request: RequestId,
-    /// The client's ID for the change.
+    /// The client's ID for the change, if the request makes one.
     pub(crate) mid: Option<Mid>,
     /// The complete request, kept so that it can be executed again after a disk read.
     pub(crate) raw_request: &'a Request,
-    /// See [`Self::find_message`].
+    /// What is known about the message that the request refers to. See [`Self::find_message`].
     pub(crate) lookup: MessageLookup,
     pub(crate) audit_filter: AuditFilter,
 }
 
 impl<'a> RequestContext<'a> {
-    /// Continues a request after a disk read. It can't write to the audit log any more.
+    /// Continues a request after a disk read. The resumed request can't write to the audit log.
     pub(crate) fn resume(
         chat: &'a mut Chat,
         node: &'a mut Node,
@@ -89,14 +92,12 @@ impl RequestContext<'_> {
         self.chat.nick_of(account)
     }
 
-    /// Looks up an account by nickname.
+    /// Looks up an account by nickname, with or without a leading `@`.
     pub(crate) fn account_named(&self, nick: &str) -> Result<AccountId, Refusal> {
-        let nobody = || {
+        let bare_nick = nick.strip_prefix('@').unwrap_or(nick);
+        self.state().account_for(self.account(), bare_nick).ok_or_else(|| {
             (ErrorReason::NoSuchPerson, text!("no-such-user", "no user is named {nick:?}", nick))
-        };
-        self.state()
-            .account_for(self.account(), nick.strip_prefix('@').unwrap_or(nick))
-            .ok_or_else(nobody)
+        })
     }
 
     /// Resolves a room name, whether or not the room exists.
@@ -104,7 +105,7 @@ impl RequestContext<'_> {
         self.chat.room_of(self.node, self.id, name)
     }
 
-    /// Resolves a request's room reference to an ID and the name given.
+    /// Resolves a room reference. Returns the room's ID, and the name that the request gave for it.
     pub(crate) fn resolve_room<'a>(
         &mut self,
         room_ref: &'a str,
@@ -118,6 +119,8 @@ impl RequestContext<'_> {
         let is_by_name = name == room_ref;
         let unknown =
             || if is_by_name { access::no_such_room(name) } else { access::no_such_room_id() };
+
+        // A room that is hidden from the requester gets the same refusal as one that doesn't exist.
         self.state().name(room).ok_or_else(unknown)?;
         self.check_access(room, Permission::Find).map_err(|denied| match denied {
             Denied::Unknown => unknown(),
@@ -145,17 +148,21 @@ impl RequestContext<'_> {
         permission: Permission,
     ) -> Result<RoomId, Refusal> {
         let room = self.room(room_ref)?;
-        self.check_access(room, permission)
-            .map_err(|denied| denied.to_refusal(id_and_name(room_ref).1, permission))?;
+        self.check_access(room, permission).map_err(|denied| {
+            let (_, name) = id_and_name(room_ref);
+            denied.to_refusal(name, permission)
+        })?;
         Ok(room)
     }
 
+    /// Checks that both the requester's account and their login allow a permission.
     fn check_access(&self, room: RoomId, permission: Permission) -> Result<(), Denied> {
         let account = self.account();
         self.chat.check_access(self.clock_ms(), account, room, permission)?;
-        let is_allowed = access::role_suffices(self.state(), room, account, permission)
+
+        let login_allows = access::role_suffices(self.state(), room, account, permission)
             || self.actor().scope.is_full();
-        if is_allowed { Ok(()) } else { Err(Denied::LimitedLogin) }
+        if login_allows { Ok(()) } else { Err(Denied::LimitedLogin) }
     }
 
     /// The access rules, including removals that are not on disk yet.
@@ -195,8 +202,8 @@ impl RequestContext<'_> {
         self.chat.new_address_ban(self.clock_ms(), room, account)
     }
 
-    /// Since when an address ban applies to the requester in a room, in Unix milliseconds, even if
-    /// they were admitted since.
+    /// The Unix millisecond from which an address ban applies to the requester in a room, or `None` if there is no
+    /// such ban. It is returned even if they have been admitted since.
     pub(crate) fn address_banned_since(&self, room: RoomId) -> Option<u64> {
         self.chat.access().address_banned_since(self.clock_ms(), room, self.account())
     }
@@ -205,7 +212,7 @@ impl RequestContext<'_> {
     /// may be older than what they want to change. Check this before skipping a write as redundant,
     /// or refusing because something is missing.
     pub(crate) fn is_caught_up(&self) -> bool {
-        let session = self.chat.sessions.all.get(&self.id);
-        session.is_some_and(|s| self.node.broadcast.durable().covers_all(&s.causal.lacked))
+        let Some(session) = self.chat.sessions.all.get(&self.id) else { return false };
+        self.node.broadcast.durable().covers_all(&session.causal.lacked)
     }
 }

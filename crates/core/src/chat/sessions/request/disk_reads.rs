@@ -1,5 +1,8 @@
-//! Disk reads in progress and their continuations: at most one per session, plus a verification of
-//! the whole disk.
+//! Tracks the disk reads in progress, and continues each request when its read ends.
+//!
+//! The core does no I/O. It emits a query with a token, and remembers the [`ReadPurpose`] until the
+//! rows come back with that token. A session has at most one read, and its later requests wait for it.
+//! Password work is awaited in the same way. A verification of the whole disk may run beside these reads.
 
 use std::collections::BTreeMap;
 
@@ -35,11 +38,11 @@ use crate::wire::session::{self, ErrorReason, Item, Line, Plain, Request};
 /// Why a session reads the disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum ReadPurpose {
-    /// To catch up on what it missed.
+    /// To catch up on what the client missed.
     Missed,
-    /// To get the recent history of a room that it opens.
+    /// To get the recent history of a room that the client opens.
     Open(PendingOpen),
-    /// A page.
+    /// A page of a room's history.
     Page {
         request: RequestId,
         room: RoomId,
@@ -66,13 +69,37 @@ pub(crate) enum ReadPurpose {
     Change(Box<Request>),
     /// To check that the message a feature request refers to exists.
     Line(Box<Request>),
-    /// The same for several messages.
+    /// Like [`Self::Line`], for several messages.
     Lines(Box<Request>),
     /// Not a disk read: password work for a feature request, with the account's password at the
     /// time.
     Password(Box<Request>, Option<Mid>),
     /// Not a disk read: password work for a login.
     Login(Box<PendingLogin>),
+}
+
+impl ReadPurpose {
+    /// The ID of the request that waits for the read.
+    fn request_id(&self) -> RequestId {
+        match self {
+            Self::Missed => RequestId(0),
+            Self::Open(pending) => pending.open.request,
+            Self::Page { request, .. }
+            | Self::Expiring(request)
+            | Self::Audit(request, _)
+            | Self::Image(request, _)
+            | Self::Latest(request) => *request,
+            Self::Compare(comparison) => comparison.request,
+            Self::Search(search) => search.request,
+            Self::Activity(pending) => pending.request,
+            Self::Message(send, _) => send.request,
+            Self::Change(request)
+            | Self::Line(request)
+            | Self::Lines(request)
+            | Self::Password(request, _) => request_id(request),
+            Self::Login(login) => login.request,
+        }
+    }
 }
 
 /// A request to open a room, while its recent history is read.
@@ -87,9 +114,10 @@ pub(crate) struct PendingOpen {
 /// The reads in progress, by token.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct PendingReads {
-    /// Each read's session, and the position in the cache of recent entries when it began.
+    /// Each read's session, and the position in the cache of recent entries when the read began.
     of: BTreeMap<ReadToken, (SessionId, u64)>,
     pub(crate) verifying: Option<Verifying>,
+    /// The last token that was handed out.
     last: u64,
 }
 
@@ -144,7 +172,7 @@ impl Sessions {
         token
     }
 
-    /// Completes a read, and returns its session and purpose.
+    /// Completes a read, and returns its session and purpose. Returns `None` if no session waits for it any more.
     pub(crate) fn end_read(&mut self, token: ReadToken) -> Option<(SessionId, ReadPurpose)> {
         let (id, _) = self.reads.of.remove(&token)?;
         let reading = &mut self.all.get_mut(&id)?.requests.reading;
@@ -163,11 +191,8 @@ impl Sessions {
     pub(crate) fn assert_reads(&self) {
         for (id, session) in &self.all {
             if let Some((token, _)) = &session.requests.reading {
-                assert_eq!(
-                    self.reads.of.get(token).map(|(of, _)| of),
-                    Some(id),
-                    "a read knows its session"
-                );
+                let reader = self.reads.of.get(token).map(|(reader, _)| reader);
+                assert_eq!(reader, Some(id), "a read knows its session");
             }
         }
     }
@@ -186,65 +211,74 @@ impl Chat {
             return;
         }
 
-        let began = self.sessions.reads.of.get(&token).map_or(0, |(_, position)| *position);
-        let Some((id, reading)) = self.sessions.end_read(token) else { return };
-        let is_current = self.sessions.refresh_rows(began, &mut rows);
-        let rows = match (&reading, rows) {
+        let began_at = self.sessions.reads.of.get(&token).map_or(0, |(_, position)| *position);
+        let Some((id, purpose)) = self.sessions.end_read(token) else { return };
+        let is_current = self.sessions.refresh_rows(began_at, &mut rows);
+        let rows = match (&purpose, rows) {
             (ReadPurpose::Page { room, .. }, Rows::Events(entries)) => {
                 Rows::Page(entries_in(*room, entries), false)
             }
-            (
-                ReadPurpose::Missed,
-                Rows::Since(timeline_entries) | Rows::Waiting(timeline_entries, _),
-            ) if !is_current => Rows::TooFar(timeline_entries.first().map_or(Key::MIN, Line::key)),
+            // Outdated entries can't be delivered, so they are handled as if the client had missed too much.
+            (ReadPurpose::Missed, Rows::Since(entries) | Rows::Waiting(entries, _))
+                if !is_current =>
+            {
+                Rows::TooFar(entries.first().map_or(Key::MIN, Line::key))
+            }
             (_, rows) => rows,
         };
 
-        match (reading, rows) {
+        self.continue_with_rows(node, now, id, purpose, rows, is_current);
+        self.pump(node, now, id);
+    }
+
+    /// Passes the result of a read to the code that started it. `is_current` is false if the rows may be outdated,
+    /// because the updates that were delivered during the read are no longer cached.
+    fn continue_with_rows(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        purpose: ReadPurpose,
+        rows: Rows,
+        is_current: bool,
+    ) {
+        match (purpose, rows) {
             (ReadPurpose::Missed, rows) => self.on_missed_read(node, now, id, rows),
-            (ReadPurpose::Open(pending), Rows::Page(timeline_entries, more)) => {
-                self.finish_open(node, now, id, pending, timeline_entries, more);
+            (ReadPurpose::Open(pending), Rows::Page(entries, more)) => {
+                self.finish_open(node, now, id, pending, entries, more);
             }
+
             (ReadPurpose::Page { request, .. }, Rows::Page(..))
             | (ReadPurpose::Latest(request), Rows::Waiting(..))
                 if !is_current =>
             {
-                let reason = "messages changed while they were read; try again";
-                self.refuse(node, id, busy(request, reason, BUSY_MS));
+                self.refuse_outdated_read(node, id, request);
             }
-            (
-                ReadPurpose::Page { request, room, complete },
-                Rows::Page(mut timeline_entries, more),
-            ) => {
+            (ReadPurpose::Page { request, room, complete }, Rows::Page(mut entries, more)) => {
                 let complete = complete && self.is_complete(node, now);
                 // The user may have been removed during the read, and the page may hold entries
                 // that were withheld until then.
-                timeline_entries.retain(|entry| {
+                entries.retain(|entry| {
                     entry.event.room == room
                         || self.authorize_read(node, now, id, entry.event.room).is_ok()
                 });
                 match self.authorize_read(node, now, id, room) {
-                    Ok(()) => self.page(node, id, request, complete, timeline_entries, more),
+                    Ok(()) => self.page(node, id, request, complete, entries, more),
                     Err((code, reason)) => self.refuse(node, id, refusal(request, code, reason)),
                 }
             }
-            (ReadPurpose::Latest(request), Rows::Waiting(mut timeline_entries, cut)) => {
+            (ReadPurpose::Latest(request), Rows::Waiting(mut entries, truncated_rooms)) => {
                 // The user may have been removed from a room during the read.
                 let rooms = self.shown_rooms(id);
-                timeline_entries.retain(|entry| rooms.contains(&entry.event.room));
-                self.page(
-                    node,
-                    id,
-                    request,
-                    self.is_complete(node, now),
-                    timeline_entries,
-                    !cut.is_empty(),
-                );
+                entries.retain(|entry| rooms.contains(&entry.event.room));
+                let complete = self.is_complete(node, now);
+                self.page(node, id, request, complete, entries, !truncated_rooms.is_empty());
             }
-            (ReadPurpose::Compare(comparison), Rows::Page(timeline_entries, more)) => {
-                let page = is_current.then_some((timeline_entries, more));
+            (ReadPurpose::Compare(comparison), Rows::Page(entries, more)) => {
+                let page = is_current.then_some((entries, more));
                 comparison.on_read(self, node, now, id, page);
             }
+
             (ReadPurpose::Search(search), Rows::Searched(found)) if is_current => {
                 search.finish(self, node, now, id, found);
             }
@@ -252,72 +286,40 @@ impl Chat {
                 let reason = text!("search-busy", "the server is too busy to search; try again");
                 self.refuse(node, id, busy(search.request, reason, BUSY_MS));
             }
+
             (ReadPurpose::Activity(pending), Rows::Activity(found)) if is_current => {
                 pending.finish(self, node, now, id, *found);
             }
             (ReadPurpose::Activity(pending), Rows::Activity(_)) => {
-                let reason = "messages changed while they were read; try again";
-                self.refuse(node, id, busy(pending.request, reason, BUSY_MS));
+                self.refuse_outdated_read(node, id, pending.request);
             }
+
             (ReadPurpose::Message(send, extras), Rows::Message(found)) => {
                 self.send_looked_up(node, now, id, &send, &extras, found);
             }
-            (ReadPurpose::Message(send, extras), Rows::Page(timeline_entries, _)) => {
-                self.send_looked_up(
-                    node,
-                    now,
-                    id,
-                    &send,
-                    &extras,
-                    timeline_entries.into_iter().next(),
-                );
+            (ReadPurpose::Message(send, extras), Rows::Page(entries, _)) => {
+                let found = entries.into_iter().next();
+                self.send_looked_up(node, now, id, &send, &extras, found);
             }
             (ReadPurpose::Change(request), Rows::Message(found)) => {
-                let found = found.map(|entry| entry.key());
-                self.change_looked_up(node, now, id, *request, found);
+                let key = found.map(|entry| entry.key());
+                self.change_looked_up(node, now, id, *request, key);
             }
+
             (
                 ReadPurpose::Line(request),
-                Rows::Page(timeline_entries, _)
-                | Rows::Searched(Found { lines: timeline_entries, .. }),
-            ) => {
-                if let Some(handler) = feature(&request) {
-                    let sought = match timeline_entries.into_iter().next() {
-                        Some(entry) if entry.event.is_update() => MessageLookup::Deleted,
-                        Some(entry) => MessageLookup::Found(entry.event),
-                        None => MessageLookup::Missing,
-                    };
-                    self.run_feature(node, now, id, *request, &*handler, sought);
-                }
+                Rows::Page(entries, _) | Rows::Searched(Found { lines: entries, .. }),
+            ) => self.rerun_with_lookup(node, now, id, *request, lookup_of_first(entries)),
+            (ReadPurpose::Lines(request), Rows::Page(entries, _)) => {
+                self.rerun_with_lookup(node, now, id, *request, MessageLookup::Several(entries));
             }
-            (ReadPurpose::Lines(request), Rows::Page(lines, _)) => {
-                if let Some(handler) = feature(&request) {
-                    self.run_feature(
-                        node,
-                        now,
-                        id,
-                        *request,
-                        &*handler,
-                        MessageLookup::Several(lines),
-                    );
-                }
+            (ReadPurpose::Line(request), Rows::Plans(plans)) if is_current => {
+                self.rerun_with_lookup(node, now, id, *request, MessageLookup::Plans(plans));
             }
-            (ReadPurpose::Line(request), Rows::Plans(_)) if !is_current => {
-                let reason = "messages changed while they were read; try again";
-                self.refuse(node, id, busy(request_id(&request), reason, BUSY_MS));
+            (ReadPurpose::Line(request), Rows::Plans(_)) => {
+                self.refuse_outdated_read(node, id, request_id(&request));
             }
-            (ReadPurpose::Line(request), Rows::Plans(found)) => {
-                if let Some(handler) = feature(&request) {
-                    self.run_feature(
-                        node,
-                        now,
-                        id,
-                        *request,
-                        &*handler,
-                        MessageLookup::Plans(found),
-                    );
-                }
-            }
+
             (ReadPurpose::Expiring(request), Rows::Expiring(expiring)) => {
                 if let Some(code) = self.text_code(id, &expiring.to_text()) {
                     self.answer(node, id, code);
@@ -331,37 +333,48 @@ impl Chat {
             (ReadPurpose::Image(request, image), Rows::Events(entries)) => {
                 read_image::finish_read(image, self, node, id, request, &entries);
             }
-            (reading, rows) => self.read_failed(node, id, &reading, rows),
+            (purpose, rows) => self.read_failed(node, id, &purpose, rows),
         }
-        self.pump(node, now, id);
     }
 
-    fn read_failed(&mut self, node: &mut Node, id: SessionId, reading: &ReadPurpose, rows: Rows) {
-        let request = match reading {
-            ReadPurpose::Missed => RequestId(0),
-            ReadPurpose::Open(pending) => pending.open.request,
-            ReadPurpose::Page { request, .. }
-            | ReadPurpose::Expiring(request)
-            | ReadPurpose::Audit(request, _)
-            | ReadPurpose::Image(request, _)
-            | ReadPurpose::Latest(request) => *request,
-            ReadPurpose::Compare(comparison) => comparison.request,
-            ReadPurpose::Search(search) => search.request,
-            ReadPurpose::Activity(pending) => pending.request,
-            ReadPurpose::Message(send, _) => send.request,
-            ReadPurpose::Change(request)
-            | ReadPurpose::Line(request)
-            | ReadPurpose::Lines(request)
-            | ReadPurpose::Password(request, _) => request_id(request),
-            ReadPurpose::Login(login) => login.request,
-        };
+    /// Executes a feature request again, now with what the disk has of the messages that it refers to.
+    fn rerun_with_lookup(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        request: Request,
+        lookup: MessageLookup,
+    ) {
+        if let Some(handler) = feature(&request) {
+            self.run_feature(node, now, id, request, &*handler, lookup);
+        }
+    }
 
+    /// Tells a client to retry a request whose rows may be outdated.
+    fn refuse_outdated_read(&mut self, node: &mut Node, id: SessionId, request: RequestId) {
+        let reason = "messages changed while they were read; try again";
+        self.refuse(node, id, busy(request, reason, BUSY_MS));
+    }
+
+    /// Refuses the request of a read that failed, or whose rows don't fit its purpose.
+    fn read_failed(&mut self, node: &mut Node, id: SessionId, purpose: &ReadPurpose, rows: Rows) {
         let reason = match rows {
             Rows::Failed(reason) => {
                 text!("disk-unreadable", "the disk could not be read: {reason}", reason)
             }
             _ => "unexpected response from storage".into(),
         };
-        self.refuse(node, id, refusal(request, ErrorReason::Storage, reason));
+        self.refuse(node, id, refusal(purpose.request_id(), ErrorReason::Storage, reason));
+    }
+}
+
+/// Interprets the result of a read for one message.
+fn lookup_of_first(entries: Vec<Line>) -> MessageLookup {
+    match entries.into_iter().next() {
+        // All that is left of a deleted message is an update.
+        Some(entry) if entry.event.is_update() => MessageLookup::Deleted,
+        Some(entry) => MessageLookup::Found(entry.event),
+        None => MessageLookup::Missing,
     }
 }

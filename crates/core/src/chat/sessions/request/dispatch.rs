@@ -1,5 +1,8 @@
-//! Dispatches client requests. Session requests are handled here, messages in `send.rs`, and the
-//! rest in [`crate::chat::features`].
+//! Dispatches client requests. Session requests are handled here, messages in `messages/send.rs`, and
+//! the rest in [`crate::chat::features`].
+//!
+//! [`Chat::on_request`] handles at once what starts or ends a session, and puts most other requests into
+//! the session's queue. [`Chat::pump`] executes that queue in order, and stops at a request that has to wait.
 //!
 //! A request is checked once, against this server's durable state. Other servers do not check it
 //! again.
@@ -17,6 +20,7 @@ use chatty_protocol::features::{Effect, Feature as _};
 use super::disk_reads::ReadPurpose;
 use super::inbox::Queued;
 use super::refuse::{BUSY_MS, busy, refusal};
+use super::{rate_limit, size};
 use crate::bugs::bug;
 use crate::chat::access::Scope;
 use crate::chat::features::admin::audit::AuditFilter;
@@ -27,7 +31,8 @@ use crate::chat::servers::availability;
 use crate::chat::sessions::connect::admission::is_invitation;
 use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::messages::recent::MidLookup;
-use crate::chat::sessions::{Phase, Sessions, request::rate_limit, request::size};
+use crate::chat::sessions::{Phase, Session, Sessions};
+use crate::chat::state::Refusal;
 use crate::chat::{Chat, features};
 use crate::io::Output;
 use crate::node::Node;
@@ -40,15 +45,15 @@ use crate::types::time::{Key, Now};
 use crate::wire::session::{ErrorReason, Item, Plain, Pong, RawRequest, Request};
 
 impl Sessions {
-    /// The event of a change that was already applied without its client being told. It is not
-    /// applied again, because someone may have changed the same thing since.
+    /// The key of a change's event, if the change was already applied and the client is retrying it.
+    /// It must not be applied again, because someone may have changed the same thing since.
     pub(crate) fn applied_change(&self, id: SessionId, change: &Identity) -> Option<Key> {
         match self.recent.mids.lookup(change) {
             MidLookup::KnownMessage(known) => Some(known.key),
             MidLookup::New => None,
             MidLookup::TooOld => {
-                let (looked_up, found) = self.all.get(&id)?.requests.looked_up?;
-                found.filter(|_| looked_up == change.mid)
+                let (looked_up_mid, key) = self.all.get(&id)?.requests.looked_up?;
+                if looked_up_mid == change.mid { key } else { None }
             }
         }
     }
@@ -57,8 +62,8 @@ impl Sessions {
     /// been evicted from the cache.
     fn needs_disk_lookup(&self, id: SessionId, change: &Identity) -> bool {
         let looked_up = self.all.get(&id).and_then(|session| session.requests.looked_up);
-        looked_up.is_none_or(|(last, _)| last != change.mid)
-            && self.recent.mids.lookup(change) == MidLookup::TooOld
+        let was_looked_up = looked_up.is_some_and(|(mid, _)| mid == change.mid);
+        !was_looked_up && self.recent.mids.lookup(change) == MidLookup::TooOld
     }
 }
 
@@ -71,34 +76,36 @@ impl Chat {
         id: SessionId,
         request: Request,
     ) {
-        let left = node.config.limits.requests_bytes.saturating_sub(self.sessions.inbox_bytes);
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
 
-        // Its version is unknown before the attach, but a client that knows features skips unknown updates.
-        session.client.text_codes |=
-            session.phase == Phase::New && matches!(request, Request::Feature(_));
+        // The client's version is unknown before it attaches. But one that sends feature requests skips updates that
+        // it doesn't know, so it can safely be sent text codes.
+        if session.phase == Phase::New && matches!(request, Request::Feature(_)) {
+            session.client.text_codes = true;
+        }
 
         match (&session.phase, request) {
             (Phase::Closing, _) => {}
             (Phase::New, Request::Attach(attach)) => self.attach(node, now, id, attach),
             (Phase::New, Request::Unattended(_)) => session.client.unattended = true,
             (Phase::New, request) if is_login(&request) => self.log_in(node, now, id, &request),
-            // A server's status needs no account.
-            (Phase::New, requested @ (Request::Status(_) | Request::Verify(_)))
-            // A client that was told this server is dead wants to check, even while it is
-            // attaching.
-            | (Phase::New | Phase::Attaching(_), requested @ Request::Ping(_)) => {
+            // A server's status needs no account. A client that was told that this server is dead checks with a
+            // ping, even while it is attaching.
+            (Phase::New, request @ (Request::Status(_) | Request::Verify(_)))
+            | (Phase::New | Phase::Attaching(_), request @ Request::Ping(_)) => {
                 session.requests.last = now.time;
-                let cost = rate_limit::cost(&requested);
-                self.dispatch(node, now, id, requested, cost);
+                let cost = rate_limit::cost(&request);
+                self.dispatch(node, now, id, request, cost);
             }
-            (Phase::New, Request::Feature(requested)) if is_invitation(&requested) => {
-                self.present_invitation(node, id, &requested);
+            (Phase::New, Request::Feature(request)) if is_invitation(&request) => {
+                self.present_invitation(node, id, &request);
             }
             (Phase::New, request) if !scopes_of(&request).contains(Scope::Anonymous) => {
                 self.protocol_error(node, id, "the first request must be an attach");
             }
-            (_, Request::Attach(_)) => self.protocol_error(node, id, "this session is already attached"),
+            (_, Request::Attach(_)) => {
+                self.protocol_error(node, id, "this session is already attached");
+            }
             (_, Request::Unattended(_)) => {
                 self.protocol_error(node, id, "unattended mode must be requested before attaching");
             }
@@ -107,66 +114,54 @@ impl Chat {
                 self.end_session(id, None);
                 node.emit(Output::CloseSession(id));
             }
-            (_, request) => {
-                let request = match features::validate_body(request) {
-                    Ok(request) => request,
-                    Err(error) => return self.protocol_error(node, id, &error.to_string()),
-                };
-                if matches!(request, Request::Feature(_)) && feature(&request).is_none() {
-                    let reason = text!("request-unsupported", "this server does not support that request: it runs a different \
-                               version than your client; upgrade the older one");
-                    let rejection = refusal(request_id(&request), ErrorReason::UnknownRequest, reason);
-                    return self.refuse_at_once(node, id, rejection);
-                }
+            (_, request) => match features::validate_body(request) {
+                Ok(request) => self.queue_and_pump(node, now, id, request),
+                Err(error) => self.protocol_error(node, id, &error.to_string()),
+            },
+        }
+    }
 
-                if let Some(reason) = size::too_long(&request) {
-                    let rejection = refusal(request_id(&request), ErrorReason::Invalid, reason);
-                    return self.refuse_at_once(node, id, rejection);
-                }
+    /// Adds a request to its session's queue, and executes what is ready. A request that is unknown or too long, or
+    /// for which the queue has no space, is refused at once.
+    fn queue_and_pump(&mut self, node: &mut Node, now: Now, id: SessionId, request: Request) {
+        if let Err((code, reason)) = check_supported(&request) {
+            self.refuse_at_once(node, id, refusal(request_id(&request), code, reason));
+            return;
+        }
 
-                let bytes = size::bytes(&request);
-                let cost = rate_limit::cost(&request);
-                if !session.requests.fits(&node.config.limits, bytes, left) {
-                    let rejection = busy(request_id(&request), "too many pending requests", BUSY_MS);
-                    if let Some(mid) = message_id(&request) {
-                        session.requests.await_retry(now.time, mid, &rejection);
-                    }
-                    return self.refuse_at_once(node, id, rejection);
-                }
-
-                let is_ping = matches!(request, Request::Ping(_));
-                if !is_ping {
-                    session.requests.last = now.time;
-                }
-
-                self.sessions.enqueue_request(id, request, bytes, cost);
-                self.pump(node, now, id);
-                if is_ping {
-                    availability::on_ping(self, node, id);
-                }
+        let bytes = size::bytes(&request);
+        let cost = rate_limit::cost(&request);
+        let server_bytes_left =
+            node.config.limits.requests_bytes.saturating_sub(self.sessions.inbox_bytes);
+        let Some(session) = self.sessions.all.get_mut(&id) else { return };
+        if !session.requests.fits(&node.config.limits, bytes, server_bytes_left) {
+            let rejection = busy(request_id(&request), "too many pending requests", BUSY_MS);
+            if let Some(mid) = message_id(&request) {
+                session.requests.await_retry(now.time, mid, &rejection);
             }
+            self.refuse_at_once(node, id, rejection);
+            return;
+        }
+
+        // A client that only pings still counts as idle.
+        let is_ping = matches!(request, Request::Ping(_));
+        if !is_ping {
+            session.requests.last = now.time;
+        }
+
+        self.sessions.enqueue_request(id, request, bytes, cost);
+        self.pump(node, now, id);
+        if is_ping {
+            availability::on_ping(self, node, id);
         }
     }
 
     /// Executes a session's queued requests in order, as far as possible.
     pub(crate) fn pump(&mut self, node: &mut Node, now: Now, id: SessionId) {
         loop {
-            let durable = node.broadcast.durable().upto(node.own_log());
-            let Some(session) = self.sessions.all.get_mut(&id) else { return };
-            let has_settled = session.has_settled(node, durable);
-            let ready = (session.is_live() || session.phase == Phase::New)
-                && session.requests.reading.is_none()
-                && session
-                    .requests
-                    .inbox
-                    .front()
-                    .is_some_and(|queued| is_pipelined(&queued.request) || has_settled);
-
-            if !ready {
-                let waits = !session.requests.inbox.is_empty()
-                    || !session.pending.answers.is_empty()
-                    || matches!(session.phase, Phase::Attaching(_));
-                if waits {
+            let Some(session) = self.sessions.all.get(&id) else { return };
+            if !can_execute_next(session, node) {
+                if is_blocked(session) {
                     self.sessions.schedule.blocked.insert(id);
                 } else {
                     self.sessions.schedule.blocked.remove(&id);
@@ -174,31 +169,35 @@ impl Chat {
                 return;
             }
 
+            // An overloaded server makes messages wait in the queue. See `backpressure.rs`.
             let next = session.requests.inbox.front();
-            if next.is_some_and(|queued| message_id(&queued.request).is_some())
-                && self.sessions.holds_message(node, id)
-            {
+            let is_message = next.is_some_and(|queued| message_id(&queued.request).is_some());
+            if is_message && self.sessions.holds_message(node, id) {
                 self.sessions.schedule.blocked.insert(id);
                 return;
             }
+
             let Some(Queued { request, cost, .. }) = self.sessions.take_request(id) else { return };
             self.dispatch(node, now, id, request, cost);
         }
     }
 
+    /// Charges `cost` to the session's rate limit, and passes the request to its handler.
     fn dispatch(&mut self, node: &mut Node, now: Now, id: SessionId, request: Request, cost: u64) {
-        let requested = request_id(&request);
-        if let Some(gateway) =
-            self.sessions.all.get_mut(&id).and_then(|session| session.gateway.as_mut())
+        let request_id = request_id(&request);
+        if let Some(session) = self.sessions.all.get_mut(&id)
+            && let Some(gateway) = &mut session.gateway
         {
             gateway.is_synchronized &= is_inert(&request);
         }
+
         if cost > 0 && has_long_response(&request) && self.is_backlogged(node, id) {
             let reason = "read the responses to your earlier requests first";
-            return self.refuse(node, id, busy(requested, reason, BUSY_MS));
+            self.refuse(node, id, busy(request_id, reason, BUSY_MS));
+            return;
         }
         if cost > 0
-            && let Err(rejection) = self.sessions.pay(now, id, requested, cost)
+            && let Err(rejection) = self.sessions.pay(now, id, request_id, cost)
         {
             match message_id(&request) {
                 Some(mid) => self.refuse_message(node, now, id, mid, rejection),
@@ -214,10 +213,13 @@ impl Chat {
         }
 
         if let Some(handler) = feature(&request) {
-            return self.run_feature(node, now, id, request, &*handler, MessageLookup::Unknown);
+            self.run_feature(node, now, id, request, &*handler, MessageLookup::Unknown);
+            return;
         }
+
         if let Err((code, reason)) = self.check_scope(id, scopes_of(&request)) {
-            return self.refuse(node, id, refusal(requested, code, reason));
+            self.refuse(node, id, refusal(request_id, code, reason));
+            return;
         }
         match request {
             Request::Send(send) => self.send_request(node, now, id, send, Extras::default()),
@@ -229,7 +231,7 @@ impl Chat {
         }
     }
 
-    /// Resumes a request after its change was looked up on disk.
+    /// Resumes a request after its change was looked up on disk. `found` is the key of the change, if it is there.
     pub(crate) fn change_looked_up(
         &mut self,
         node: &mut Node,
@@ -238,8 +240,8 @@ impl Chat {
         request: Request,
         found: Option<Key>,
     ) {
-        if let (Some(session), Request::Feature(feature_request)) =
-            (self.sessions.all.get_mut(&id), &request)
+        if let Request::Feature(feature_request) = &request
+            && let Some(session) = self.sessions.all.get_mut(&id)
         {
             session.requests.looked_up = Some((feature_request.mid, found));
         }
@@ -248,7 +250,8 @@ impl Chat {
         }
     }
 
-    /// Executes a feature request. This runs again after any disk read that the request needs.
+    /// Executes a feature request. This runs again after any disk read that the request needs, and `lookup` then has
+    /// the messages that were read.
     pub(crate) fn run_feature(
         &mut self,
         node: &mut Node,
@@ -256,70 +259,45 @@ impl Chat {
         id: SessionId,
         request: Request,
         handler: &dyn Handler,
-        sought: MessageLookup,
+        lookup: MessageLookup,
     ) {
-        let requested = request_id(&request);
-        let mid = match &request {
-            // A read-only request is executed every time, whatever its ID.
-            Request::Feature(requested)
-                if features::effect(requested.number) == Effect::Changes =>
-            {
-                Some(requested.mid)
-            }
-            _ => None,
-        };
-
+        let request_id = request_id(&request);
+        let mid = change_id(&request);
         let account = handler.written_for().unwrap_or_else(|| self.sessions.account(id));
         let change = mid.map(|mid| Identity::of_change(account, mid));
-        if let Some(change) = change.filter(|change| self.sessions.needs_disk_lookup(id, change)) {
+
+        // A change must not be applied twice, so first find out whether this is a retry.
+        if let Some(change) = change
+            && self.sessions.needs_disk_lookup(id, &change)
+        {
             let purpose = ReadPurpose::Change(Box::new(request));
-            return self.sessions.read(node, id, purpose, Query::Message(change));
+            self.sessions.read(node, id, purpose, Query::Message(change));
+            return;
         }
 
-        let made = change.and_then(|change| self.sessions.applied_change(id, &change));
-        if let Some(seq) = made.and_then(|key| not_durable(node, key)) {
+        let already_applied = change.and_then(|change| self.sessions.applied_change(id, &change));
+        if let Some(seq) = already_applied.and_then(|key| own_seq_if_not_durable(node, key)) {
             // Another session just made this change. Respond once it is on disk.
             if let Some(session) = self.sessions.all.get_mut(&id) {
                 session.causal.barrier = session.causal.barrier.max(seq);
             }
-            return self.sessions.requeue_front(id, request);
+            self.sessions.requeue_front(id, request);
+            return;
         }
 
-        let whole = &request;
         let mut context = RequestContext {
             chat: self,
             node,
             now,
             id,
-            request: requested,
+            request: request_id,
             mid,
-            raw_request: whole,
-            lookup: sought,
+            raw_request: &request,
+            lookup,
             audit_filter: AuditFilter::new(handler.audit()),
         };
-
-        if let Some(key) = made {
-            context.report_change(key);
-        }
-
-        let first_seq = context.node.broadcast.next_seq();
-        let result = context.pass_gate(handler, made.is_some() && !bug!(MadeTwice));
-        let next_seq = context.node.broadcast.next_seq();
-        if next_seq > first_seq && result.is_ok() {
-            let hlc = context.node.clock.last();
-            let origin = context.node.config.me.origin;
-            context.report_change(Key { hlc, origin, seq: next_seq - 1 });
-        }
-
-        // The disk's answer is outdated now. If the cache evicts the change before the request runs again, it would be written again.
-        if next_seq > first_seq
-            && let Some(session) = self.sessions.all.get_mut(&id)
-        {
-            session.requests.looked_up = None;
-        }
-
-        if let Err((code, reason)) = result {
-            self.refuse(node, id, refusal(requested, code, reason));
+        if let Err((code, reason)) = run_handler(&mut context, handler, already_applied) {
+            self.refuse(node, id, refusal(request_id, code, reason));
         }
     }
 
@@ -329,15 +307,90 @@ impl Chat {
     }
 }
 
-/// The sequence number of this server's event, if it is not on disk yet.
-fn not_durable(node: &Node, key: Key) -> Option<u64> {
-    let own = node.own_log();
-    let event = key.event();
-    let waits = event.log == own && !node.broadcast.durable().covers(event);
-    waits.then_some(event.seq)
+/// Runs a request's handler, and starts reporting to the client how durable the change is. `already_applied` is the
+/// event of an earlier attempt, if the request is a retry.
+fn run_handler(
+    context: &mut RequestContext<'_>,
+    handler: &dyn Handler,
+    already_applied: Option<Key>,
+) -> Result<(), Refusal> {
+    if let Some(key) = already_applied {
+        context.report_change(key);
+    }
+
+    let is_retry = already_applied.is_some() && !bug!(MadeTwice);
+    let first_seq = context.node.broadcast.next_seq();
+    let result = context.pass_gate(handler, is_retry);
+    let next_seq = context.node.broadcast.next_seq();
+    let has_written = next_seq > first_seq;
+
+    if has_written && result.is_ok() {
+        // The change is reported by the last event that the handler wrote.
+        let hlc = context.node.clock.last();
+        let origin = context.node.config.me.origin;
+        context.report_change(Key { hlc, origin, seq: next_seq - 1 });
+    }
+
+    // The disk's answer is outdated now. If it were kept, and the cache evicted the change before the request runs
+    // again, the change would be written twice.
+    if has_written && let Some(session) = context.chat.sessions.all.get_mut(&context.id) {
+        session.requests.looked_up = None;
+    }
+    result
 }
 
-/// Requests that leave a gateway session nothing to synchronize.
+/// Refuses a request that this server doesn't know, or that is too long.
+fn check_supported(request: &Request) -> Result<(), Refusal> {
+    if matches!(request, Request::Feature(_)) && feature(request).is_none() {
+        let reason = text!(
+            "request-unsupported",
+            "this server does not support that request: it runs a different \
+             version than your client; upgrade the older one"
+        );
+        return Err((ErrorReason::UnknownRequest, reason));
+    }
+
+    match size::too_long(request) {
+        Some(reason) => Err((ErrorReason::Invalid, reason)),
+        None => Ok(()),
+    }
+}
+
+/// Whether a session has a queued request that can run now.
+fn can_execute_next(session: &Session, node: &Node) -> bool {
+    let Some(next) = session.requests.inbox.front() else { return false };
+    let takes_requests = session.is_live() || session.phase == Phase::New;
+    if !takes_requests || session.requests.reading.is_some() {
+        return false;
+    }
+
+    let durable = node.broadcast.durable().upto(node.own_log());
+    is_pipelined(&next.request) || session.has_settled(node, durable)
+}
+
+/// Whether a session that can't execute anything now has work left, so that it must be resumed later.
+fn is_blocked(session: &Session) -> bool {
+    !session.requests.inbox.is_empty()
+        || !session.pending.answers.is_empty()
+        || matches!(session.phase, Phase::Attaching(_))
+}
+
+/// The sequence number of an event, if it is in this server's log and not on disk yet.
+fn own_seq_if_not_durable(node: &Node, key: Key) -> Option<u64> {
+    let event = key.event();
+    let is_pending = event.log == node.own_log() && !node.broadcast.durable().covers(event);
+    is_pending.then_some(event.seq)
+}
+
+/// The ID by which a retry of a change is recognized. A request that only reads has none, and is executed every time.
+fn change_id(request: &Request) -> Option<Mid> {
+    match request {
+        Request::Feature(raw) if features::effect(raw.number) == Effect::Changes => Some(raw.mid),
+        _ => None,
+    }
+}
+
+/// Whether a request leaves a gateway session with nothing new to synchronize.
 const fn is_inert(request: &Request) -> bool {
     match request {
         Request::Feature(feature_request) => {
@@ -348,10 +401,13 @@ const fn is_inert(request: &Request) -> bool {
 }
 
 fn is_login(request: &Request) -> bool {
-    matches!(request, Request::Feature(feature_request) if [Login::NUMBER, LoginWithCode::NUMBER].contains(&feature_request.number))
+    matches!(
+        request,
+        Request::Feature(RawRequest { number: Login::NUMBER | LoginWithCode::NUMBER, .. })
+    )
 }
 
-/// Requests that need not wait for the session's own writes: they read no shared state.
+/// Whether a request can run before the session's earlier writes are on disk, because it reads no shared state.
 const fn is_pipelined(request: &Request) -> bool {
     message_id(request).is_some()
         || matches!(
@@ -360,7 +416,7 @@ const fn is_pipelined(request: &Request) -> bool {
         )
 }
 
-/// The ID of the message that a request sends.
+/// The ID of the message that a request sends, or `None` if it sends no message.
 const fn message_id(request: &Request) -> Option<Mid> {
     match request {
         Request::Send(send) => Some(send.mid),
@@ -380,7 +436,8 @@ const fn message_id(request: &Request) -> Option<Mid> {
     }
 }
 
-/// Requests whose responses may be long. They wait until the client has read earlier ones.
+/// Whether a request's response may be long. Such a request is refused as busy until the client has read the earlier
+/// responses.
 fn has_long_response(request: &Request) -> bool {
     match request {
         Request::Status(_) => true,
@@ -388,14 +445,15 @@ fn has_long_response(request: &Request) -> bool {
     }
 }
 
+/// A request's ID, or 0 if it has none.
 pub(crate) fn request_id(request: &Request) -> RequestId {
     match request {
-        Request::Send(r) => r.request,
-        Request::Status(r)
-        | Request::Ping(r)
-        | Request::Detach(r)
-        | Request::Verify(r)
-        | Request::Unattended(r) => r.request,
+        Request::Send(send) => send.request,
+        Request::Status(plain)
+        | Request::Ping(plain)
+        | Request::Detach(plain)
+        | Request::Verify(plain)
+        | Request::Unattended(plain) => plain.request,
         request => features::request_id(request).unwrap_or(RequestId(0)),
     }
 }

@@ -4,6 +4,7 @@
 //! As in history, messages of blocked users are included, and clients hide them.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::sync::Arc;
 
 use chatty_protocol::features::FeatureUpdate as _;
@@ -45,113 +46,41 @@ pub(crate) struct PendingSearch {
     was_complete: bool,
 }
 
-/// The user with this full or first name, unless it is a nickname.
-fn shown_as(context: &RequestContext<'_>, name: &str) -> Result<Option<AccountId>, Refusal> {
-    const NAMED_MAX: usize = 5;
-    let state = context.state();
-    let mut users = state.with_name(name);
-    users.retain(|user| !state.hides_user(context.account(), *user));
-
-    match users[..] {
-        _ if context.account_named(name).is_ok() => Ok(None),
-        [] => Ok(None),
-        [user] => Ok(Some(user)),
-        ref users => {
-            let nicks = users
-                .iter()
-                .take(NAMED_MAX)
-                .map(|user| context.nick_of(*user))
-                .collect::<Vec<_>>()
-                .join(", ");
-            let reason = text!(
-                "name-ambiguous",
-                "several people are named {name}; use one of their nicknames: {nicks}",
-                name,
-                nicks
-            );
-            Err((ErrorReason::NoSuchPerson, reason))
-        }
-    }
+/// Restricts a search to some authors. The default allows all.
+#[derive(Default)]
+struct AuthorFilter {
+    /// Only messages of these accounts match, unless the list is empty.
+    accounts: Vec<AccountId>,
+    /// Only messages that were sent under this folded name match.
+    former_name: Option<String>,
 }
 
-/// Starts the read for a search.
+/// Starts the read for a search. It also returns `Ok` if a step has refused the request as busy, or has started a read
+/// of its own after which the request runs again.
 pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result<(), Refusal> {
-    let pattern = Pattern::parse(&search.query);
-    let has_filter = search.within.is_some()
-        || search.from.is_some()
-        || search.since_ms.or(search.until_ms).is_some();
-    if pattern.phrases().is_empty() && !(has_filter && search.query.trim().is_empty()) {
-        return Err((
-            ErrorReason::Invalid,
-            text!("search-needs-word", "enter a word to search for; punctuation is ignored"),
-        ));
-    }
+    let pattern = parse_pattern(search)?;
+    let Some(mut author_filter) = resolve_authors(context, search)? else { return Ok(()) };
+    let Some(rooms) = conversations_to_search(context, search)? else { return Ok(()) };
 
-    let mut authors = Vec::new();
-    let mut author_name = None;
-    match search.from.as_deref().map(|name| name.trim_start_matches('@')) {
-        None => {}
-        Some(name) if name.eq_ignore_ascii_case("me") && context.account_named(name).is_err() => {
-            authors.push(context.account())
-        }
-        // These are looked up below, in the rooms that are searched.
-        Some(name) if name.ends_with(webhooks::NAME_SUFFIX) => {}
-        Some(name) if let Some(user) = shown_as(context, name)? => {
-            authors.extend(context.state().identities_of(user).chain([user]))
-        }
-        Some(name) => match authors::find(context, name)? {
-            None => return Ok(()),
-            Some(Authors::Known(accounts)) => authors = accounts,
-            Some(Authors::Former(_)) => author_name = Some(fold(name)),
-        },
-    }
-
-    authors.extend(
-        authors
-            .iter()
-            .flat_map(|author| context.state().identities_of(*author))
-            .collect::<Vec<_>>(),
-    );
-
-    let account = context.account();
-    let mut candidates: BTreeSet<RoomId> = match &search.within {
-        Some(Target::Room(name)) => [context.authorize_named(name, Permission::Read)?].into(),
-        Some(Target::Nick(name)) => {
-            let other = shown_as(context, name)?.map_or_else(|| context.account_named(name), Ok)?;
-            [RoomId::direct(account, other)].into()
-        }
-        Some(Target::Account(other)) => [RoomId::direct(account, *other)].into(),
-        None => {
-            if !context.pay_list(context.state().count()) {
-                return Ok(());
-            }
-            visible_conversations(context.chat, account)
-        }
-    };
-
-    if let Some(room) = candidates.first().copied().filter(|_| search.within.is_some()) {
-        candidates.extend(readable_history(context, room).into_iter().map(Readable::room));
-    }
-
-    let rooms = searched(context.only_readable(candidates));
-    if let Some(nick) = search.from.as_deref().filter(|nick| nick.ends_with(webhooks::NAME_SUFFIX))
+    // A webhook's name is looked up among the rooms that are searched, so this has to come after them.
+    if let Some(name) = &search.from
+        && name.ends_with(webhooks::NAME_SUFFIX)
     {
         if !webhooks::pay_scan(context) {
             return Ok(());
         }
-        authors =
-            webhooks::authors_named(context.state(), &fold(nick.trim_start_matches('@')), &rooms);
-        // An account without messages, because no authors would mean all.
-        authors.push(AccountId::of_webhook(0));
+        let name = fold(name.trim_start_matches('@'));
+        author_filter.accounts = webhooks::authors_named(context.state(), &name, &rooms);
+        // An empty list would allow all authors, so add an account that has no messages.
+        author_filter.accounts.push(AccountId::of_webhook(0));
     }
 
-    let until = search.until_ms.map_or(Key::MAX, first_key_at);
     let query = Arc::new(SearchQuery {
         pattern,
         rooms,
-        authors,
-        author_name,
-        keys: first_key_at(search.since_ms.unwrap_or(0))..until.min(search.before.unwrap_or(until)),
+        authors: author_filter.accounts,
+        author_name: author_filter.former_name,
+        keys: key_range(search),
         limit: search.limit.clamp(1, HITS_MAX) as usize,
         within: Arc::clone(context.node.broadcast.durable()),
         lost: context.chat.withheld.lost().clone(),
@@ -166,6 +95,125 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
     }));
     context.chat.sessions.read(context.node, context.id, purpose, Query::Search(query));
     Ok(())
+}
+
+/// Parses the words of a search. It needs at least one, unless the query is blank and there is a filter.
+fn parse_pattern(search: &Search) -> Result<Pattern, Refusal> {
+    let pattern = Pattern::parse(&search.query);
+    let has_filter = search.within.is_some()
+        || search.from.is_some()
+        || search.since_ms.is_some()
+        || search.until_ms.is_some();
+    let is_filter_only = has_filter && search.query.trim().is_empty();
+
+    if pattern.phrases().is_empty() && !is_filter_only {
+        let reason =
+            text!("search-needs-word", "enter a word to search for; punctuation is ignored");
+        return Err((ErrorReason::Invalid, reason));
+    }
+    Ok(pattern)
+}
+
+/// Resolves the author that a search names, unless it is a webhook. Returns `None` if the request was refused as busy,
+/// or runs again after a disk read.
+fn resolve_authors(
+    context: &mut RequestContext<'_>,
+    search: &Search,
+) -> Result<Option<AuthorFilter>, Refusal> {
+    let mut filter = AuthorFilter::default();
+    let Some(name) = &search.from else { return Ok(Some(filter)) };
+    let name = name.trim_start_matches('@');
+    if name.ends_with(webhooks::NAME_SUFFIX) {
+        return Ok(Some(filter));
+    }
+
+    // "me" means the requester, unless it is someone's nickname.
+    if name.eq_ignore_ascii_case("me") && context.account_named(name).is_err() {
+        filter.accounts.push(context.account());
+    } else if let Some(user) = user_with_full_name(context, name)? {
+        filter.accounts.extend(context.state().identities_of(user));
+        filter.accounts.push(user);
+    } else {
+        match authors::find(context, name)? {
+            None => return Ok(None),
+            Some(Authors::Known(accounts)) => filter.accounts = accounts,
+            Some(Authors::Former(_)) => filter.former_name = Some(fold(name)),
+        }
+    }
+
+    // A user's imported messages belong to the identities that are assigned to them.
+    let state = context.state();
+    let identities: Vec<AccountId> =
+        filter.accounts.iter().flat_map(|author| state.identities_of(*author)).collect();
+    filter.accounts.extend(identities);
+    Ok(Some(filter))
+}
+
+/// The user with this full or first name. Returns `None` if there is none, or if the name is also a nickname, which
+/// takes precedence.
+fn user_with_full_name(
+    context: &RequestContext<'_>,
+    name: &str,
+) -> Result<Option<AccountId>, Refusal> {
+    /// The maximum number of nicknames in the error for an ambiguous name.
+    const SUGGESTED_MAX: usize = 5;
+
+    if context.account_named(name).is_ok() {
+        return Ok(None);
+    }
+
+    let state = context.state();
+    let mut users = state.with_name(name);
+    users.retain(|user| !state.hides_user(context.account(), *user));
+    if users.len() <= 1 {
+        return Ok(users.first().copied());
+    }
+
+    let suggested: Vec<String> =
+        users.iter().take(SUGGESTED_MAX).map(|user| context.nick_of(*user)).collect();
+    let reason = text!(
+        "name-ambiguous",
+        "several people are named {name}; use one of their nicknames: {nicks}",
+        name,
+        nicks = suggested.join(", ")
+    );
+    Err((ErrorReason::NoSuchPerson, reason))
+}
+
+/// The conversations that a search covers and the requester can read. Returns `None` if the request was refused as
+/// busy.
+fn conversations_to_search(
+    context: &mut RequestContext<'_>,
+    search: &Search,
+) -> Result<Option<BTreeSet<RoomId>>, Refusal> {
+    let Some(target) = &search.within else {
+        if !context.pay_list(context.state().count()) {
+            return Ok(None);
+        }
+        return Ok(Some(readable_conversations(context)));
+    };
+
+    let account = context.account();
+    let room = match target {
+        Target::Room(name) => context.authorize_named(name, Permission::Read)?,
+        Target::Nick(name) => match user_with_full_name(context, name)? {
+            Some(peer) => RoomId::direct(account, peer),
+            None => RoomId::direct(account, context.account_named(name)?),
+        },
+        Target::Account(peer) => RoomId::direct(account, *peer),
+    };
+
+    // The imported history of a direct conversation is in rooms of its own.
+    let mut candidates = BTreeSet::from([room]);
+    candidates.extend(readable_history(context, room).into_iter().map(Readable::room));
+    Ok(Some(room_ids(context.only_readable(candidates))))
+}
+
+/// The part of the timeline that a search covers: its time range, up to where an earlier search left off.
+fn key_range(search: &Search) -> Range<Key> {
+    let since = first_key_at(search.since_ms.unwrap_or(0));
+    let until = search.until_ms.map_or(Key::MAX, first_key_at);
+    since..search.before.map_or(until, |before| before.min(until))
 }
 
 /// The smallest key of a Unix millisecond.
@@ -189,15 +237,16 @@ fn visible_conversations(chat: &Chat, account: AccountId) -> BTreeSet<RoomId> {
 
 /// Those of the requester's visible conversations that they can read.
 pub(crate) fn readable_conversations(context: &RequestContext<'_>) -> BTreeSet<RoomId> {
-    searched(context.only_readable(visible_conversations(context.chat, context.account())))
+    let visible = visible_conversations(context.chat, context.account());
+    room_ids(context.only_readable(visible))
 }
 
-fn searched(rooms: Vec<Readable>) -> BTreeSet<RoomId> {
+fn room_ids(rooms: Vec<Readable>) -> BTreeSet<RoomId> {
     rooms.into_iter().map(Readable::room).collect()
 }
 
 impl PendingSearch {
-    /// Responds with what was found, which must reflect the updates delivered during the read.
+    /// Responds with the hits. The caller must have applied the updates that were delivered during the read.
     pub(super) fn finish(
         self,
         chat: &mut Chat,
@@ -208,20 +257,28 @@ impl PendingSearch {
     ) {
         let account = chat.sessions.account(session);
         let now_ms = node.clock.client_time_ms(now);
-        if !self.query.rooms.iter().all(|room| chat.access().may_read(now_ms, account, *room)) {
-            // Dropping that room's hits is not enough, because `next` would still reveal them.
-            return chat.sessions.requeue_front(session, self.raw_request);
+        let can_read_all =
+            self.query.rooms.iter().all(|room| chat.access().may_read(now_ms, account, *room));
+        if !can_read_all {
+            // The user lost access to a room during the read, so the search starts again. Dropping that room's hits
+            // is not enough, because `next` would still reveal them.
+            chat.sessions.requeue_front(session, self.raw_request);
+            return;
         }
 
         let is_complete = self.was_complete && !found.is_cut && chat.is_complete(node, now);
         let mut results =
             SearchResultsFields { id: self.id, hits: Vec::new(), next: found.next, is_complete }
                 .build();
+
         let mut bytes = 0;
         for entry in chat.withheld.filter_visible(node, found.lines) {
             let Some(hit) = self.hit(chat, entry) else { continue };
             bytes += hit.line.event.cost() + size_of_val(hit.matches.as_slice());
-            if let Some(last) = results.hits.last().filter(|_| bytes > PAGE_BYTES_MAX) {
+            // The first hit is included whatever its size.
+            if bytes > PAGE_BYTES_MAX
+                && let Some(last) = results.hits.last()
+            {
                 results.next = Some(last.line.key());
                 break;
             }
