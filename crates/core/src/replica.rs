@@ -4,8 +4,10 @@
 //! The driver calls [`Replica::handle`] for each input, [`Replica::handle_timeout`] when
 //! [`Replica::next_deadline`] is reached, [`Replica::flush`] once after the inputs of a tick, and
 //! then [`Replica::poll_output`] until it is empty. Everything that is sent, written or delivered
-//! is an [`Output`]. The driver passes the host's clocks. Past this point, [`Now`] is in cluster
-//! time.
+//! is an [`Output`].
+//!
+//! The [`Now`] that the driver passes has the host's clocks. [`Replica`] converts it to cluster time
+//! for the node and the chat.
 
 #[cfg(any(test, feature = "models"))]
 mod inspect;
@@ -34,8 +36,9 @@ use chatty_protocol::features::account::reset::ResetLink;
 
 use crate::chat::Chat;
 use crate::chat::features::SINCE;
-use crate::chat::features::admin::{cluster_settings, health};
+use crate::chat::features::admin::{chat_name, cluster_settings, health};
 use crate::chat::features::invite::LinkPreview;
+use crate::chat::history::positions;
 use crate::chat::servers::handover;
 use crate::chat::sessions::auth::reset::operator_link;
 use crate::chat::sessions::gateway::GatewayContext;
@@ -102,8 +105,8 @@ impl Replica {
         Self { node, chat }
     }
 
-    /// Sets the secret from which the random bytes in messages are derived. Unlike the seed, it must
-    /// not be logged.
+    /// Sets the secret from which the random bytes in messages are derived. Unlike the seed, this
+    /// secret must not be logged.
     #[must_use]
     pub const fn with_salt_key(mut self, key: [u8; 32]) -> Self {
         self.chat.salts = Salts::new(key);
@@ -113,7 +116,8 @@ impl Replica {
     /// Handles an input.
     pub fn handle(&mut self, now: Now, input: Input) {
         let now = self.node.tick(now);
-        self.forget_cut_off(now);
+        self.forget_closed_links(now);
+
         let Self { node, chat } = self;
         match input {
             Input::LinkUp(link, peer) => self.on_link_up(now, link, &peer),
@@ -132,13 +136,15 @@ impl Replica {
             Input::Persisted(token, committed) => self.on_persisted(now, token, &committed),
             Input::PersistFailed(_, reason) => {
                 // Clients whose writes are on no disk yet should resend them elsewhere.
-                if node.persist_failed(&reason) && !node.links.is_empty() {
+                let has_just_failed = node.persist_failed(&reason);
+                if has_just_failed && !node.links.is_empty() {
                     chat.drain_clients(node);
                 }
             }
-            Input::DiskSpace(room) => {
+            Input::DiskSpace(space) => {
                 // Move clients to servers with space. Replication to this server continues.
-                if node.set_disk_space(room) && !node.links.is_empty() {
+                let has_just_filled = node.set_disk_space(space);
+                if has_just_filled && !node.links.is_empty() {
                     chat.drain_clients(node);
                 }
             }
@@ -192,7 +198,8 @@ impl Replica {
     /// Ends a tick: turns accumulated work into frames, a disk write and deliveries.
     pub fn flush(&mut self, now: Now) {
         let now = self.node.cluster_time(now);
-        self.forget_cut_off(now);
+        self.forget_closed_links(now);
+
         let Self { node, chat } = self;
         while node.poll_settled(now) {
             chat.release(node, now);
@@ -206,19 +213,14 @@ impl Replica {
         GatewayContext::new(chat, node, now).poll();
         chat.collect_presence_changes(now);
 
-        let links: Vec<LinkId> = node.local_links().map(|(link, _)| *link).collect();
-        for update in chat.presence.changes() {
-            chat.site_batch.add_presence(node, &update);
-            if !links.is_empty() {
-                node.broadcast.send_presence(links.clone(), Frame::Presence(update));
-            }
-        }
+        let local_links: Vec<LinkId> = node.local_links().map(|(link, _)| *link).collect();
+        send_presence_changes(chat, node, &local_links);
 
         chat.write_marks(node, now);
-        crate::chat::history::positions::write_due(chat, node, now);
+        positions::write_due(chat, node, now);
         crate::chat::calls::flush(chat, node, now);
         chat.site_batch.flush(node, now.time, &chat.ephemeral_outbox);
-        chat.broadcast_ephemeral(node, &links);
+        chat.broadcast_ephemeral(node, &local_links);
         GatewayContext::new(chat, node, now).confirm_barriers();
         node.flush(now);
     }
@@ -240,15 +242,15 @@ impl Replica {
 
     /// When [`Self::handle_timeout`] has something to do.
     pub fn next_deadline(&self) -> Option<Time> {
-        let chat = self.chat.next_deadline(self.node.config.timing.grace);
-        self.node.next_deadline().into_iter().chain(chat).min()
+        let chat_deadline = self.chat.next_deadline(self.node.config.timing.grace);
+        self.node.next_deadline().into_iter().chain(chat_deadline).min()
     }
 
     /// Checks whether a server may link: it is or becomes the holder of its name, and its version
     /// is new enough. Call this before its connection replaces another one.
     ///
     /// # Errors
-    /// The reason, and what its operator should do.
+    /// Why the server may not link, and what its operator should do.
     pub fn admits(&self, peer: &Peer) -> Result<(), String> {
         self.node.admits(peer)
     }
@@ -281,12 +283,13 @@ impl Replica {
         {
             return Progress::Refused(reason);
         }
+
         let now = Now { time: self.node.tick(now).time, wall_ms: self.time_ms(now) };
         self.node.membership.request(&mut self.node.broadcast, now, change)
     }
 
-    /// Replaces the fixed list by a roster with the same voters. Does nothing if there already is
-    /// one. It is complete once [`Membership::saved`] returns it.
+    /// Replaces the fixed list of servers by a roster with the same voters. Does nothing if there already
+    /// is a roster. The adoption is complete once [`Membership::saved`] returns the roster.
     pub fn adopt(&mut self, now: Now, state: StoredRoster) {
         self.node.membership.adopt(&mut self.node.broadcast, now.time, state);
     }
@@ -303,18 +306,21 @@ impl Replica {
 
     fn on_link_up(&mut self, now: Now, link: LinkId, peer: &Peer) {
         let Self { node, chat } = self;
-        if node.link_up(now, link, peer) {
-            chat.presence.link_up(&peer.slot, peer.origin);
-            chat.servers_changed();
-
-            // The peer's configuration may have changed. It announces its listeners next.
-            chat.listeners.set(&peer.slot, Vec::new());
-            for update in chat.presence.full_state() {
-                node.broadcast.send_presence(vec![link], Frame::Presence(update));
-            }
-            chat.send_ephemeral_state(node, link);
-            GatewayContext::new(chat, node, now).on_link_up(link, peer.origin);
+        if !node.link_up(now, link, peer) {
+            return;
         }
+
+        chat.presence.link_up(&peer.slot, peer.origin);
+        chat.servers_changed();
+
+        // The peer's configuration may have changed. It announces its listeners next.
+        chat.listeners.set(&peer.slot, Vec::new());
+
+        for update in chat.presence.full_state() {
+            node.broadcast.send_presence(vec![link], Frame::Presence(update));
+        }
+        chat.send_ephemeral_state(node, link);
+        GatewayContext::new(chat, node, now).on_link_up(link, peer.origin);
     }
 
     fn on_link_down(&mut self, now: Now, link: LinkId) {
@@ -323,14 +329,15 @@ impl Replica {
         }
     }
 
-    /// Drops the presence of users on servers that were disconnected. This runs first, because such
-    /// a server may reconnect in the same tick.
-    fn forget_cut_off(&mut self, now: Now) {
+    /// Tells the chat about the links that the node has closed. This runs before anything else, because
+    /// such a server may reconnect in the same tick.
+    fn forget_closed_links(&mut self, now: Now) {
         for (link, peer) in self.node.take_cut_off() {
             self.forget_link(now, link, &peer);
         }
     }
 
+    /// Updates the parts of the chat that depend on a link, such as the presence of the peer's users.
     fn forget_link(&mut self, now: Now, link: LinkId, peer: &Peer) {
         self.chat.balance.link_down(link);
         self.chat.calls.link_down(link);
@@ -340,6 +347,7 @@ impl Replica {
         self.chat.servers_changed();
     }
 
+    /// Passes presence, load and ephemeral events to the chat, and all other frames to the node.
     fn on_frame(&mut self, now: Now, link: LinkId, frame: Frame) {
         let Some(server_name) = self.node.record_traffic(now, link) else { return };
         match frame {
@@ -368,11 +376,11 @@ impl Replica {
     fn on_persisted(&mut self, now: Now, token: PersistToken, committed: &Committed) {
         let Self { node, chat } = self;
         let Some(batch) = node.persisted(now, token) else { return };
-        let own = node.own_log();
-        let own_upto = node.broadcast.durable().upto(own);
+        let own_log = node.own_log();
+        let own_upto = node.broadcast.durable().upto(own_log);
         node.broadcast.files.committed(&committed.files, own_upto);
         chat.persisted(node, now, &batch, committed);
-        node.catch_up.saved(&batch, own);
+        node.catch_up.saved(&batch, own_log);
         node.check_progress(now);
         chat.release(node, now);
     }
@@ -401,30 +409,35 @@ impl Replica {
         self.node.is_cut_off()
     }
 
-    /// What a drain still waits for, based on the peers' announcements and never on what was sent.
+    /// What a drain still waits for. This counts only what the peers have announced, never what was merely sent to them.
     pub fn drain(&self) -> DrainStatus {
         let node = &self.node;
-        let all = self.node.drain_target();
-        let missing = |peer: &Peer| match node.broadcast.missing_on(&peer.slot, &all) {
-            0 => None,
-            events => Some((peer.slot.clone(), events)),
-        };
+        let required = node.drain_target();
+
+        let mut missing = Vec::new();
+        for (_, peer) in node.relied_links() {
+            let events = node.broadcast.missing_on(&peer.slot, &required);
+            if events > 0 {
+                missing.push((peer.slot.clone(), events));
+            }
+        }
+
         DrainStatus {
             sessions: self.chat.sessions.attached(),
-            missing: node.relied_links().map(|(_, peer)| peer).filter_map(missing).collect(),
-            not_replicated: node.broadcast.not_replicated(&all),
+            missing,
+            not_replicated: node.broadcast.not_replicated(&required),
             missing_files: node.undrained_files(),
             files_not_replicated: node.unreplicated_uploads().count() as u64,
             unreachable: node.unreachable(),
         }
     }
 
-    /// Whether features have changed anything, which servers of the first release cannot read.
+    /// Whether any feature has written a change. Servers of the first release cannot read those.
     pub const fn uses_changes(&self) -> bool {
         self.node.uses_changes()
     }
 
-    /// What is fsynced here.
+    /// The events that are synced to this server's disk.
     pub const fn durable(&self) -> &Arc<Vector> {
         self.node.broadcast.durable()
     }
@@ -446,7 +459,7 @@ impl Replica {
 
     /// The chat's name, if it has one.
     pub fn chat_name(&self) -> Option<String> {
-        crate::chat::features::admin::chat_name::name(&self.chat.state)
+        chat_name::name(&self.chat.state)
     }
 
     /// What the holder of a link is shown before using it.
@@ -459,7 +472,7 @@ impl Replica {
         self.preview_link(now, secret).creator_name(&self.chat, &self.node.config, secret)
     }
 
-    /// The cluster time by which links expire, in unix milliseconds.
+    /// The cluster time by which links expire, in Unix milliseconds.
     pub fn time_ms(&self, now: Now) -> u64 {
         self.node.clock.client_time_ms(self.node.cluster_time(now))
     }
@@ -478,6 +491,16 @@ impl Replica {
     pub fn assert_invariants(&self) {
         self.node.assert_invariants();
         self.chat.assert_invariants(&self.node.config.limits);
+    }
+}
+
+/// Sends the changes of presence at once to the links within this site, and batches them for the other sites.
+fn send_presence_changes(chat: &mut Chat, node: &mut Node, local_links: &[LinkId]) {
+    for update in chat.presence.changes() {
+        chat.site_batch.add_presence(node, &update);
+        if !local_links.is_empty() {
+            node.broadcast.send_presence(local_links.to_vec(), Frame::Presence(update));
+        }
     }
 }
 

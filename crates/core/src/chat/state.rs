@@ -10,7 +10,7 @@
 //! - `deleted_accounts.rs`: what a deletion removes, and who inherits the account's rooms
 //! - `imported.rs`: imported identities and rooms, and what assigning an identity grants
 //! - `profiles.rs`: users' profiles, and the directory's index
-//! - `visitors.rs`: the names and rooms of visitors, which are the exception: they are not stored
+//! - `visitors.rs`: the names and rooms of visitors, which unlike everything else here are not stored
 //! - `simulation_accessors.rs`: accessors for simulations only
 
 pub(crate) mod account_kinds;
@@ -81,11 +81,13 @@ pub(crate) type Refusal = (ErrorReason, Text);
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct ReplicatedState {
     registers: BTreeMap<RegisterKey, Register>,
+    /// The message count and digest of each room that holds messages.
     sums: BTreeMap<RoomId, RoomChecksum>,
     /// The members of each room.
     members: BTreeMap<RoomId, BTreeSet<AccountId>>,
     /// The rooms of each account.
     memberships: BTreeMap<AccountId, BTreeSet<RoomId>>,
+    /// The index of nicknames.
     pub(super) names: NickIndex,
     profiles: ProfileIndex,
     /// The addresses of banned users.
@@ -102,7 +104,7 @@ pub struct ReplicatedState {
     founded: BTreeMap<AccountId, BTreeSet<RoomId>>,
     /// The total number of rooms.
     rooms: usize,
-    /// How many of them are deleted.
+    /// How many of the rooms are deleted.
     deleted_rooms: usize,
     /// The index of room names.
     room_names: RoomNames,
@@ -123,6 +125,14 @@ pub struct ReplicatedState {
 #[doc(hidden)]
 pub use ReplicatedState as Rooms;
 
+/// The nickname that a register requests, and the event that wrote it. `None` unless it is a nickname register.
+fn nick_request(register: Option<&Register>) -> Option<(Key, &str)> {
+    match register {
+        Some(Register::Nick { key, nick }) => Some((*key, nick.as_str())),
+        _ => None,
+    }
+}
+
 /// What an event changed besides its register.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Applied {
@@ -137,19 +147,18 @@ impl ReplicatedState {
     pub fn load(loaded: &LoadedState) -> Self {
         let restored_ms =
             loaded.roster.as_ref().and_then(|roster| roster.view.roster.id.era.restored_ms());
-        let mut rooms = Self { restored_ms, ..Self::default() };
+        let mut state = Self { restored_ms, ..Self::default() };
         for (room, sum) in &loaded.sums {
-            rooms.set_sum(*room, *sum);
+            state.set_sum(*room, *sum);
         }
 
-        // Deletions come first, because each one scans the rooms that are loaded.
-        for is_deletion in [true, false] {
-            let is_due = |(key, _): &&(RegisterKey, _)| deleted_by(key).is_some() == is_deletion;
-            for (key, value) in loaded.registers.iter().filter(is_due) {
-                rooms.write(*key, value.clone());
-            }
+        // Deletions of accounts come first, because each one scans the rooms that are loaded so far.
+        let deletions = loaded.registers.iter().filter(|(key, _)| deleted_by(key).is_some());
+        let rest = loaded.registers.iter().filter(|(key, _)| deleted_by(key).is_none());
+        for (key, value) in deletions.chain(rest) {
+            state.write(*key, value.clone());
         }
-        rooms
+        state
     }
 
     /// Applies a durable event.
@@ -168,7 +177,8 @@ impl ReplicatedState {
     /// Updates a room's summary to match the disk.
     pub fn set_sum(&mut self, room: RoomId, sum: RoomChecksum) {
         if sum.messages == 0 {
-            self.sums.remove(&room); // all of it was erased
+            // All of the room's messages were erased.
+            self.sums.remove(&room);
         } else {
             self.sums.insert(room, sum);
         }
@@ -179,16 +189,20 @@ impl ReplicatedState {
         self.registers.get(key)
     }
 
+    /// Merges a write into its register, and updates the indexes if that changes the register.
     fn write(&mut self, key: RegisterKey, value: Register) -> Applied {
-        let is_discarded = data_subject(&key, &value).is_some_and(|of| self.is_account_deleted(of));
-        if is_discarded && !bug!(DeletedAccountWrites) {
+        // A late write must not bring back the personal data of a deleted account.
+        let is_of_deleted_account =
+            data_subject(&key, &value).is_some_and(|account| self.is_account_deleted(account));
+        if is_of_deleted_account && !bug!(DeletedAccountWrites) {
             return Applied::default();
         }
 
         let before = self.registers.get(&key).cloned();
         match self.registers.get_mut(&key) {
-            Some(held) => {
-                if !held.merge(&value) {
+            Some(current) => {
+                let has_changed = current.merge(&value);
+                if !has_changed {
                     return Applied::default();
                 }
             }
@@ -205,14 +219,43 @@ impl ReplicatedState {
         self.write(key, value)
     }
 
-    /// Updates the indexes after a register has changed to `value`.
+    /// Updates the indexes after a register has changed from `before` to `value`.
+    fn index(&mut self, key: RegisterKey, before: Option<&Register>, value: &Register) -> Applied {
+        let mut applied = self.index_by_kind(key, before, value);
+
+        if let Some(account) = deleted_by(&key) {
+            applied = self.remove_account(account);
+            self.reindex_profile(account);
+            self.owner = ownership::granted_to(self);
+        }
+
+        match (key, value) {
+            (RegisterKey::Nick(account), _) => self.reindex_profile(account),
+            (RegisterKey::Feature(PROFILE, ..), Register::Feature { by, .. }) => {
+                self.reindex_profile(*by);
+            }
+            _ => {}
+        }
+
+        applied.renamed_rooms.extend(self.update_heirs(key));
+        applied
+    }
+
+    /// Updates the indexes that belong to one kind of register.
     ///
     /// Most features need no index and read their registers directly. Those handled here either
     /// combine with other registers to determine membership and names, or are needed for every
     /// room.
-    fn index(&mut self, key: RegisterKey, before: Option<&Register>, value: &Register) -> Applied {
+    fn index_by_kind(
+        &mut self,
+        key: RegisterKey,
+        before: Option<&Register>,
+        value: &Register,
+    ) -> Applied {
+        let is_new = before.is_none();
         let mut applied = Applied::default();
         match (key, value) {
+            // Members and bans.
             (RegisterKey::Member(room, account), _) => self.reindex_member(room, account),
             (RegisterKey::Feature(BANS, room, account), _) => {
                 let account = AccountId::new(account);
@@ -222,106 +265,125 @@ impl ReplicatedState {
             (RegisterKey::Feature(ROOM_MASKS, room, subkey), Register::Feature { value, .. }) => {
                 self.masks.update(room, subkey, value);
             }
+
+            // Rooms and conversations.
+            (RegisterKey::Room(room), _) if room.is_conversation() => {
+                applied.renamed_rooms = self.index_group_conversation(room, before);
+            }
+            (RegisterKey::Room(room), Register::Room { founder, .. }) => {
+                applied.renamed_rooms = self.index_room_creation(room, before, *founder);
+            }
+            (RegisterKey::Feature(ROOM, room, subkey), _) => {
+                self.deleted_rooms += usize::from(subkey == rules::DELETED && is_new);
+                applied.renamed_rooms = self.on_room_change(room, subkey);
+            }
+            (RegisterKey::Direct(room), Register::Direct { low, high }) => {
+                self.conversations += usize::from(is_new);
+                self.directs.entry(*low).or_default().insert(room);
+                self.directs.entry(*high).or_default().insert(room);
+            }
+
+            // Accounts and their names.
+            (RegisterKey::Nick(account), Register::Nick { .. }) => {
+                applied.renamed = self.index_nick_request(account, before, value);
+            }
+            (
+                RegisterKey::Feature(ACCOUNT, _, subkey),
+                Register::Feature { key, value, by, .. },
+            ) => {
+                let nick = nick_request(self.registers.get(&RegisterKey::Nick(*by)));
+                let before = before.and_then(Register::winner);
+                applied.renamed =
+                    self.names.on_account_change(*by, nick, subkey, before, *key, value);
+            }
             (RegisterKey::Feature(registers::USER_GROUP, ..), _) => {
                 let groups = self.user_group_names().into_iter().flatten().map(fold).collect();
                 applied.renamed = self.names.on_groups_change(groups);
             }
             (RegisterKey::Feature(registers::EXTERNAL, _, account), _) => {
+                // The account's rooms choose their heirs again, and those whose heir changes are reported.
                 applied.renamed_rooms = self.memberships(AccountId::new(account)).collect();
                 applied.renamed_rooms.retain(|room| self.choose_heir(*room));
             }
             (RegisterKey::Feature(OWNER, ..), _) => self.owner = ownership::granted_to(self),
-            (RegisterKey::Room(room), _) if room.is_conversation() => {
-                if let Some(Register::Room { name, .. }) = before {
-                    self.room_names.forget(room, name);
-                }
-                self.conversations += usize::from(before.is_none());
-                applied.renamed_rooms = self.reindex_names(room);
-            }
-            (RegisterKey::Room(room), Register::Room { founder, .. }) => {
-                match before {
-                    Some(Register::Room { founder, .. }) => {
-                        membership::remove_from(&mut self.founded, *founder, &room);
-                    }
-                    _ => self.rooms += 1,
-                }
-                self.founded.entry(*founder).or_default().insert(room);
-                applied.renamed_rooms = self.reindex_names(room);
-            }
-            (RegisterKey::Feature(ROOM, room, about), _) => {
-                self.deleted_rooms += usize::from(about == rules::DELETED && before.is_none());
-                applied.renamed_rooms = self.on_room_change(room, about);
-            }
-            (RegisterKey::Direct(room), Register::Direct { low, high }) => {
-                self.conversations += usize::from(before.is_none());
-                self.directs.entry(*low).or_default().insert(room);
-                self.directs.entry(*high).or_default().insert(room);
-            }
-            (RegisterKey::Nick(account), Register::Nick { key, nick }) => {
-                let before = match before {
-                    Some(Register::Nick { key, nick }) => Some((*key, nick.as_str())),
-                    _ => None,
-                };
-                self.accounts += usize::from(before.is_none());
-                let is_new = before.is_none() && account.is_of_guest();
-                if is_new && self.last_used(account).is_none() {
-                    self.names.add_guest(account);
-                }
 
-                applied.renamed =
-                    self.names.on_nick_change(account, before, Some((*key, nick.as_str())));
-                if self.is_visitor(account) {
-                    // They have registered, and their rooms were stored before their name.
-                    self.set_visitor(account, None);
-                }
-            }
-            (RegisterKey::Feature(ACCOUNT, _, about), Register::Feature { key, value, by, .. }) => {
-                let requested_nick = match self.registers.get(&RegisterKey::Nick(*by)) {
-                    Some(Register::Nick { key, nick }) => Some((*key, nick.as_str())),
-                    _ => None,
-                };
-                let before = before.and_then(Register::winner);
-                applied.renamed =
-                    self.names.on_account_change(*by, requested_nick, about, before, *key, value);
-            }
+            // Imported identities.
             (RegisterKey::Feature(IMPORTED_USER, ..), Register::Feature { by, .. }) => {
                 self.identities.known.insert(*by);
                 self.reindex_profile(*by);
             }
             (RegisterKey::Feature(PERSONAL_INVITATION, _, id), Register::Feature { value, .. }) => {
-                let identity = registers::personal_invitation(id)
-                    .decode(value)
-                    .map(|(invitee, ..)| invitee.identity);
-                self.identities.invitations.extend(identity.map(|identity| (identity, id)));
+                if let Some((invitee, ..)) = registers::personal_invitation(id).decode(value) {
+                    self.identities.invitations.insert((invitee.identity, id));
+                }
             }
             (
                 RegisterKey::Feature(IMPORTED_MEMBERS, room, hash),
                 Register::Feature { key, value, .. },
-            ) => self.on_members_imported(
-                room,
-                *key,
-                registers::imported_members(room, hash).decode(value).unwrap_or_default(),
-            ),
+            ) => {
+                let members = registers::imported_members(room, hash).decode(value);
+                self.on_members_imported(room, *key, members.unwrap_or_default());
+            }
             (RegisterKey::Feature(ASSIGNMENT, _, identity), Register::Feature { key, .. }) => {
                 self.on_assigned(AccountId::new(identity), before, *key);
             }
             _ => {}
         }
-
-        if let Some(account) = deleted_by(&key) {
-            applied = self.remove_account(account);
-            self.reindex_profile(account);
-            self.owner = ownership::granted_to(self);
-        }
-
-        if let (RegisterKey::Nick(account), _)
-        | (RegisterKey::Feature(PROFILE, ..), &Register::Feature { by: account, .. }) =
-            (key, value)
-        {
-            self.reindex_profile(account);
-        }
-        applied.renamed_rooms.extend(self.update_heirs(key));
         applied
+    }
+
+    /// Indexes the creation of a group conversation. Returns the rooms whose names change.
+    fn index_group_conversation(
+        &mut self,
+        room: RoomId,
+        before: Option<&Register>,
+    ) -> BTreeSet<RoomId> {
+        if let Some(Register::Room { name, .. }) = before {
+            self.room_names.forget(room, name);
+        }
+        self.conversations += usize::from(before.is_none());
+        self.reindex_names(room)
+    }
+
+    /// Indexes the creation of a room. Returns the rooms whose names change.
+    fn index_room_creation(
+        &mut self,
+        room: RoomId,
+        before: Option<&Register>,
+        founder: AccountId,
+    ) -> BTreeSet<RoomId> {
+        match before {
+            // The room was created twice, and the earlier creation has arrived last.
+            Some(Register::Room { founder: previous, .. }) => {
+                membership::remove_from(&mut self.founded, *previous, &room);
+            }
+            _ => self.rooms += 1,
+        }
+        self.founded.entry(founder).or_default().insert(room);
+        self.reindex_names(room)
+    }
+
+    /// Indexes a write to an account's nickname register. Returns the accounts whose names change.
+    fn index_nick_request(
+        &mut self,
+        account: AccountId,
+        before: Option<&Register>,
+        value: &Register,
+    ) -> BTreeSet<AccountId> {
+        let previous = nick_request(before);
+        if previous.is_none() {
+            self.accounts += 1;
+            if account.is_of_guest() && self.last_used(account).is_none() {
+                self.names.add_guest(account);
+            }
+        }
+
+        let renamed = self.names.on_nick_change(account, previous, nick_request(Some(value)));
+        if self.is_visitor(account) {
+            // The visitor has registered, and their rooms were stored before their name.
+            self.set_visitor(account, None);
+        }
+        renamed
     }
 
     /// A room's name, or `None` if it does not exist or was deleted.
@@ -351,18 +413,19 @@ impl ReplicatedState {
         }
     }
 
-    /// Whether an account was made a moderator of a room, or created it.
+    /// [`Rank::Op`] if an account was made a moderator of a room or created it, and [`Rank::Member`] otherwise.
     fn role(&self, room: RoomId, account: AccountId) -> Rank {
-        let role = RegisterKey::Role(room, account);
-        let (rank, register) = match self.registers.get(&role) {
-            Some(Register::Role { rank, .. }) => ((*rank).min(Rank::Op), role),
+        let role_key = RegisterKey::Role(room, account);
+        let (rank, granted_by) = match self.registers.get(&role_key) {
+            Some(Register::Role { rank, .. }) => ((*rank).min(Rank::Op), role_key),
             _ if self.creator(room) == Some(account) => (Rank::Op, RegisterKey::Room(room)),
             _ => return Rank::Member,
         };
-        if self.keeps_role(account, &register) { rank } else { Rank::Member }
+        if self.keeps_role(account, &granted_by) { rank } else { Rank::Member }
     }
 
-    /// A user's last join, leave or kick in a room. This ignores bans: see [`Self::is_member`].
+    /// A user's last join, leave or kick in a room, with the key of that event. This ignores bans: see
+    /// [`Self::is_member`].
     pub fn membership(&self, room: RoomId, account: AccountId) -> Option<(Key, &Membership)> {
         let stored = self.stored_membership(room, account);
         stored.into_iter().chain(self.visit(room, account)).max_by_key(|(key, _)| *key)
@@ -402,7 +465,7 @@ impl ReplicatedState {
         self.accounts
     }
 
-    /// The named accounts after this one, in order.
+    /// The accounts that have a name and whose ID is greater than `after`, in order.
     pub fn accounts_after(&self, after: AccountId) -> impl Iterator<Item = AccountId> + '_ {
         let accounts =
             self.registers.range(RegisterKey::Nick(after)..).map_while(|(key, _)| match key {
@@ -417,7 +480,7 @@ impl ReplicatedState {
         self.founded.get(&account).map_or(0, BTreeSet::len)
     }
 
-    /// Those rooms, including deleted ones.
+    /// The rooms that an account has created, including deleted ones.
     pub(crate) fn created_by(&self, account: AccountId) -> impl Iterator<Item = RoomId> + '_ {
         self.founded.get(&account).into_iter().flatten().copied()
     }
@@ -432,7 +495,7 @@ impl ReplicatedState {
         self.conversations
     }
 
-    /// Whether two accounts have a conversation.
+    /// Whether `room` is a direct conversation that has been started.
     pub fn has_direct(&self, room: RoomId) -> bool {
         self.registers.contains_key(&RegisterKey::Direct(room))
     }
@@ -444,8 +507,8 @@ impl ReplicatedState {
 
     /// The ID and name of every room, excluding direct conversations.
     pub fn rooms(&self) -> impl Iterator<Item = (RoomId, &str)> {
-        let all = RegisterKey::Room(RoomId::new(0))..=RegisterKey::Room(RoomId::new(u128::MAX));
-        self.registers.range(all).filter_map(|(key, value)| match (key, value) {
+        let keys = RegisterKey::Room(RoomId::new(0))..=RegisterKey::Room(RoomId::new(u128::MAX));
+        self.registers.range(keys).filter_map(|(key, value)| match (key, value) {
             (RegisterKey::Room(room), Register::Room { name, .. }) => {
                 Some((*room, self.room_names.name(*room, name)?))
             }
@@ -474,8 +537,8 @@ impl ReplicatedState {
 
     /// Every room that has a cutoff, with its Unix millisecond and the event that set it.
     pub fn cutoffs(&self) -> impl Iterator<Item = (RoomId, u64, Key)> + '_ {
-        let least = RegisterKey::Floor(RoomId::new(0));
-        self.registers.range(least..).map_while(|(key, value)| match (key, value) {
+        let first = RegisterKey::Floor(RoomId::new(0));
+        self.registers.range(first..).map_while(|(key, value)| match (key, value) {
             (RegisterKey::Floor(room), Register::Floor { ms, key }) => Some((*room, *ms, *key)),
             _ => None,
         })
@@ -494,17 +557,17 @@ impl ReplicatedState {
         self.directs.get(&account).into_iter().flatten().copied()
     }
 
-    /// The first direct conversation after this one.
+    /// The direct conversation with the next ID after `after`, or the first one if `after` is `None`.
     pub(crate) fn direct_after(&self, after: Option<RoomId>) -> Option<RoomId> {
-        let from = self.registers.range(RegisterKey::Direct(after.unwrap_or_default())..);
-        let mut directs = from.map_while(|(key, _)| match key {
+        let first = RegisterKey::Direct(after.unwrap_or_default());
+        let mut directs = self.registers.range(first..).map_while(|(key, _)| match key {
             RegisterKey::Direct(room) => Some(*room),
             _ => None,
         });
         directs.find(|room| Some(*room) > after)
     }
 
-    /// The users of a direct conversation. None for any other room.
+    /// The users of a direct conversation. The set is empty for any other room.
     pub(crate) fn direct_members(&self, room: RoomId) -> BTreeSet<AccountId> {
         match self.registers.get(&RegisterKey::Direct(room)) {
             Some(Register::Direct { low, high }) => [*low, *high].into(),
@@ -527,10 +590,10 @@ impl ReplicatedState {
         feature: u16,
         room: RoomId,
     ) -> impl Iterator<Item = (u128, &[u8], AccountId)> {
-        let all = RegisterKey::all_of(feature, room);
-        self.registers.range(all).filter_map(|(key, value)| match (key, value) {
-            (RegisterKey::Feature(_, _, about), Register::Feature { value, by, .. }) => {
-                Some((*about, value.as_slice(), *by))
+        let keys = RegisterKey::all_of(feature, room);
+        self.registers.range(keys).filter_map(|(key, value)| match (key, value) {
+            (RegisterKey::Feature(_, _, subkey), Register::Feature { value, by, .. }) => {
+                Some((*subkey, value.as_slice(), *by))
             }
             _ => None,
         })
@@ -557,7 +620,8 @@ impl ReplicatedState {
         self.registers.get(key)?.winner()
     }
 
-    /// The key that a write to this register must exceed to take effect.
+    /// The key that a write to this register must exceed to take effect. It is `None` if the register is unset, or
+    /// is not one in which the last write wins.
     pub fn winner(&self, key: &RegisterKey) -> Option<Key> {
         match self.registers.get(key)? {
             Register::Topic { key, .. }

@@ -11,7 +11,8 @@ use crate::types::event::Rank;
 use crate::types::id::{AccountId, Log, RoomId};
 use crate::types::time::Key;
 
-/// Removes an entry from an index. No empty set stays, so the index does not depend on its past.
+/// Removes a value from a key's set, and then the set if it is empty. That way, the index does not depend on the order
+/// of earlier writes.
 pub(super) fn remove_from<K: Ord, V: Ord>(index: &mut BTreeMap<K, BTreeSet<V>>, key: K, value: &V) {
     if let Entry::Occupied(mut set) = index.entry(key) {
         set.get_mut().remove(value);
@@ -25,13 +26,14 @@ impl ReplicatedState {
     /// Updates the membership indexes. A member has joined an existing room and has not left or
     /// been kicked, banned or deleted since.
     pub(super) fn reindex_member(&mut self, room: RoomId, account: AccountId) {
-        let is_in = self.membership(room, account).is_some_and(|(key, state)| {
+        let is_member = self.membership(room, account).is_some_and(|(key, state)| {
             *state == Membership::Joined
                 && !bans::overrides_join(self, room, account, key)
                 && !self.is_deleted(room)
                 && (!self.is_account_deleted(account) || bug!(DeletedAccountJoins))
         });
-        if is_in {
+
+        if is_member {
             self.members.entry(room).or_default().insert(account);
             self.memberships.entry(account).or_default().insert(room);
         } else {
@@ -49,40 +51,45 @@ impl ReplicatedState {
         Some(founder)
     }
 
-    /// An app can create a room, and 0.4.0 let it inherit one.
+    /// Whether an appointed founder is an app that can't hold the role. This happens because an app can create a
+    /// room, and version 0.4.0 let it inherit one.
     pub(super) fn is_ineligible_app(&self, founder: AccountId) -> bool {
         founder.is_app() && !self.can_hold_role(founder)
     }
 
-    /// Whether a user founded a room without ever joining it, as by sending to a new name.
+    /// Whether a user founded a room without ever joining it, such as by sending a message to a new name.
     pub(crate) fn is_unjoined_founder(&self, room: RoomId, account: AccountId) -> bool {
         self.founder(room) == Some(account)
             && self.membership(room, account).is_none()
             && !self.is_external(account)
     }
 
-    /// Who takes over a room from its founder. Active users come first, then moderators, then accounts, and among
-    /// equals the one who joined first.
+    /// The member who would take over a room from its founder, if any can.
+    ///
+    /// In order of importance, this prefers a member who is active, is not read-only, is a moderator, is not a
+    /// visitor, and joined earlier.
     pub(crate) fn next_founder(
         &self,
         room: RoomId,
         is_inactive: impl Fn(AccountId) -> bool,
     ) -> Option<AccountId> {
         let founder = self.founder(room)?;
-        self.members(room)
-            .filter(|member| *member != founder && self.can_hold_role(*member))
-            .min_by_key(|member| {
-                (
-                    is_inactive(*member),
-                    members::is_quiet(self, room, *member),
-                    self.rank(room, *member) < Rank::Op,
-                    self.is_visitor(*member),
-                    self.membership(room, *member).map(|(joined, _)| joined),
-                )
-            })
+        let candidates =
+            self.members(room).filter(|member| *member != founder && self.can_hold_role(*member));
+
+        // `false` sorts first, so each flag is a disadvantage.
+        candidates.min_by_key(|&member| {
+            (
+                is_inactive(member),
+                members::is_quiet(self, room, member),
+                self.rank(room, member) < Rank::Op,
+                self.is_visitor(member),
+                self.membership(room, member).map(|(joined, _)| joined),
+            )
+        })
     }
 
-    /// A room's first creator, or the user to whom it was last transferred.
+    /// The user to whom a room was last transferred, or else its creator.
     pub(super) fn appointed_founder(&self, room: RoomId) -> Option<AccountId> {
         rules::transferred_to(self, room).or_else(|| self.creator(room))
     }
