@@ -8,6 +8,9 @@
 //! After the handshake, the accepting server confirms a peer's admission on a separate stream. In
 //! TLS 1.3 the dialling side finishes before its certificate is checked, so without this a dial
 //! would succeed and the link would break a moment later, with no reason to show the operator.
+//!
+//! A *hint* is a "port unreachable" report for an address that we sent to ([`crate::unreachable`]).
+//! It lets a dial fail without waiting for its timeout.
 
 mod accept;
 mod background;
@@ -44,9 +47,13 @@ const HINT_GRACE: Duration = Duration::from_millis(250);
 /// The longest that a step may take on a slow path once the other side has answered.
 const PROGRESS_LIMIT: Duration = Duration::from_secs(60);
 
-/// How long a few exchanges may take on a path with this round trip, given the limit on a fast one.
+/// How many round trips a step of a few exchanges may take.
+const PATIENCE_ROUND_TRIPS: u32 = 20;
+
+/// How long a few exchanges may take on a path with this round trip. It is never less than `least`, which is the limit
+/// on a fast path.
 pub fn patience(round_trip: Duration, least: Duration) -> Duration {
-    (round_trip * 20).min(PROGRESS_LIMIT).max(least)
+    (round_trip * PATIENCE_ROUND_TRIPS).min(PROGRESS_LIMIT).max(least)
 }
 
 /// The configuration of a server's endpoint.
@@ -72,7 +79,7 @@ struct Inner {
     quinn: quinn::Endpoint,
     socket: Arc<HintSocket>,
     /// Dials addresses of the family that `socket` cannot reach. Created on first use.
-    other: StdMutex<Option<DialSocket>>,
+    secondary: StdMutex<Option<DialSocket>>,
     /// The addresses that were probed recently, and when.
     probed: StdMutex<Vec<(SocketAddr, Instant)>>,
     role: Role,
@@ -90,11 +97,15 @@ enum Role {
     Client,
 }
 
+/// The state that only a server's endpoint has.
 struct Server {
+    /// The current certificates, which [`Endpoint::reload`] replaces.
     tls: Arc<RwLock<Arc<ServerTls>>>,
+    /// The connections that have completed their handshake.
     accepted: Mutex<mpsc::Receiver<Accepted>>,
+    /// The task that accepts connections.
     acceptor: AbortHandle,
-    name_holders: HandshakeLimiter,
+    limiter: HandshakeLimiter,
     /// The runtime for incoming file transfers.
     transfers: Arc<OnceLock<Handle>>,
 }
@@ -128,7 +139,7 @@ impl Endpoint {
         let (acceptor, accepted) =
             accept::spawn(quinn.clone(), tls.clone(), limiter.clone(), transfers.clone());
         let accepted = Mutex::new(accepted);
-        let server = Server { tls, accepted, acceptor, name_holders: limiter, transfers };
+        let server = Server { tls, accepted, acceptor, limiter, transfers };
         let role = Role::Server(Box::new(server));
         Ok(Self::new(quinn, socket, role))
     }
@@ -138,18 +149,19 @@ impl Endpoint {
     /// # Errors
     /// See [`BindError`].
     pub fn client() -> Result<Self, BindError> {
-        let any = SocketAddr::from((Ipv6Addr::UNSPECIFIED, 0));
+        let any_v6 = SocketAddr::from((Ipv6Addr::UNSPECIFIED, 0));
         let any_v4 = SocketAddr::from((Ipv4Addr::UNSPECIFIED, 0));
         // Some machines have no IPv6.
-        let socket = config::bind(any).or_else(|_| config::bind(any_v4))?;
+        let socket = config::bind(any_v6).or_else(|_| config::bind(any_v4))?;
         let (quinn, socket) = config::endpoint(socket, quinn::EndpointConfig::default(), None)
-            .map_err(|source| BindError::Socket { address: any, source })?;
+            .map_err(|source| BindError::Socket { address: any_v6, source })?;
         Ok(Self::new(quinn, socket, Role::Client))
     }
 
     fn new(quinn: quinn::Endpoint, socket: Arc<HintSocket>, role: Role) -> Self {
-        let (other, probed) = Default::default();
-        Self(Arc::new(Inner { quinn, socket, other, probed, role }))
+        let secondary = StdMutex::new(None);
+        let probed = StdMutex::new(Vec::new());
+        Self(Arc::new(Inner { quinn, socket, secondary, probed, role }))
     }
 
     pub(crate) fn socket(&self) -> Arc<HintSocket> {
@@ -185,7 +197,8 @@ impl Endpoint {
         self.dial_link(address, limit, false).await
     }
 
-    /// Like [`Self::dial_peer`]. If the path `is_slow` or metered, the connection keeps its queue short, and sends nothing by itself.
+    /// Like [`Self::dial_peer`]. Set `is_slow` for a slow or metered path. The connection then keeps its queue short,
+    /// and sends keep-alives only rarely.
     ///
     /// # Errors
     /// See [`DialError`]; nothing is left open.
@@ -200,12 +213,9 @@ impl Endpoint {
         let configure = if is_slow { config::dialling_slow } else { config::dialling };
         let connection =
             self.connect(address, configure(tls.dial.clone()), &tls.name, limit).await?;
-        with_timeout(
-            address,
-            patience(connection.rtt(), limit),
-            await_admission(address, &connection),
-        )
-        .await?;
+
+        let admission_limit = patience(connection.rtt(), limit);
+        with_timeout(address, admission_limit, await_admission(address, &connection)).await?;
 
         let identity = accept::identity(&connection, tls.cluster).map_err(|error| {
             connection.close(CloseCode::NotAMember.into(), error.to_string().as_bytes());
@@ -226,7 +236,8 @@ impl Endpoint {
     ) -> Result<Connection, DialError> {
         let Role::Server(server) = &self.0.role else { return Err(DialError::NotAServer) };
         let tls = read(&server.tls);
-        let config = config::dialling_transfer(tls.dial_transfer.clone(), true);
+        let is_quiet = true;
+        let config = config::dialling_transfer(tls.dial_transfer.clone(), is_quiet);
         self.connect(address, config, &tls.name, limit).await
     }
 
@@ -243,7 +254,7 @@ impl Endpoint {
     /// client.
     pub fn expect_peer(&self, name: &str, address: SocketAddr) {
         if let Role::Server(server) = &self.0.role {
-            server.name_holders.expect(name, address);
+            server.limiter.expect(name, address);
         }
     }
 
@@ -262,8 +273,8 @@ impl Endpoint {
         } else {
             config::dialling_session
         };
-        self.connect(address, configure(trust.dial.clone(), trust.is_quiet), ANY_SERVER, limit)
-            .await
+        let config = configure(trust.dial.clone(), trust.is_quiet);
+        self.connect(address, config, ANY_SERVER, limit).await
     }
 
     /// Dials a server as a client, by host name and port. If the name has several addresses, the
@@ -282,6 +293,7 @@ impl Endpoint {
         self.dial_first(name, addresses, trust, limit).await
     }
 
+    /// Dials the addresses of a name, and returns the first connection that succeeds.
     async fn dial_first(
         &self,
         name: &str,
@@ -304,15 +316,15 @@ impl Endpoint {
             address,
             reason: reason.to_string(),
         };
-        let Inner { quinn, socket, other, .. } = &*self.0;
+        let Inner { quinn, socket, secondary, .. } = &*self.0;
         let local = quinn.local_addr().map_err(|error| no_way(&error))?;
         if can_reach(local.ip(), address.ip()) {
             return Ok(DialSocket { quinn: quinn.clone(), socket: socket.clone() });
         }
 
-        let mut other = other.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(way) = &*other {
-            return Ok(way.clone());
+        let mut secondary = secondary.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(existing) = &*secondary {
+            return Ok(existing.clone());
         }
 
         let any: SocketAddr = match canonical(address) {
@@ -322,7 +334,7 @@ impl Endpoint {
         let bound = config::bind(any).map_err(|error| no_way(&error))?;
         let (quinn, socket) =
             config::secondary_endpoint(socket, bound).map_err(|error| no_way(&error))?;
-        Ok(other.insert(DialSocket { quinn, socket }).clone())
+        Ok(secondary.insert(DialSocket { quinn, socket }).clone())
     }
 
     /// Performs a handshake. It fails early after a "port unreachable" hint, but only after a grace
@@ -335,41 +347,21 @@ impl Endpoint {
         name: &str,
         limit: Duration,
     ) -> Result<Connection, DialError> {
+        // Subscribe before the first packet is sent, so that no hint is missed.
         let mut hints = self.0.socket.hints();
+
         // An IPv4 address is dialled as IPv4; an IPv6 address keeps its interface.
         let to = if canonical(address).is_ipv4() { canonical(address) } else { address };
-        let mut connecting = self
+        let connecting = self
             .socket_for(to)?
             .quinn
             .connect_with(config, to, name)
             .map_err(|error| DialError::from_connect(address, error))?;
 
-        let refused = async {
-            while let Some(hint) = hints.next().await {
-                if hint == canonical(address) {
-                    return tokio::time::sleep(HINT_GRACE).await;
-                }
-            }
-            std::future::pending().await
-        };
-
-        let handshake = async {
-            let began = Instant::now();
-            let lost = |error| DialError::from_connection(address, error);
-            with_timeout(address, limit, async {
-                connecting.handshake_data().await.map(drop).map_err(lost)
-            })
-            .await?;
-            with_timeout(address, patience(began.elapsed(), limit), async {
-                connecting.await.map_err(lost)
-            })
-            .await
-        };
-
         tokio::select! {
             biased;
-            connected = handshake => connected,
-            () = refused => Err(DialError::Unreachable { address }),
+            connected = complete_handshake(connecting, address, limit) => connected,
+            () = await_unreachable(&mut hints, address) => Err(DialError::Unreachable { address }),
         }
     }
 
@@ -385,6 +377,8 @@ impl Endpoint {
     ) -> Result<(), ReloadError> {
         let Role::Server(server) = &self.0.role else { return Err(ReloadError::NotAServer) };
         let tls = ServerTls::new(credentials, authority_pem)?;
+
+        // A certificate that is expired or not valid yet must not replace a valid one.
         let now = SystemTime::now();
         if let Err(error) = check_validity(tls.validity, now)
             && check_validity(read(&server.tls).validity, now).is_ok()
@@ -419,8 +413,8 @@ impl Endpoint {
     /// # Errors
     /// The socket's buffer is full; try again later.
     pub fn probe(&self, address: SocketAddr) -> std::io::Result<()> {
-        let way = self.socket_for(address).map_err(std::io::Error::other)?;
-        way.socket.probe(address)
+        let dial_socket = self.socket_for(address).map_err(std::io::Error::other)?;
+        dial_socket.socket.probe(address)
     }
 
     /// Like [`Self::probe`], unless this was called for the address within `recent`. All users of an
@@ -445,15 +439,16 @@ impl Endpoint {
     /// Closes all connections with this reason and stops accepting and dialling. A second call does
     /// nothing. The port is released once every clone and connection is dropped.
     pub fn close(&self, reason: &str) {
-        for quinn in self.sockets() {
+        for quinn in self.quinn_endpoints() {
             quinn.close(CloseCode::Stopping.into(), reason.as_bytes());
         }
     }
 
-    fn sockets(&self) -> impl Iterator<Item = quinn::Endpoint> {
-        let other = self.0.other.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let other = other.map(|way| way.quinn);
-        std::iter::once(self.0.quinn.clone()).chain(other)
+    /// The endpoint of the main socket, and that of the secondary socket if there is one.
+    fn quinn_endpoints(&self) -> impl Iterator<Item = quinn::Endpoint> {
+        let secondary = self.0.secondary.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let secondary = secondary.map(|dial_socket| dial_socket.quinn);
+        std::iter::once(self.0.quinn.clone()).chain(secondary)
     }
 
     /// Waits up to `limit` for the remote sides to receive the close reason.
@@ -462,16 +457,17 @@ impl Endpoint {
     /// Returns the number of connections that are still open.
     pub async fn wait_idle(&self, limit: Duration) -> Result<(), StillOpen> {
         let idle = async {
-            for quinn in self.sockets() {
+            for quinn in self.quinn_endpoints() {
                 quinn.wait_idle().await;
             }
         };
         tokio::time::timeout(limit, idle).await.map_err(|_| StillOpen {
-            connections: self.sockets().map(|quinn| quinn.open_connections()).sum(),
+            connections: self.quinn_endpoints().map(|quinn| quinn.open_connections()).sum(),
         })
     }
 }
 
+/// The current certificates. The lock is released before this returns.
 fn read(tls: &RwLock<Arc<ServerTls>>) -> Arc<ServerTls> {
     tls.read().unwrap_or_else(PoisonError::into_inner).clone()
 }
@@ -495,10 +491,37 @@ async fn with_timeout<T>(
     limit: Duration,
     dial: impl Future<Output = Result<T, DialError>>,
 ) -> Result<T, DialError> {
-    let late = |_| Err(DialError::TimedOut { address, limit });
-    tokio::time::timeout(limit, dial).await.unwrap_or_else(late)
+    tokio::time::timeout(limit, dial).await.map_err(|_| DialError::TimedOut { address, limit })?
 }
 
+/// Drives a handshake. The first answer must arrive within `limit`. The rest gets more time if that answer was slow.
+async fn complete_handshake(
+    mut connecting: quinn::Connecting,
+    address: SocketAddr,
+    limit: Duration,
+) -> Result<Connection, DialError> {
+    let began = Instant::now();
+    let lost = |error| DialError::from_connection(address, error);
+
+    let first_answer = async { connecting.handshake_data().await.map(drop).map_err(lost) };
+    with_timeout(address, limit, first_answer).await?;
+
+    let remainder = async { connecting.await.map_err(lost) };
+    with_timeout(address, patience(began.elapsed(), limit), remainder).await
+}
+
+/// Completes [`HINT_GRACE`] after the first hint that `address` is unreachable, and never without such a hint.
+async fn await_unreachable(hints: &mut Hints, address: SocketAddr) {
+    while let Some(hint) = hints.next().await {
+        if hint == canonical(address) {
+            tokio::time::sleep(HINT_GRACE).await;
+            return;
+        }
+    }
+    std::future::pending().await
+}
+
+/// Waits until the accepting server confirms that it has admitted us as a peer.
 async fn await_admission(address: SocketAddr, connection: &Connection) -> Result<(), DialError> {
     let lost = |error| DialError::from_connection(address, error);
     let mut stream = connection.accept_uni().await.map_err(lost)?;

@@ -1,5 +1,12 @@
 //! QUIC settings that differ from quinn's defaults, with the reasons. Measurements showed the other
 //! defaults to be best.
+//!
+//! There are three kinds of connection: a *link* between two servers, a client's *session*, and a *file
+//! transfer*. A *quiet* connection sends keep-alives rarely and has a long idle timeout. A *slow* link,
+//! for a slow or metered path, is quiet and also keeps its queue short.
+//!
+//! The accepting server must choose these settings before the handshake. So the dialling side asks for a
+//! transfer, a slow link or a quiet session with a prefix in its first connection ID.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
@@ -29,10 +36,11 @@ const SOCKET_BUFFER_BYTES: usize = 4 << 20;
 const IDLE_MAX: Duration = Duration::from_secs(10);
 /// Short enough that three lost keep-alives in a row do not end a connection.
 const KEEP_ALIVE: Duration = Duration::from_millis(2500);
-/// The same for connections that are meant to be quiet, where the application pings instead.
+/// The idle timeout and keep-alive interval of quiet connections, where the application pings instead.
 const QUIET_IDLE_MAX: Duration = Duration::from_secs(70);
 const QUIET_KEEP_ALIVE: Duration = Duration::from_secs(30);
-/// The round trip that a slow path is assumed to have at first. With quinn's 333 ms, each handshake packet is sent three times.
+/// The round trip that a slow path is assumed to have at first. With quinn's 333 ms, each handshake packet is sent
+/// three times.
 const SLOW_ROUND_TRIP: Duration = Duration::from_secs(1);
 /// The receive window of a stream: 100 Mbit/s at 100 ms. Together with the stream count, it bounds
 /// the memory of a connection.
@@ -74,10 +82,12 @@ const SERVER_SEND_BYTES: u64 = 8 * STREAM_BYTES as u64;
 /// The first connection ID of a file transfer starts with these bytes. A server must choose the
 /// congestion controller and the thread before the handshake reveals the protocol.
 const TRANSFER_PREFIX: &[u8; 6] = b"chatty";
-/// The same for a link over a slow path.
+/// Like [`TRANSFER_PREFIX`], for a link over a slow path.
 const SLOW_PREFIX: &[u8; 6] = b"remote";
-/// The same for a quiet session.
+/// Like [`TRANSFER_PREFIX`], for a quiet session.
 const QUIET_PREFIX: &[u8; 6] = b"silent";
+/// The random bytes after a prefix. Together they make 20, the longest connection ID that QUIC allows.
+const RANDOM_ID_BYTES: usize = 14;
 /// How many files one connection transfers at once.
 const TRANSFER_STREAMS: u32 = 16;
 /// A transfer moves to another server after this long without a packet.
@@ -93,50 +103,62 @@ pub(super) fn bind(address: SocketAddr) -> Result<UdpSocket, BindError> {
 }
 
 fn bind_socket(address: SocketAddr) -> io::Result<UdpSocket> {
-    let all = address.is_ipv6() && address.ip().is_unspecified();
-    let created = Socket::new(Domain::for_address(address), Type::DGRAM, Some(Protocol::UDP));
-    let (socket, address) = match created {
-        // On a machine without IPv6, the wildcard address means all IPv4 addresses.
-        Err(_) if all => {
-            let socket = Socket::new(Domain::IPV4, Type::DGRAM, Some(Protocol::UDP))?;
-            (socket, SocketAddr::from((Ipv4Addr::UNSPECIFIED, address.port())))
-        }
-        created => {
-            let socket = created?;
-            if all {
-                socket.set_only_v6(false)?;
-            }
-            (socket, address)
-        }
-    };
+    let (socket, address) = create_socket(address)?;
 
     // The system caps the size at its own limit. That only causes packet loss in bursts.
     socket.set_recv_buffer_size(SOCKET_BUFFER_BYTES)?;
     socket.set_send_buffer_size(SOCKET_BUFFER_BYTES)?;
     socket.bind(&address.into())?;
 
-    let limits = [
+    warn_of_small_buffers(&socket)?;
+    Ok(socket.into())
+}
+
+/// Creates a socket for an address, and returns it with the address to bind it to. The IPv6 wildcard address covers
+/// IPv4 too.
+fn create_socket(address: SocketAddr) -> io::Result<(Socket, SocketAddr)> {
+    let is_v6_wildcard = address.is_ipv6() && address.ip().is_unspecified();
+    match Socket::new(Domain::for_address(address), Type::DGRAM, Some(Protocol::UDP)) {
+        Ok(socket) => {
+            if is_v6_wildcard {
+                socket.set_only_v6(false)?;
+            }
+            Ok((socket, address))
+        }
+        // On a machine without IPv6, the wildcard address means all IPv4 addresses.
+        Err(_) if is_v6_wildcard => {
+            let socket = Socket::new(Domain::IPV4, Type::DGRAM, Some(Protocol::UDP))?;
+            Ok((socket, SocketAddr::from((Ipv4Addr::UNSPECIFIED, address.port()))))
+        }
+        Err(error) => Err(error),
+    }
+}
+
+/// Tells the operator if the system granted smaller buffers than were requested.
+fn warn_of_small_buffers(socket: &Socket) -> io::Result<()> {
+    let buffers = [
         ("net.core.rmem_max", socket.recv_buffer_size()?),
         ("net.core.wmem_max", socket.send_buffer_size()?),
     ];
-    for (limit, expected) in limits {
-        let got = usable(expected);
-        if got < SOCKET_BUFFER_BYTES {
+    for (sysctl, reported) in buffers {
+        let granted = usable(reported);
+        if granted < SOCKET_BUFFER_BYTES {
             tracing::warn!(
-                "the socket buffer is limited to {got} bytes, so bursts will lose packets; raise it with: sysctl -w \
-                 {limit}={SOCKET_BUFFER_BYTES}"
+                "the socket buffer is limited to {granted} bytes, so bursts will lose packets; raise it with: sysctl -w \
+                 {sysctl}={SOCKET_BUFFER_BYTES}"
             );
         }
     }
-    Ok(socket.into())
+    Ok(())
 }
 
 /// Returns the usable size of a socket buffer. Linux doubles the requested size for bookkeeping and
 /// reports the doubled value (socket(7)).
-fn usable(expected: usize) -> usize {
-    if cfg!(target_os = "linux") { expected / 2 } else { expected }
+fn usable(reported: usize) -> usize {
+    if cfg!(target_os = "linux") { reported / 2 } else { reported }
 }
 
+/// Creates an endpoint on a bound socket. Without `accepting`, it only dials.
 pub(super) fn endpoint(
     socket: UdpSocket,
     config: EndpointConfig,
@@ -169,21 +191,22 @@ fn endpoint_on(
 /// a packet of an unknown connection unless its ID was generated with the same key.
 pub(super) fn server_endpoint(secret: &[u8; 32]) -> EndpointConfig {
     let secret = hmac::Key::new(hmac::HMAC_SHA256, secret);
-    let reset = hmac::sign(&secret, b"chatty stateless reset");
-    let reset = hmac::Key::new(hmac::HMAC_SHA256, reset.as_ref());
-    let ids = connection_ids(&secret);
-    let mut config = EndpointConfig::new(Arc::new(reset));
-    config.cid_generator(move || Box::new(HashedConnectionIdGenerator::from_key(ids)));
+    let reset_secret = hmac::sign(&secret, b"chatty stateless reset");
+    let reset_key = hmac::Key::new(hmac::HMAC_SHA256, reset_secret.as_ref());
+    let id_key = connection_id_key(&secret);
+
+    let mut config = EndpointConfig::new(Arc::new(reset_key));
+    config.cid_generator(move || Box::new(HashedConnectionIdGenerator::from_key(id_key)));
     config.min_reset_interval(RESET_INTERVAL);
 
-    // That bit tells QUIC from the media of calls.
+    // The QUIC bit must always be set, because it distinguishes QUIC packets from the media of calls.
     config.grease_quic_bit(false);
     config
 }
 
-fn connection_ids(secret: &hmac::Key) -> u64 {
-    let ids = hmac::sign(secret, b"chatty connection ids");
-    ids.as_ref().first_chunk().map_or(0, |bytes| u64::from_be_bytes(*bytes))
+fn connection_id_key(secret: &hmac::Key) -> u64 {
+    let tag = hmac::sign(secret, b"chatty connection ids");
+    tag.as_ref().first_chunk().map_or(0, |bytes| u64::from_be_bytes(*bytes))
 }
 
 /// The configuration for incoming connections. It has client limits until the peer proves to be a
@@ -204,7 +227,7 @@ pub(super) fn accepting_slow(tls: &ServerTls, id: &ConnectionId) -> Option<Serve
 
 fn accepting_with(tls: &ServerTls, mut transport: TransportConfig) -> ServerConfig {
     let mut config = ServerConfig::with_crypto(tls.accept.clone());
-    // The dialling side sends those.
+    // Only the dialling side sends keep-alives.
     transport.keep_alive_interval(None);
     transport.max_concurrent_bidi_streams(CLIENT_STREAMS.into());
     transport.max_concurrent_uni_streams(0_u32.into());
@@ -232,7 +255,7 @@ pub(super) fn dialling(tls: Arc<QuicClientConfig>) -> ClientConfig {
     dialling_with(tls, transport())
 }
 
-/// The same for a client's session, which sends too little to be worth probing for larger packets.
+/// Like [`dialling`], for a client's session, which sends too little to be worth probing for larger packets.
 pub(super) fn dialling_session(tls: Arc<QuicClientConfig>, is_quiet: bool) -> ClientConfig {
     let mut transport = transport();
     transport.mtu_discovery_config(None);
@@ -246,15 +269,17 @@ pub(super) fn dialling_session(tls: Arc<QuicClientConfig>, is_quiet: bool) -> Cl
     config
 }
 
-/// The same for a link over a slow or metered path.
+/// Like [`dialling`], for a link over a slow or metered path.
 pub(super) fn dialling_slow(tls: Arc<QuicClientConfig>) -> ClientConfig {
     let mut config = dialling_with(tls, slow_transport());
     config.initial_dst_cid_provider(Arc::new(|| first_id(SLOW_PREFIX)));
     config
 }
 
+/// A random first connection ID that starts with `prefix`.
 fn first_id(prefix: &[u8]) -> ConnectionId {
-    ConnectionId::new(&[prefix, &RandomConnectionIdGenerator::new(14).generate_cid()].concat())
+    let random = RandomConnectionIdGenerator::new(RANDOM_ID_BYTES).generate_cid();
+    ConnectionId::new(&[prefix, &random[..]].concat())
 }
 
 fn make_quiet(transport: &mut TransportConfig) -> &mut TransportConfig {
@@ -281,11 +306,14 @@ fn dialling_with(tls: Arc<QuicClientConfig>, mut transport: TransportConfig) -> 
 
 /// The configuration for an incoming connection with this first ID, if it is a file transfer.
 pub(super) fn accepting_transfer(tls: &ServerTls, id: &ConnectionId) -> Option<ServerConfig> {
-    id.starts_with(TRANSFER_PREFIX).then(|| {
-        let mut config = ServerConfig::with_crypto(tls.accept.clone());
-        config.transport_config(transfer_transport(TRANSFER_STREAMS, true));
-        config
-    })
+    if !id.starts_with(TRANSFER_PREFIX) {
+        return None;
+    }
+
+    let is_quiet = true;
+    let mut config = ServerConfig::with_crypto(tls.accept.clone());
+    config.transport_config(transfer_transport(TRANSFER_STREAMS, is_quiet));
+    Some(config)
 }
 
 /// The configuration for outgoing file transfers.
@@ -297,7 +325,8 @@ pub(super) fn dialling_transfer(tls: Arc<QuicClientConfig>, is_quiet: bool) -> C
     config
 }
 
-fn transfer_transport(streams: u32, is_quiet: bool) -> Arc<TransportConfig> {
+/// The settings of a file transfer. `incoming_streams` is how many streams the remote side may open.
+fn transfer_transport(incoming_streams: u32, is_quiet: bool) -> Arc<TransportConfig> {
     let mut transport = transport();
     transport.max_idle_timeout(TRANSFER_IDLE_MAX.try_into().ok());
     transport.keep_alive_interval(Some(TRANSFER_KEEP_ALIVE));
@@ -305,7 +334,7 @@ fn transfer_transport(streams: u32, is_quiet: bool) -> Arc<TransportConfig> {
         make_quiet(&mut transport);
     }
 
-    transport.max_concurrent_bidi_streams(streams.into());
+    transport.max_concurrent_bidi_streams(incoming_streams.into());
     transport.max_concurrent_uni_streams(0_u32.into());
     transport.stream_receive_window(WINDOW_MAX.into());
     transport.receive_window(WINDOW_MAX.into());
@@ -317,10 +346,13 @@ fn transfer_transport(streams: u32, is_quiet: bool) -> Arc<TransportConfig> {
     Arc::new(transport)
 }
 
+/// The settings of an ordinary link or session.
 fn transport() -> TransportConfig {
     let mut transport = common_transport();
     transport.max_idle_timeout(IDLE_MAX.try_into().ok());
     transport.keep_alive_interval(Some(KEEP_ALIVE));
+
+    // The first threshold is the number of packets that may arrive without causing an acknowledgement.
     let mut acks = AckFrequencyConfig::default();
     acks.ack_eliciting_threshold((PACKETS_PER_ACK - 1).into());
     acks.reordering_threshold((REORDERED_PACKETS - 1).into());
@@ -352,7 +384,7 @@ mod tests {
     #[test]
     fn restart_resets_all_clients_within_a_second() {
         let secret = [7; 32];
-        let ids = connection_ids(&hmac::Key::new(hmac::HMAC_SHA256, &secret));
+        let ids = connection_id_key(&hmac::Key::new(hmac::HMAC_SHA256, &secret));
         let mut ids = HashedConnectionIdGenerator::from_key(ids);
         let config = Arc::new(server_endpoint(&secret));
         let mut restarted = quinn_proto::Endpoint::new(config, None, true, None);
