@@ -36,7 +36,7 @@ struct HandshakeCounts {
 
 /// Permission for one handshake, released on drop.
 pub(super) struct HandshakePermit {
-    name_holders: HandshakeLimiter,
+    limiter: HandshakeLimiter,
     kind: PermitKind,
 }
 
@@ -72,7 +72,7 @@ impl HandshakeLimiter {
         let verdict = taken.acquire(from, proved);
         drop(taken);
         match verdict {
-            Ok(kind) => Verdict::Admit(HandshakePermit { name_holders: self.clone(), kind }),
+            Ok(kind) => Verdict::Admit(HandshakePermit { limiter: self.clone(), kind }),
             Err(Denied::NotValidated) => Verdict::Retry,
             Err(Denied::Full) => Verdict::Refuse,
         }
@@ -133,7 +133,7 @@ impl HandshakeCounts {
 
 impl Drop for HandshakePermit {
     fn drop(&mut self) {
-        self.name_holders.0.lock().unwrap_or_else(PoisonError::into_inner).release(&self.kind);
+        self.limiter.0.lock().unwrap_or_else(PoisonError::into_inner).release(&self.kind);
     }
 }
 
