@@ -275,8 +275,8 @@ impl Rooms {
         }
     }
 
-    /// Whether `cursor` shows that an entry was delivered or predates the room's opening. Works
-    /// after its id has been forgotten.
+    /// Whether `cursor` shows that an entry was delivered since its room was opened. This works
+    /// even after the entry's id has been forgotten.
     pub(super) fn was_delivered(&self, room: RoomId, event: EventId, cursor: &Vector) -> bool {
         let before = self.open.get(&room).is_some_and(|room| room.opened_with.covers(event));
         cursor.covers(event) && !before

@@ -27,7 +27,8 @@ const READ_LOGS_MAX: usize = 256;
 #[derive(Clone, Debug)]
 pub(crate) struct Conversation {
     pub(crate) name: String,
-    /// Whether its ID came from a server and is not a guess: see `rooms.rs`.
+    /// Whether its ID came from a server and is not a guess: see `correct_room_id` in
+    /// `view/navigation.rs`.
     pub(crate) has_its_id: bool,
     pub(crate) topic: RoomTopic,
     pub(crate) pins: u16,
