@@ -35,6 +35,11 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use world::{Failure, Report, World};
 
+/// The servers' allocator, with which the core runs faster.
+#[cfg(test)]
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Runs the world of a seed. A panic in the core counts as a failure.
 ///
 /// # Errors

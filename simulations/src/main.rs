@@ -15,6 +15,10 @@ use chatty_simulations::{catch_panic, scenarios};
 use clap::builder::PossibleValuesParser;
 use clap::{Arg, Args, Parser, Subcommand};
 
+/// The servers' allocator, with which the core runs faster.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// chatty's core against a virtual network, disk and clock.
 #[derive(Parser)]
 #[command(name = "chatty-simulations", version)]

@@ -22,3 +22,7 @@ mod scale;
 mod scenarios;
 mod seeds;
 mod startup;
+
+/// The servers' allocator, with which the core runs faster.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
