@@ -1,10 +1,14 @@
-//! Presence: who is attached where. It is broadcast, not logged.
+//! Presence: which users are attached to which server, and which rooms they have open. Servers
+//! broadcast it to each other, and never write it to a log.
 //!
 //! Each server reports its own sessions on its links. Receivers group entries by server, and drop
 //! them when that server restarts or stays unreachable for the grace period. Room membership is
 //! durable and unaffected by link or server failures, so nothing here produces join or part events.
 //!
-//! - `index.rs`: the same entries by room
+//! When a user's last connection is lost rather than closed, their entries *linger*: they stay
+//! visible for a while, in case the user reconnects.
+//!
+//! `presence/index.rs` holds the same entries by room.
 
 pub(crate) mod away;
 mod index;
@@ -21,11 +25,13 @@ use crate::wire::frame::PresenceUpdate;
 
 use index::PresenceIndex;
 
-/// An account that is attached (`None`), or has a room open.
+/// One entry: an account and a room that it has open. With `None`, it says only that the account is
+/// attached.
 pub(super) type PresenceKey = (AccountId, Option<RoomId>);
 
-/// In place of a room: the account has a session that gets notifications, unlike those of IRC or of a script. No session can open
-/// this room, so earlier releases show the entry nowhere.
+/// A pseudo-room, whose entry says that the account has a session that gets notifications. Sessions
+/// of IRC clients and scripts get none. No session can open this room, so earlier releases show the
+/// entry nowhere.
 pub(crate) const NOTIFIED: Option<RoomId> = Some(RoomId::cluster());
 
 /// The maximum number of entries per frame. Longer updates are split.
@@ -64,7 +70,8 @@ impl Presence {
     /// Adds a local session's presence.
     pub fn enter(&mut self, account: AccountId, room: Option<RoomId>) {
         let key = (account, room);
-        if !self.end_lingering(key) && !self.local.contains_key(&key) {
+        let was_lingering = self.end_lingering(key);
+        if !was_lingering && !self.local.contains_key(&key) {
             self.changed.insert(key);
             self.index.add(key);
         }
@@ -113,8 +120,9 @@ impl Presence {
             _ => {
                 let remote = RemotePresence { origin, entries: BTreeSet::new(), away_since: None };
                 let before = self.remote.insert(server_name.clone(), remote);
-                let keys = before.into_iter().flat_map(|remote| remote.entries);
-                keys.for_each(|key| self.index.remove(key));
+                for key in before.into_iter().flat_map(|remote| remote.entries) {
+                    self.index.remove(key);
+                }
             }
         }
     }
@@ -132,8 +140,11 @@ impl Presence {
         if update.full {
             // Entries that remain must not count as changed.
             let here: BTreeSet<&PresenceKey> = update.here.iter().collect();
-            let over = remote.entries.iter().filter(|key| !here.contains(key));
-            over.for_each(|key| self.index.remove(*key));
+            for key in &remote.entries {
+                if !here.contains(key) {
+                    self.index.remove(*key);
+                }
+            }
             remote.entries.retain(|key| here.contains(key));
         }
 
@@ -170,7 +181,9 @@ impl Presence {
         self.remote.retain(|_, remote| {
             let stays = remote.away_since.is_none_or(|since| now.time.since(since) < grace);
             if !stays {
-                remote.entries.iter().for_each(|key| index.remove(*key));
+                for key in &remote.entries {
+                    index.remove(*key);
+                }
             }
             stays
         });
@@ -178,9 +191,10 @@ impl Presence {
 
     /// When [`Self::expire`] has something to do.
     pub fn next_deadline(&self, grace: Duration) -> Option<Time> {
-        let lingering = self.linger_ends.first().map(|(until, _)| *until).into_iter();
-        let remote = self.remote.values().filter_map(|r| r.away_since.map(|since| since + grace));
-        lingering.chain(remote).min()
+        let linger_end = self.linger_ends.first().map(|(until, _)| *until);
+        let links_lost_at = self.remote.values().filter_map(|remote| remote.away_since);
+        let grace_ends = links_lost_at.map(|since| since + grace);
+        linger_end.into_iter().chain(grace_ends).min()
     }
 
     /// The updates to broadcast since the last call.
@@ -255,7 +269,9 @@ impl Presence {
 
     /// Whether a linked server reports this entry.
     fn is_on_linked_server(&self, key: &PresenceKey) -> bool {
-        self.remote.values().any(|r| r.away_since.is_none() && r.entries.contains(key))
+        self.remote
+            .values()
+            .any(|remote| remote.away_since.is_none() && remote.entries.contains(key))
     }
 
     /// The servers on which an account has a room open, or is attached; `me` is this one. An
@@ -267,11 +283,11 @@ impl Presence {
         me: &ServerName,
     ) -> Vec<ServerName> {
         let key = (account, room);
-        let is_back = self.is_local(&key) || self.is_on_linked_server(&key);
+        let is_connected = self.is_local(&key) || self.is_on_linked_server(&key);
         let mut servers: Vec<ServerName> = self
             .remote
             .iter()
-            .filter(|(_, remote)| remote.away_since.is_none() || !is_back)
+            .filter(|(_, remote)| remote.away_since.is_none() || !is_connected)
             .filter(|(_, remote)| remote.entries.contains(&key))
             .map(|(server_name, _)| server_name.clone())
             .collect();
@@ -297,19 +313,26 @@ impl Presence {
         self.index.has((account, Some(room)))
     }
 
-    /// Who has each room open, without those whom `known` says are already counted.
+    /// The users who have each room open, except those for whom `known` returns true because the
+    /// caller has already counted them. Rooms with no other users are left out.
     pub fn room_counts(
         &self,
         known: impl Fn(RoomId, AccountId) -> bool,
     ) -> BTreeMap<RoomId, BTreeSet<AccountId>> {
-        let rest = |room| -> BTreeSet<AccountId> {
-            self.in_room(room).filter(|account| !known(room, *account)).collect()
-        };
-        let rooms = self.index.rooms().map(|room| (room, rest(room)));
-        rooms.filter(|(_, rest)| !rest.is_empty()).collect()
+        let mut by_room = BTreeMap::new();
+        for room in self.index.rooms() {
+            let uncounted: BTreeSet<AccountId> =
+                self.in_room(room).filter(|account| !known(room, *account)).collect();
+            if !uncounted.is_empty() {
+                by_room.insert(room, uncounted);
+            }
+        }
+        by_room
     }
 }
 
+/// Splits entries into updates that each fit in a frame. Only the first update can be `full`,
+/// because a full update replaces all earlier ones.
 pub(super) fn updates(
     here: &[PresenceKey],
     gone: &[PresenceKey],
@@ -320,17 +343,17 @@ pub(super) fn updates(
         let mut pieces = here.chunks(ENTRIES_PER_FRAME_MAX);
         let first = pieces.next().unwrap_or_default().to_vec();
         updates.push(PresenceUpdate { full, here: first, gone: Vec::new() });
-        updates.extend(pieces.map(|p| PresenceUpdate {
+        updates.extend(pieces.map(|piece| PresenceUpdate {
             full: false,
-            here: p.to_vec(),
+            here: piece.to_vec(),
             gone: Vec::new(),
         }));
     }
 
-    updates.extend(gone.chunks(ENTRIES_PER_FRAME_MAX).map(|p| PresenceUpdate {
+    updates.extend(gone.chunks(ENTRIES_PER_FRAME_MAX).map(|piece| PresenceUpdate {
         full: false,
         here: Vec::new(),
-        gone: p.to_vec(),
+        gone: piece.to_vec(),
     }));
     updates
 }

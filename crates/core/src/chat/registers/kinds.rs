@@ -1,4 +1,8 @@
-//! The declaration of every register.
+//! Declares every register: a replicated, typed value that a feature stores.
+//!
+//! Registers are grouped into numbered *kinds*. The `registers!` macro generates a constant for
+//! each kind, and for each register a function that returns its [`TypedKey`]. The comment above the
+//! macro's invocation explains the syntax.
 
 use std::collections::BTreeSet;
 
@@ -82,11 +86,20 @@ macro_rules! registers {
     };
 }
 
-// A kind has a number, which is never reused; the first `SERVER_MINOR` that enforces it; what a write `Revokes`; and
-// the `Audience` of a change. Each of its registers has a key, the room and subject at which it is stored, a value, and
-// a merge rule: `First`, `Last`, or a function of the value.
+// The first line of a kind gives:
+// - its number, which is never reused;
+// - the first `SERVER_MINOR` that enforces it;
+// - what a write revokes (see `Revokes`);
+// - who is notified of a change (see `Audience`).
 //
-// A released kind gets no new register: deployed servers would not enforce it, and nothing would keep them out.
+// Each register in its braces gives:
+// - the function that returns its key;
+// - after `at`, the room and the subject under which it is stored;
+// - after the arrow, the type of its value;
+// - the merge rule for concurrent writes: `First`, `Last`, or a function of the value.
+//
+// A released kind gets no new register: deployed servers would not enforce it, and nothing would
+// keep them out.
 registers! {
     PINS = 1 since 3, revokes Nothing, notifies [Subscribers] {
         /// The message's author, and whether it is pinned.
@@ -120,7 +133,7 @@ registers! {
     // 7 was never used.
     ACCOUNT = 8 since 3, revokes TokensIfSubject(PASSWORD), notifies [] {
         registered_name(user: AccountId) at (own(user), NAME) => &'a str, Last;
-        /// The ID of the change that set it, and its hash.
+        /// The ID of the change that set the password, and the password's hash.
         password(user: AccountId) at (own(user), PASSWORD) => (Mid, &'a str), Last;
         guest_usage(user: AccountId) at (own(user), LAST_USED) => GuestUsage, Last;
     }
@@ -137,7 +150,7 @@ registers! {
         invitation_use(id: u128, user: AccountId) at (cluster(), id ^ user.bits()) => (), First;
     }
     SUSPENDED = 13 since 3, revokes RoomAccess, notifies [] {
-        /// Its term and its reason.
+        /// The suspension's term and reason.
         suspension(user: AccountId) at (cluster(), user.bits())
             => (Term, &'a str, Trailing<Option<VisitorTrace>>), Last;
     }
@@ -190,7 +203,7 @@ registers! {
         api_token(user: AccountId, id: ApiTokenId) at (own(user), id.subkey()) => Option<StoredApiToken>, merge_token;
     }
     WEBHOOK = 30 since 4, revokes Nothing, notifies [] {
-        /// Its room and its name.
+        /// The webhook's room and name.
         webhook(id: AccountId) at (cluster(), id.bits()) => (RoomId, &'a str), First;
     }
     WEBHOOK_REVOKED = 31 since 4, revokes Nothing, notifies [] {
@@ -238,7 +251,7 @@ registers! {
         cluster_setting(setting: setting_table::Setting) at (cluster(), hash(setting.key)) => Option<&'a str>, Last;
     }
     CHECKPOINT = 46 since 5, revokes Nothing, notifies [] {
-        /// The access changes that it stands for.
+        /// The access changes that the checkpoint stands for.
         checkpoint(id: Mid) at (cluster(), id.bits()) => Vec<EventId>, First;
     }
     // Not a register: see `types/flag.rs`.
@@ -283,7 +296,7 @@ registers! {
         generated_name(room: RoomId) at (room, 0) => &'a str, First;
     }
     SECOND_FACTOR = 60 since 5, revokes TokensIfSubject(CURRENT), notifies [] {
-        /// The ID of the change, and the factor unless that removed it.
+        /// The ID of the change, and the factor, which is `None` if the change removed it.
         second_factor(user: AccountId) at (own(user), CURRENT) => (Mid, Option<StoredFactor>), Last;
     }
     CODE_USE = 61 since 5, revokes Nothing, notifies [Author] {
@@ -291,7 +304,8 @@ registers! {
         code_use(user: AccountId, code: u128) at (own(user), code) => CodeUse, Last;
     }
     PROVIDER_LINK = 62 since 5, revokes TokensIfSubject(CURRENT), notifies [] {
-        /// The ID of the change, the provider's user unless that unlinked them, and whether the password stays valid.
+        /// The ID of the change, the provider's user (`None` if the change unlinked them), and
+        /// whether the password stays valid.
         provider_link(user: AccountId) at (own(user), CURRENT) => (Mid, Option<Subject>, bool), Last;
     }
     PROVIDER_STATE = 63 since 5, revokes TokensIfSubject(LAPSED), notifies [Author] {
@@ -301,7 +315,8 @@ registers! {
         extension(user: AccountId) at (own(user), EXTENDED) => u64, Last;
     }
     LINKED_ACCOUNT = 64 since 5, revokes Nothing, notifies [] {
-        /// Its author is the account that a provider's user has instead of the derived one.
+        /// The author of this write is the account that a provider's user has instead of the
+        /// derived one.
         linked_account(derived: AccountId) at (cluster(), derived.bits()) => (), First;
     }
     ADMINISTRATOR = 70 since 5, revokes Nothing, notifies [] {
@@ -319,7 +334,7 @@ registers! {
         personal_invitation(id: u128) at (cluster(), id) => (Invitee, Invitation, MadeWith), First;
     }
     IDENTITY_CLAIM = 75 since 5, revokes Nothing, notifies [] {
-        /// Its author is the first who accepted a personal invitation.
+        /// The author of this write is the first user who accepted a personal invitation.
         identity_claim(hash: u128) at (cluster(), hash) => (), First;
     }
     IMPORTED_DIRECT = 78 since 5, revokes Nothing, notifies [Members] {
@@ -337,7 +352,7 @@ registers! {
         conversation_members(room: RoomId) at (room, 0) => BTreeSet<AccountId>, First;
     }
     APP = 81 since 6, revokes Nothing, notifies [] {
-        /// Its responsible user, who never changes, and its setup.
+        /// The user responsible for the app, who never changes, and the app's setup.
         app(id: AccountId) at (cluster(), id.bits()) => (AccountId, AppSetup), Last;
     }
     APP_STATE = 82 since 6, revokes Nothing, notifies [] {
@@ -349,10 +364,10 @@ registers! {
         plans_used() at (cluster(), 0) => (), First;
     }
     USER_GROUP = 84 since 6, revokes Nothing, notifies [Everyone] {
-        /// Its name and its editors, unless it was removed.
+        /// The group's name and editors, or `None` if the group was removed.
         user_group(name: &str) at (cluster(), hash(&fold(name))) => Option<(&'a str, Vec<AccountId>)>, Last;
     }
-    // Apart from the group, so that an editor's change can't undo an administrator's.
+    // Stored apart from the group, so that an editor's change can't undo an administrator's.
     USER_GROUP_MEMBERS = 85 since 6, revokes Nothing, notifies [Everyone] {
         user_group_members(name: &str) at (cluster(), hash(&fold(name))) => Vec<AccountId>, Last;
     }
@@ -365,7 +380,7 @@ registers! {
     }
     // See `state/reports.rs`.
     REPORT = 88 since 6, revokes Nothing, notifies [] {
-        /// Its route, and the message's ID and the evidence unless it was closed.
+        /// The report's route and, until the report is closed, the message's ID and the evidence.
         report(reporter: AccountId, subkey: u128) at (own(reporter), subkey) => (Route, Option<(Mid, Evidence<'a>)>), Last;
         /// The start of the same value, for reading.
         report_header(reporter: AccountId, subkey: u128) at (own(reporter), subkey) => (Route, Option<Mid>), Last;
@@ -398,7 +413,7 @@ registers! {
 /// The subkey of the status, which follows those of the [`ProfileField`]s.
 pub(crate) const STATUS_FIELD: u8 = 3;
 
-/// The login with which something was created, and whose end ends it.
+/// The login with which something was created. It stops being valid when that login ends.
 type MadeWith = Trailing<Option<LoginClaims>>;
 /// A device, with the sources and the approvers of its [`DeviceOrigin`](crate::chat::accounts::DeviceOrigin).
 type DeviceValue = (StoredDevice, Trailing<BTreeSet<DeviceId>>, Trailing<BTreeSet<DeviceId>>);
@@ -408,7 +423,7 @@ fn merge_device((device, ..): &DeviceValue) -> Merge {
     if crate::bugs::bug!(TakenBackForNow) { Merge::Last } else { device.access.merge() }
 }
 
-/// The same for an API token.
+/// Revoking an API token, which writes `None`, is final for the same reason as for a device.
 const fn merge_token(token: &Option<StoredApiToken>) -> Merge {
     if token.is_some() { Merge::Last } else { Merge::First }
 }
@@ -425,7 +440,7 @@ fn hash(text: &str) -> u128 {
     first_sixteen(&blake3::hash(text.as_bytes()))
 }
 
-// The store interprets these.
+// The store interprets these kinds, so its own copies of their numbers must match.
 const _: () = {
     assert!(ANNOTATION == annotation::ANNOTATION && ERASED_ACCOUNT == annotation::ERASED_ACCOUNT);
     assert!(FLAG == flag::FLAG && ACTIVITY_USED == flag::ACTIVITY_USED);

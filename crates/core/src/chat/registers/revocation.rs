@@ -1,4 +1,7 @@
-//! Finds the writes that revoke access, from what each kind of register declares.
+//! Recognises the register writes that take access away, such as a ban or a password change.
+//!
+//! Each kind of register declares in `kinds.rs` what its writes can revoke. Room membership is a
+//! built-in register with no such declaration, so it is handled here.
 
 use std::ops::RangeInclusive;
 
@@ -9,12 +12,12 @@ use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 
-/// A write that may have revoked access.
+/// A write that may have revoked access, with the key of its event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Revocation {
-    /// It may stop a user from reading the register's room.
+    /// The write may stop a user from reading the register's room.
     RoomAccess(Key),
-    /// It ends tokens.
+    /// The write invalidates tokens of an account.
     Tokens(Key),
 }
 
@@ -47,11 +50,12 @@ impl Revocation {
 pub(crate) fn room_access_registers(
     room: RoomId,
 ) -> impl Iterator<Item = RangeInclusive<RegisterKey>> {
-    let member = |account: u128| RegisterKey::Member(room, AccountId::new(account));
+    let first_member = RegisterKey::Member(room, AccountId::new(0));
+    let last_member = RegisterKey::Member(room, AccountId::new(u128::MAX));
     let revoking = kinds::ALL.iter().filter(|kind| revokes(kind) == Revokes::RoomAccess);
     revoking
         .map(move |kind| RegisterKey::all_of(kind.number, room))
-        .chain([member(0)..=member(u128::MAX)])
+        .chain([first_member..=last_member])
 }
 
 /// What a kind declares, unless an injected bug hides it.

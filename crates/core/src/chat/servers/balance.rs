@@ -4,8 +4,10 @@
 //! Servers exchange client counts ([`Load`]). A server that exceeds the mean by more than a quarter
 //! and by more than [`EXCESS_TOLERATED`] clients for [`IMBALANCE_DELAY`] asks a few clients per
 //! second to move to the emptiest server (`Leaving`, as at shutdown) until it reaches the mean.
+//!
 //! Nothing moves unless all linked servers accept clients and writes, and a server joining or
-//! leaving restarts the timer. Nor does it while a server may be flapping, whose clients would only have to come back.
+//! leaving restarts the timer. Nothing moves either while a server was withdrawn or cut off so
+//! recently that it may happen again, because the clients would only have to come back.
 //!
 //! Recently attached clients ([`Timing::settled`](crate::config::Timing)) and those waiting for a
 //! response are exempt. Of the rest, the longest idle go first. An account is not asked again for
@@ -40,21 +42,24 @@ const COOLDOWNS_MAX: usize = 65_536;
 /// The load that servers reported, and the state of rebalancing.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Balance {
-    /// The load last sent on each link, and the load last received.
+    /// The load last sent on each link.
     sent: BTreeMap<LinkId, Load>,
+    /// The load last received on each link.
     heard: BTreeMap<LinkId, Load>,
     /// Since when this server has been clearly overloaded.
     uneven_since: Option<Time>,
     /// How many clients have been asked to move, while rebalancing is in progress.
     moving: Option<u64>,
+    /// The earliest time for the next batch of move requests.
     step_at: Time,
+    /// When each account was last asked to move.
     cooldowns: BTreeMap<AccountId, Time>,
 }
 
 /// The next rebalancing action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum BalanceStep {
-    /// Nothing.
+    /// There is nothing to do now.
     Idle,
     /// Ask one client to move to each of these servers.
     RequestMoves(Vec<LinkId>),
@@ -87,32 +92,27 @@ impl Balance {
     /// Compares the servers' loads. `mine` is the local load, and `links` lists all links with
     /// their states.
     fn next_step(&mut self, now: Time, mine: Load, links: &[(LinkId, LinkState)]) -> BalanceStep {
-        let is_ready = |load: &Load| load.state == ServerState::Ready;
-        let reported_load = |(link, state): &(LinkId, LinkState)| {
-            let load = self.heard.get(link).filter(|load| is_ready(load))?;
-            (*state == LinkState::Up).then_some((*link, u64::from(load.clients)))
-        };
-        let others: Option<Vec<(LinkId, u64)>> = links.iter().map(reported_load).collect();
-        let Some(mut others) = others.filter(|_| is_ready(&mine)) else { return self.reset() };
+        if mine.state != ServerState::Ready {
+            return self.reset();
+        }
+        let Some(others) = self.peer_clients(links) else { return self.reset() };
+
         let own = u64::from(mine.clients);
         let servers = others.len() as u64 + 1;
-        let all = others.iter().map(|(_, clients)| clients).sum::<u64>() + own;
+        let total = others.iter().map(|(_, clients)| clients).sum::<u64>() + own;
 
-        // Scaled by the number of servers to avoid rounding the mean.
-        let own_scaled = own * servers;
-        let beyond = EXCESS_TOLERATED * servers;
-        let clearly = own_scaled * 4 > all * 5 && own_scaled > all + beyond;
         if self.moving.is_none() {
-            if !clearly {
+            if !is_clearly_overloaded(own, total, servers) {
                 return self.reset();
             }
-            if now.since(*self.uneven_since.get_or_insert(now)) < IMBALANCE_DELAY {
+            let uneven_since = *self.uneven_since.get_or_insert(now);
+            if now.since(uneven_since) < IMBALANCE_DELAY {
                 return BalanceStep::Idle;
             }
         }
 
         let moves = *self.moving.get_or_insert(0);
-        let mean = all.div_ceil(servers);
+        let mean = total.div_ceil(servers);
         let excess = own.saturating_sub(mean);
         if excess == 0 {
             self.reset();
@@ -123,22 +123,21 @@ impl Balance {
         }
 
         self.step_at = now + STEP;
-        // Each server above the mean fills a share of each deficit below it. All servers compute
-        // from the same numbers.
-        let above: u64 = others.iter().map(|(_, clients)| clients.saturating_sub(mean)).sum();
-        others.retain(|(_, clients)| clients * servers < all);
+        BalanceStep::RequestMoves(choose_targets(&others, total, excess))
+    }
 
-        let share = |clients: u64| ((mean - clients) * excess).div_ceil(above + excess);
-        let mut left: Vec<(u64, LinkId)> =
-            others.iter().map(|(link, clients)| (share(*clients), *link)).collect();
-        let mut targets = Vec::new();
-        for _ in 0..excess.min(STEP_CLIENTS) {
-            let neediest = left.iter_mut().max_by_key(|(lacks, link)| (*lacks, Reverse(*link)));
-            let Some((lacks, link)) = neediest.filter(|(lacks, _)| *lacks > 0) else { break };
-            *lacks -= 1;
-            targets.push(*link);
+    /// The number of clients of each linked server. `None` unless every link is up and every server
+    /// has reported that it is ready.
+    fn peer_clients(&self, links: &[(LinkId, LinkState)]) -> Option<Vec<(LinkId, u64)>> {
+        let mut peers = Vec::new();
+        for (link, state) in links {
+            let load = self.heard.get(link)?;
+            if load.state != ServerState::Ready || *state != LinkState::Up {
+                return None;
+            }
+            peers.push((*link, u64::from(load.clients)));
         }
-        BalanceStep::RequestMoves(targets)
+        Some(peers)
     }
 
     /// Whether an account is in its cooldown.
@@ -166,6 +165,47 @@ impl Balance {
             "who was asked to move is remembered within a bound"
         );
     }
+}
+
+/// Whether a server with `own` of the `total` clients exceeds the mean both by more than a quarter
+/// and by more than [`EXCESS_TOLERATED`].
+fn is_clearly_overloaded(own: u64, total: u64, servers: u64) -> bool {
+    // Both sides are scaled by the number of servers to avoid rounding the mean.
+    let own_scaled = own * servers;
+    let exceeds_by_a_quarter = own_scaled * 4 > total * 5;
+    let exceeds_tolerance = own_scaled > total + EXCESS_TOLERATED * servers;
+    exceeds_by_a_quarter && exceeds_tolerance
+}
+
+/// Chooses a server for each client of the next batch. `others` has the other servers' numbers of
+/// clients, `total` includes this server's, and `excess` is how far this server is above the mean.
+fn choose_targets(others: &[(LinkId, u64)], total: u64, excess: u64) -> Vec<LinkId> {
+    let servers = others.len() as u64 + 1;
+    let mean = total.div_ceil(servers);
+    let others_excess: u64 = others.iter().map(|(_, clients)| clients.saturating_sub(mean)).sum();
+
+    // Each server above the mean fills a share of each deficit below it, in proportion to its own
+    // excess. All servers compute from the same numbers.
+    let mut shares: Vec<(u64, LinkId)> = Vec::new();
+    for &(link, clients) in others {
+        let is_below_mean = clients * servers < total;
+        if is_below_mean {
+            let deficit = mean - clients;
+            shares.push(((deficit * excess).div_ceil(others_excess + excess), link));
+        }
+    }
+
+    let mut targets = Vec::new();
+    for _ in 0..excess.min(STEP_CLIENTS) {
+        let largest = shares.iter_mut().max_by_key(|(share, link)| (*share, Reverse(*link)));
+        let Some((share, link)) = largest else { break };
+        if *share == 0 {
+            break;
+        }
+        *share -= 1;
+        targets.push(*link);
+    }
+    targets
 }
 
 impl Chat {
@@ -215,21 +255,24 @@ impl Chat {
             }
             BalanceStep::RequestMoves(targets) => targets,
         };
-        let left_alone = |account| self.balance.is_in_cooldown(now.time, account);
-        let idle = self.sessions.movable(now.time, settled, left_alone, targets.len());
-        let first = self.balance.moving == Some(0);
-        if first && !idle.is_empty() {
+
+        let is_exempt = |account| self.balance.is_in_cooldown(now.time, account);
+        let idle = self.sessions.movable(now.time, settled, is_exempt, targets.len());
+        let is_first_batch = self.balance.moving == Some(0);
+        if is_first_batch && !idle.is_empty() {
             let clients = mine.clients;
             let message = format!(
                 "this server has far more clients ({clients}) than the others: asking a few per second to move"
             );
             node.log(Severity::Info, message);
         }
+
         for ((id, account), link) in idle.into_iter().zip(targets) {
             self.request_move(node, now, id, account, link);
         }
     }
 
+    /// Asks a session to move to the server at the other end of `link`.
     fn request_move(
         &mut self,
         node: &mut Node,
@@ -238,9 +281,9 @@ impl Chat {
         account: AccountId,
         link: LinkId,
     ) {
-        let server_name = node.links.get(&link).map(|peer| &peer.slot);
-        let named = |server: &&ServerAddr| Some(&server.name) == server_name;
-        let Some(server) = node.members().all.iter().find(named).cloned() else { return };
+        let Some(peer) = node.links.get(&link) else { return };
+        let is_peer = |server: &&ServerAddr| server.name == peer.slot;
+        let Some(server) = node.members().all.iter().find(is_peer).cloned() else { return };
         if self.balance.record_request(now.time, account) {
             self.deliver_answer(node, vec![id], Item::Leaving(Moving { servers: vec![server] }));
         }

@@ -12,8 +12,8 @@ use crate::types::secret_link::main_web_address;
 use crate::wire::frame::RawEphemeral;
 use crate::wire::session::ServerAddr;
 
-/// The number of this [`RawEphemeral`], which has no account or room. Its payload is the sender's addresses
-/// and, from version 4 on, the address of its web app.
+/// The number of the [`RawEphemeral`] that reports a server's addresses. It has no account or room.
+/// Its payload is the sender's TCP addresses and, from version 4 on, the address of its web app.
 pub(crate) const LISTENERS_EVENT: u16 = 5;
 /// The maximum number of addresses per server.
 const ADDRESSES_MAX: usize = 4;
@@ -26,9 +26,10 @@ const WEB_ADDRESS_BYTES_MAX: usize = "https://".len() + ADDRESS_BYTES_MAX;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Listeners {
     tcp: BTreeMap<ServerName, Vec<String>>,
-    /// Each server's web app, in the order of the configuration: as configured here, until that server reports it.
+    /// The address of each server's web app, in the order of the configuration. It comes from this
+    /// server's configuration until the other server reports its own.
     web: Vec<(ServerName, Option<String>)>,
-    /// Whether this server's configuration admits guests on no listener.
+    /// Whether this server's configuration refuses guests on every listener.
     pub(crate) refuse_guests: bool,
 }
 
@@ -51,7 +52,8 @@ impl Listeners {
 
     /// The address of one server's web app.
     pub(crate) fn web_address(&self, server: &ServerName) -> Option<&str> {
-        self.web.iter().find(|(server_name, _)| server_name == server)?.1.as_deref()
+        let (_, address) = self.web.iter().find(|(server_name, _)| server_name == server)?;
+        address.as_deref()
     }
 
     /// See [`main_web_address`].
@@ -77,7 +79,8 @@ impl Listeners {
         (origins, self.web.len() == 1)
     }
 
-    /// The origin for a link that this server sends: the cluster's public name, or else its own address, since it is up.
+    /// The origin for a link that this server sends. It is the cluster's public name if there is
+    /// one. Otherwise this server prefers its own address, because it knows that it is up.
     pub(crate) fn link_origin(&self, me: &ServerName) -> &str {
         let (origins, _) = self.webhook_origins();
         let own = self.web_address(me).filter(|own| origins.contains(own));
@@ -104,18 +107,21 @@ impl Listeners {
     pub(crate) fn receive(&mut self, server: &ServerName, event: &RawEphemeral) {
         let Ok((tcp, rest)) = postcard::take_from_bytes(&event.what) else { return };
         self.set(server, tcp);
+
+        // Before version 4, the payload ends after the TCP addresses.
+        let Ok(web) = postcard::from_bytes::<Option<String>>(rest) else { return };
         let entry = self.web.iter_mut().find(|(server_name, _)| server_name == server);
-        if let (Some((_, known)), Ok(web)) = (entry, postcard::from_bytes::<Option<String>>(rest)) {
+        if let Some((_, known)) = entry {
             *known = web.filter(|address| address.len() <= WEB_ADDRESS_BYTES_MAX);
         }
     }
 
     /// The update for clients, if there is anything to send.
     pub(crate) fn client_update(&self, members: &Members) -> Option<TcpAddresses> {
-        let known = |server: &ServerAddr| {
+        let addresses_of = |server: &ServerAddr| {
             self.tcp.get(&server.name).map(|addresses| (server.addr.clone(), addresses.clone()))
         };
-        let servers: BTreeMap<_, _> = members.all.iter().filter_map(known).collect();
+        let servers: BTreeMap<_, _> = members.all.iter().filter_map(addresses_of).collect();
         (!servers.is_empty()).then_some(TcpAddresses { servers })
     }
 }
