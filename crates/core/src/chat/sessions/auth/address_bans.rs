@@ -20,8 +20,8 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::token::AddressHash;
 use crate::wire::frame::RawEphemeral;
 
-/// The number of this [`RawEphemeral`]. Its payload is `(AddressHash, u64)`: the user's address, and since
-/// when, in Unix milliseconds.
+/// The number of the [`RawEphemeral`] that reports a user's address. Its payload is
+/// `(AddressHash, u64)`: the address, and since when they have had it, in Unix milliseconds.
 pub(crate) const ADDRESS_EVENT: u16 = 4;
 
 /// Whether an address distinguishes users. The host's own addresses do not, because many users
@@ -48,8 +48,10 @@ impl Addresses {
         address: AddressHash,
     ) -> RawEphemeral {
         // This must supersede the known value even if another server's clock is ahead.
-        let held = self.0.get(account).map(|(held_ms, _)| held_ms.saturating_add(1));
-        let since_ms = held.map_or(now_ms, |after| now_ms.max(after));
+        let since_ms = match self.0.get(account) {
+            Some((known_ms, _)) => now_ms.max(known_ms.saturating_add(1)),
+            None => now_ms,
+        };
         self.0.set(account, since_ms, address);
         address_event(account, address, since_ms)
     }
@@ -61,8 +63,9 @@ impl Addresses {
         address: AddressHash,
         since_ms: u64,
     ) {
-        let held = self.0.get(account).map(|(held_ms, held)| (held_ms, *held));
-        if held.is_none_or(|held| held < (since_ms, address)) {
+        // The address breaks ties, so that all servers agree on the winner.
+        let known = self.0.get(account).map(|(known_ms, known)| (known_ms, *known));
+        if known.is_none_or(|known| known < (since_ms, address)) {
             self.0.set(account, since_ms, address);
         }
     }
@@ -102,7 +105,8 @@ impl LiveAccess<'_> {
         room: RoomId,
         account: AccountId,
     ) -> Option<u64> {
-        // Most accounts are older than that.
+        // An address ban applies only to accounts created after it, so none that is still active
+        // can apply to an account this old. Most accounts are.
         if account.made_ms().saturating_add(ADDRESS_BAN_MS) < now_ms {
             return None;
         }
@@ -113,8 +117,9 @@ impl LiveAccess<'_> {
             .address_bans
             .of(room, address)
             .filter_map(|banned| AddressBan::stored(self.state, now_ms, room, banned));
-        let held = bans.filter(|address_ban| address_ban.applies_to(now_ms, address, account));
-        held.map(|address_ban| address_ban.since_ms).max()
+        let applicable =
+            bans.filter(|address_ban| address_ban.applies_to(now_ms, address, account));
+        applicable.map(|address_ban| address_ban.since_ms).max()
     }
 }
 
@@ -128,11 +133,14 @@ impl Chat {
         room: RoomId,
         account: AccountId,
     ) -> Option<AddressBan> {
-        let now =
-            self.addresses.of(account).map(|address| AddressBan { address, since_ms: now_ms });
-        let before = AddressBan::stored(&self.state, now_ms, room, account);
-        let is_there = |before: &AddressBan| now.is_none_or(|now| now.address == before.address);
-        before.filter(|before| before.is_active(now_ms) && is_there(before)).or(now)
+        let address = self.addresses.of(account);
+        if let Some(earlier) = AddressBan::stored(&self.state, now_ms, room, account)
+            && earlier.is_active(now_ms)
+            && address.is_none_or(|address| address == earlier.address)
+        {
+            return Some(earlier);
+        }
+        address.map(|address| AddressBan { address, since_ms: now_ms })
     }
 }
 

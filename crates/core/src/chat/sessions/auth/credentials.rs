@@ -37,11 +37,14 @@ use crate::wire::session::ErrorReason;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Credentials {
     pub(crate) current: Credential,
-    /// The credential that takes effect once the password that it set is on disk.
+    /// The ID of the event that sets the session's new password, and the credential that takes
+    /// effect once that event is on disk.
     pending: Option<(Mid, Credential)>,
-    /// Whether it has set a password, and the gate is to check it again after the response.
+    /// Whether the session has set a password. If so, the gate checks the session again once the
+    /// response has been sent.
     awaits_review: bool,
-    /// The result of a request's password check, and the password that the account had at the time.
+    /// The event that had set the account's password when a request's password check began, and
+    /// the result of that check.
     pub(crate) proved: Option<(Option<Mid>, PasswordDone)>,
 }
 
@@ -68,7 +71,8 @@ pub(crate) enum PasswordCheck {
 }
 
 impl RequestContext<'_> {
-    /// Has a password verified, or a new one hashed.
+    /// Requests that a password be verified or a new one hashed. When the request is executed
+    /// again, this returns the result.
     ///
     /// # Errors
     /// The password is wrong, or there were too many failed attempts.
@@ -85,25 +89,20 @@ impl RequestContext<'_> {
         let from = session.client.admission.from;
         let proved = session.credentials.proved.take();
         // If another session changed the password in the meantime, check again.
-        if let Some((_, done)) = proved.filter(|(under, _)| *under == event) {
+        if let Some((checked_event, done)) = proved
+            && checked_event == event
+        {
             let throttle = &mut self.chat.sessions.rates.login_throttle;
             return throttle.record_result(self.now.time, account, from, done);
         }
 
         self.require_changes_enabled()?;
         if !matches!(work, PasswordWork::Hash(_)) {
-            let tried = self.chat.try_password(self.now, account, from, None);
-            let wait = |ms: u32| {
-                text!(
-                    "password-throttled-for",
-                    "too many wrong passwords; try again in {seconds} s",
-                    seconds = ms / 1000 + 1
-                )
-            };
-            tried.map_err(|ms| (ErrorReason::Forbidden, wait(ms)))?;
+            self.chat.try_password(self.now, account, from, None).map_err(throttled)?;
         }
 
-        // Servers that predate resets do not normalise at login, and would reject the password as it was typed.
+        // Servers that predate resets do not normalise at login, and would reject the password as it
+        // was typed.
         if let PasswordWork::Hash(new) | PasswordWork::Change { new, .. } = &mut work
             && self.node.check_feature(registers::RESET_LINK).is_ok()
         {
@@ -119,10 +118,14 @@ impl RequestContext<'_> {
     /// name.
     pub(crate) fn set_password(&mut self, hash: String, device: &str) -> Result<(), Refusal> {
         let account = self.account();
-        let gone = || (ErrorReason::Forbidden, device_name_exhausted());
-        let id = self.state().device_named(account, device).ok_or_else(gone)?;
-        let new = || Mid::at(self.now.wall_ms, self.node.rng.bits128());
-        let event = self.mid.unwrap_or_else(new);
+        let Some(device_id) = self.state().device_named(account, device) else {
+            return Err((ErrorReason::Forbidden, device_name_exhausted()));
+        };
+
+        let event = match self.mid {
+            Some(mid) => mid,
+            None => Mid::at(self.now.wall_ms, self.node.rng.bits128()),
+        };
         let mut changes = self.state().credential_changes(account);
         changes.password.id = event;
 
@@ -132,20 +135,20 @@ impl RequestContext<'_> {
             access: DeviceAccess::Open,
         };
         self.store_own(
-            registers::device(account, id),
+            registers::device(account, device_id),
             &(stored, Trailing::ABSENT, Trailing::ABSENT),
         )?;
 
         let seen = self.chat.sessions.seen(self.id).max(changes.generation().since);
         let by = Author { account, mid: Some(event), seen };
-        changes.password.since =
-            self.change_as(by, registers::password(account), &(event, &hash))?.hlc;
+        let written = self.change_as(by, registers::password(account), &(event, &hash))?;
+        changes.password.since = written.hlc;
 
         if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
-            let login = changes.generation().claims(id);
+            let login = changes.generation().claims(device_id);
             let now_ms = changes.password.since.ms();
-            session.credentials.pending =
-                Some((event, Credential::new(login, DeviceScope::Full, now_ms)));
+            let credential = Credential::new(login, DeviceScope::Full, now_ms);
+            session.credentials.pending = Some((event, credential));
         }
         self.chat.answer_later(self.node, self.id, PendingResponse::Token);
         Ok(())
@@ -160,14 +163,16 @@ impl RequestContext<'_> {
         }
         let Some(login) = self.login() else { return Ok(()) };
 
-        // A token from a server that lacked the second factor must not be exchanged for one that names it.
+        // A token issued by a server that lacked the second factor must not be exchanged for a
+        // token that claims the factor.
         let is_current =
             state.generation(account).is_some_and(|generation| generation.id == login.password);
         if state.has_second_factor(account) && !is_current {
             return Err(credentials_not_here());
         }
 
-        // A new password comes with a full login, which an app password must not gain without a code.
+        // A new password comes with a full login, which an app password must not gain without a
+        // code.
         if state.password(account).is_none() || state.has_second_factor(account) {
             self.chat.check_scope(self.id, Scopes::FULL)?;
         }
@@ -179,7 +184,7 @@ impl RequestContext<'_> {
         self.chat.sessions.credential(self.id)?.login
     }
 
-    /// The same, for a request that only logins can send.
+    /// Like [`Self::login`], but refuses a requester who has not logged in.
     pub(crate) fn require_login(&self) -> Result<LoginClaims, Refusal> {
         self.login().ok_or_else(|| (ErrorReason::Forbidden, "log in first".into()))
     }
@@ -225,6 +230,16 @@ impl RequestContext<'_> {
         let seen = self.chat.min_timestamp(self.node, self.now, seen, against)?;
         self.change_as(Author { account, mid: self.mid, seen }, register, value).map(drop)
     }
+}
+
+/// The refusal of a password attempt that the throttle delays by `wait_ms`.
+fn throttled(wait_ms: u32) -> Refusal {
+    let reason = text!(
+        "password-throttled-for",
+        "too many wrong passwords; try again in {seconds} s",
+        seconds = wait_ms / 1000 + 1
+    );
+    (ErrorReason::Forbidden, reason)
 }
 
 fn credentials_not_here() -> Refusal {
@@ -313,22 +328,25 @@ impl Sessions {
     /// Gives its new credential to the session that set a password with this event.
     pub(crate) fn password_written(&mut self, event: &Event) {
         for id in self.index.of(event.actor) {
-            self.all
-                .get_mut(&id)
-                .into_iter()
-                .for_each(|session| session.credentials.written(event.mid));
+            if let Some(session) = self.all.get_mut(&id) {
+                session.credentials.written(event.mid);
+            }
         }
     }
 
-    /// Whether a session's review waits for the response to its new password.
+    /// Whether a session has set a password, and the gate must wait for the response to be sent
+    /// before it checks the session again.
     pub(crate) fn awaits_review(&self, id: SessionId) -> bool {
         self.all.get(&id).is_some_and(|session| session.credentials.awaits_review)
     }
 
-    /// Whether that response has now been sent.
+    /// Returns true, once, when a session that awaits review has been sent all its responses.
     pub(crate) fn take_due_review(&mut self, id: SessionId) -> bool {
-        let session = self.all.get_mut(&id).filter(|session| session.pending.answers.is_empty());
-        session.is_some_and(|session| std::mem::take(&mut session.credentials.awaits_review))
+        let Some(session) = self.all.get_mut(&id) else { return false };
+        if !session.pending.answers.is_empty() {
+            return false;
+        }
+        std::mem::take(&mut session.credentials.awaits_review)
     }
 }
 

@@ -1,9 +1,9 @@
 //! Exchanges a name and password for a token, before the attach.
 //!
-//! An app password is too long to guess, and is accepted at once. For any other, the throttle is checked first,
-//! then the cache of fast hashes from recent logins, then the slow
-//! hash. A plain name may match several accounts that were registered during a partition; the
-//! password selects one.
+//! An app password is too long to guess, and is accepted at once. For any other password, the
+//! throttle is checked first, then the cache of fast hashes from recent logins, then the slow hash.
+//! A plain name may match several accounts that were registered during a partition; the password
+//! selects one.
 //!
 //! Guessing does not reveal which names have a password: a name without one takes as long and costs
 //! as many attempts.
@@ -82,6 +82,7 @@ impl Chat {
         }
     }
 
+    /// Completes a login at once if it needs no slow hash, and otherwise starts the hashing.
     fn try_login(
         &mut self,
         node: &mut Node,
@@ -104,61 +105,58 @@ impl Chat {
         check_device(&login.device).map_err(|(_, reason)| invalid(reason))?;
 
         let key = &node.config.token_key;
-        let known_by = |account, event| LoginCandidate {
+        let candidate_for = |account, event| LoginCandidate {
             account,
             event,
             proof: PasswordProof::of(key, account, event, &login.password),
         };
 
-        let mut found = Vec::new();
+        let mut candidates = Vec::new();
         let mut hashes = Vec::new();
         for account in self.state.login_candidates(&login.name) {
-            let claims = self.state.claims_of(account, app_passwords::device_of(&login.password));
-            if let Some(claims) = claims.filter(|_| with_code.change.is_none()) {
+            let app_device = app_passwords::device_of(&login.password);
+            let claims = self.state.claims_of(account, app_device);
+            if let Some(claims) = claims
+                && with_code.change.is_none()
+            {
                 let response = logged_in(node, account, claims, DeviceScope::App);
                 self.answer(node, id, response.to_item());
                 return Ok(());
             }
+
             let Some(password) = self.state.stored_password(account) else { continue };
             hashes.push(password.hash.to_string());
-            found.push(known_by(account, password.event));
+            candidates.push(candidate_for(account, password.event));
         }
 
-        if found.is_empty() {
+        // A pseudo-account stands in for a name without a password, so that it is throttled too.
+        if candidates.is_empty() {
             let nobody = key.sign(UNKNOWN_NAME_CONTEXT, fold(&login.name).as_bytes());
-            found.push(known_by(AccountId::new(nobody), Mid::default()));
+            candidates.push(candidate_for(AccountId::new(nobody), Mid::default()));
         }
 
         let from = self.sessions.address_of(id);
-        let slow = |ms| {
-            busy(
-                request_id,
-                text!("password-throttled", "too many wrong passwords; wait a moment"),
-                ms,
-            )
-        };
-        for one in &found {
-            self.try_password(now, one.account, from, Some(one.proof)).map_err(slow)?;
+        for candidate in &candidates {
+            self.try_password(now, candidate.account, from, Some(candidate.proof))
+                .map_err(|wait_ms| throttled(request_id, wait_ms))?;
         }
 
-        let known = found.iter().position(|one| self.login_cache.has_proof(one.account, one.proof));
-        let login_under_way = PendingLogin {
+        let cached = candidates
+            .iter()
+            .position(|candidate| self.login_cache.has_proof(candidate.account, candidate.proof));
+        let pending = PendingLogin {
             request: request_id,
             raw_request: raw_request.clone(),
             login: with_code,
-            candidates: found,
+            candidates,
         };
-        if let Some(index) = known {
-            return self.complete_login(node, now, id, &login_under_way, index);
+        if let Some(index) = cached {
+            return self.complete_login(node, now, id, &pending, index);
         }
 
         let work = PasswordWork::Check { given: login.password, hashes };
-        self.sessions.start_password_work(
-            node,
-            id,
-            ReadPurpose::Login(Box::new(login_under_way)),
-            work,
-        );
+        let purpose = ReadPurpose::Login(Box::new(pending));
+        self.sessions.start_password_work(node, id, purpose, work);
         Ok(())
     }
 
@@ -188,7 +186,7 @@ impl Chat {
         done: PasswordDone,
     ) {
         if !self.sessions.all.get(&id).is_some_and(|session| session.phase == Phase::New) {
-            return; // it has since attached with a token
+            return; // the session has since attached with a token
         }
 
         let request = login.request;
@@ -196,15 +194,19 @@ impl Chat {
             PasswordDone::Matched(index) => self.complete_login(node, now, id, login, index),
             PasswordDone::Wrong | PasswordDone::Hashed(_) => {
                 let from = self.sessions.address_of(id);
-                for one in &login.candidates {
-                    self.sessions.rates.login_throttle.record_failure(now.time, one.account, from);
+                for candidate in &login.candidates {
+                    self.sessions.rates.login_throttle.record_failure(
+                        now.time,
+                        candidate.account,
+                        from,
+                    );
                 }
                 Err(wrong_credentials(request))
             }
             PasswordDone::Busy => {
                 let from = self.sessions.address_of(id);
-                for one in &login.candidates {
-                    self.sessions.rates.login_throttle.refund_attempt(one.account, from);
+                for candidate in &login.candidates {
+                    self.sessions.rates.login_throttle.refund_attempt(candidate.account, from);
                 }
 
                 Err(busy(
@@ -228,7 +230,7 @@ impl Chat {
         }
     }
 
-    /// Continues a login whose password was correct.
+    /// Continues a login whose password matched the candidate at `index`.
     fn complete_login(
         &mut self,
         node: &mut Node,
@@ -237,8 +239,8 @@ impl Chat {
         login: &PendingLogin,
         index: usize,
     ) -> Result<(), RequestRejection> {
-        let PendingLogin { request, raw_request, login, candidates: found } = login;
-        let Some(LoginCandidate { account, event, proof }) = found.get(index).copied() else {
+        let PendingLogin { request, raw_request, login, candidates } = login;
+        let Some(LoginCandidate { account, event, proof }) = candidates.get(index).copied() else {
             return Err(wrong_credentials(*request));
         };
 
@@ -275,12 +277,8 @@ impl Chat {
         proof: Option<PasswordProof>,
         from: AddressHash,
     ) {
-        self.ephemeral_outbox.extend(self.login_cache.record_local(
-            now.wall_ms,
-            account,
-            proof,
-            from,
-        ));
+        let event = self.login_cache.record_local(now.wall_ms, account, proof, from);
+        self.ephemeral_outbox.extend(event);
     }
 }
 
@@ -289,6 +287,11 @@ impl Sessions {
         let session = self.all.get(&id);
         session.map_or_else(AddressHash::default, |session| session.client.admission.from)
     }
+}
+
+/// The refusal of a login that the throttle delays by `wait_ms`.
+fn throttled(request: RequestId, wait_ms: u32) -> RequestRejection {
+    busy(request, text!("password-throttled", "too many wrong passwords; wait a moment"), wait_ms)
 }
 
 /// The refusal for a wrong name or password, which does not say which.

@@ -16,8 +16,8 @@ use crate::types::secret::Secret;
 use crate::types::token::{AddressHash, TokenKey};
 use crate::wire::frame::RawEphemeral;
 
-/// The number of this [`RawEphemeral`]. Its payload is `(u64, RecentLogin)`, starting with the time in Unix
-/// milliseconds.
+/// The number of the [`RawEphemeral`] that reports a login. Its payload is `(u64, RecentLogin)`,
+/// starting with the time in Unix milliseconds.
 pub(crate) const LOGIN_EVENT: u16 = 3;
 /// The maximum number of addresses per account: home, work, a phone and one spare.
 const ADDRESSES_MAX: usize = 4;
@@ -60,7 +60,7 @@ impl LoginCache {
         self.0.get(account).is_some_and(|(_, seen)| seen.proof == Some(proof))
     }
 
-    /// Whether it recently logged in from this address.
+    /// Whether an account recently logged in from this address.
     pub(crate) fn has_address(&self, account: AccountId, from: AddressHash) -> bool {
         self.0.get(account).is_some_and(|(_, seen)| seen.from.contains(&from))
     }
@@ -96,18 +96,21 @@ impl LoginCache {
         self.0.forget(account);
     }
 
-    /// Merges two entries. The later password wins, and the addresses are combined.
+    /// Merges a login into the account's entry. The later password wins, and the addresses are
+    /// combined.
     fn add(&mut self, at_ms: u64, account: AccountId, seen: RecentLogin) {
-        let Some((held_ms, held)) = self.0.get(account) else {
+        let Some((cached_ms, cached)) = self.0.get(account) else {
             return self.0.set(account, at_ms, seen);
         };
 
-        let (older, newer) = if at_ms < held_ms { (&seen, held) } else { (held, &seen) };
-        let gone = older.from.iter().filter(|address| !newer.from.contains(address));
-        let mut from: Vec<AddressHash> = gone.chain(&newer.from).copied().collect();
-        from.drain(..from.len().saturating_sub(ADDRESSES_MAX));
+        let (older, newer) = if at_ms < cached_ms { (&seen, cached) } else { (cached, &seen) };
+        let only_older = older.from.iter().filter(|address| !newer.from.contains(address));
+        let mut from: Vec<AddressHash> = only_older.chain(&newer.from).copied().collect();
+        let excess = from.len().saturating_sub(ADDRESSES_MAX);
+        from.drain(..excess);
+
         let seen = RecentLogin { proof: newer.proof.or(older.proof), from };
-        self.0.set(account, at_ms.max(held_ms), seen);
+        self.0.set(account, at_ms.max(cached_ms), seen);
     }
 
     /// The events to send to a new link.

@@ -2,9 +2,9 @@
 //!
 //! A claim is written immediately. The request waits until all linked servers have responded
 //! (`node/settle.rs`), and is then executed again. If two users claimed a name concurrently, both
-//! servers have both claims by then, and `chat/accounts/nicknames.rs` gives both the same result. The loser
-//! is refused and their account reverts to its former name, so they never get the refused name
-//! later.
+//! servers have both claims by then, and `chat/accounts/nicknames.rs` gives both the same result.
+//! The loser is refused and their account reverts to its former name, so they never get the refused
+//! name later.
 
 use std::collections::BTreeMap;
 
@@ -58,7 +58,8 @@ pub(crate) fn nick_taken(name: &str) -> Refusal {
     (ErrorReason::NameTaken, text!("nick-taken", "{name:?} is taken; choose another nick", name))
 }
 
-/// A user with such a name would keep the mention from reaching anyone else.
+/// Whether a name is reserved for mentioning a whole room. A user with such a name would keep the
+/// mention from reaching anyone else.
 pub(crate) fn is_room_mention(name: &str) -> bool {
     let name = fold(name);
     RoomMention::NAMES.iter().any(|(reserved, _)| fold(reserved) == name)
@@ -92,12 +93,13 @@ impl RequestContext<'_> {
         let account = self.account();
         let state = self.state();
         let before = state.wanted_nick(account).map(str::to_string);
-        let requested_nick = state.nick_request(account).map(|(key, _)| key.event());
+        let last_request = state.nick_request(account).map(|(key, _)| key.event());
 
         let is_freed = state.is_freed(account);
-        let is_news = before.as_deref() != Some(name) || is_freed;
-        let event = match requested_nick {
-            Some(requested_nick) if !is_news && self.is_caught_up() => requested_nick,
+        let is_change = before.as_deref() != Some(name) || is_freed;
+        let event = match last_request {
+            // The account has already requested this name, so that event serves as the claim.
+            Some(event) if !is_change && self.is_caught_up() => event,
             _ => {
                 let body = Nick { nick: name.to_string(), before: self.nick() };
                 self.write(RegisterKey::Nick(account), RoomId::new(0), &Body::Nick(body))?;
@@ -119,16 +121,16 @@ impl RequestContext<'_> {
             return self.claim_nick(name);
         }
 
-        let requested_nick = self.state().nick_request(self.account());
-        let requested_nick = requested_nick
-            .filter(|(_, requested_nick)| *requested_nick == name)
-            .map(|(key, _)| key.event());
-        match requested_nick {
-            Some(event) => {
+        match self.state().nick_request(self.account()) {
+            Some((key, requested)) if requested == name => {
+                let event = key.event();
                 Ok(self.wait_for(NickClaim { name: name.to_string(), event, before: None }))
             }
             // It was refused, or the user has changed their name since.
-            None => self.require_free_nick(name).map(|()| ClaimStatus::Settled),
+            _ => {
+                self.require_free_nick(name)?;
+                Ok(ClaimStatus::Settled)
+            }
         }
     }
 
@@ -147,13 +149,14 @@ impl RequestContext<'_> {
         proved: &PasswordCheck,
     ) -> Result<ClaimStatus, Refusal> {
         self.persist_visitor()?;
-        // A retry after a failover is recognised by the password, which is written last.
+        // A retry after a failover is recognised by the password, which is written last. So
+        // the claim is written without the change ID.
         let mid = self.mid.take();
-        let taken = self.claim_nick(name);
+        let status = self.claim_nick(name);
         self.mid = mid;
 
         let account = self.account();
-        if taken? == ClaimStatus::Pending {
+        if status? == ClaimStatus::Pending {
             let event = self.state().password(account).map(|password| password.event);
             let done = match proved {
                 PasswordCheck::NewHash(hash) => PasswordDone::Hashed(hash.clone()),
@@ -192,16 +195,17 @@ impl Chat {
         let is_uncommitted = self.sessions.uncommitted.is_claimed(durable, account, name);
         let is_group = self.state.mentioned_group(name).is_some();
         let is_reserved = is_room_mention(name) && self.state.account(name) != Some(account);
-        if (is_uncommitted || is_group || is_reserved || !self.state.is_free_for(account, name))
-            && !bug!(ClaimedTwice)
-        {
+        let is_taken =
+            is_uncommitted || is_group || is_reserved || !self.state.is_free_for(account, name);
+        if is_taken && !bug!(ClaimedTwice) {
             return Err(nick_taken(name));
         }
 
         // Respelling one's own name is a new claim, which sorts after those of users who have it
         // with a suffix.
-        let respells = |own: &&str| *own != name && fold(own) == fold(name);
-        if let Some(own) = self.state.wanted_nick(account).filter(respells)
+        if let Some(own) = self.state.wanted_nick(account)
+            && own != name
+            && fold(own) == fold(name)
             && self.state.is_contested(account, name)
         {
             let reason = text!(
@@ -281,8 +285,8 @@ impl Sessions {
 }
 
 impl Session {
-    /// Whether all its writes are within the `durable` part of this server's log, and the other
-    /// servers have received those that must settle first, such as a name claim.
+    /// Whether all the session's writes are within the `durable` part of this server's log, and the
+    /// other servers have received those that must settle first, such as a name claim.
     pub(crate) fn has_settled(&self, node: &Node, durable: u64) -> bool {
         let claimed = self.claim.as_ref().map(|claim| claim.event);
         let mut settling = self.causal.settling.into_iter().chain(claimed);

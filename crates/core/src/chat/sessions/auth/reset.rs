@@ -1,5 +1,7 @@
-//! What requests before the attach need from their server: password resets, whose rules are in
-//! [`crate::chat::features::reset`], and name checks.
+//! Server-side support for the requests that a client can send before it attaches: password resets
+//! and name checks. It also makes reset links for operators.
+//!
+//! The rules for resets are in [`crate::chat::features::reset`].
 
 use chatty_protocol::features::account::reset::ResetLink;
 use serde::Serialize;
@@ -21,24 +23,24 @@ use crate::wire::session::{Attach, CLIENT_MINOR, Direct, ErrorReason};
 const OPERATOR_LINKS: &str = "chatty 1 password reset links of operators";
 
 impl RequestContext<'_> {
-    /// Whether this session could attach without an account: guests are welcome, or it has shown a valid link.
+    /// Whether this session could attach without an account: guests are welcome, or it has
+    /// presented a valid link.
     pub(crate) fn admits_newcomer(&mut self) -> bool {
-        let token = Vec::new();
-        let cursor = Vector::new();
-        let rooms = Vec::new();
-        let direct = Direct::Ignore;
-        let attach = Attach { minor: CLIENT_MINOR, token, nick: None, cursor, rooms, direct };
+        let attach = Attach {
+            minor: CLIENT_MINOR,
+            token: Vec::new(),
+            nick: None,
+            cursor: Vector::new(),
+            rooms: Vec::new(),
+            direct: Direct::Ignore,
+        };
         self.chat.check_admission(self.node, self.now, self.id, &attach).is_ok()
     }
 
     /// Where the requester connects from.
     pub(crate) fn client_address(&self) -> AddressHash {
-        self.chat
-            .sessions
-            .all
-            .get(&self.id)
-            .map(|session| session.client.admission.from)
-            .unwrap_or_default()
+        let session = self.chat.sessions.all.get(&self.id);
+        session.map(|session| session.client.admission.from).unwrap_or_default()
     }
 
     /// The addresses that go into links.
@@ -61,25 +63,27 @@ impl RequestContext<'_> {
         self.change_as(Author::without_session(account), register, value).map(drop)
     }
 
-    /// Whether this server has everything that the linked servers wrote before they heard of an event. If not, it asks
-    /// them, and the request runs again when they have answered.
+    /// Whether this server has everything that the linked servers wrote before they heard of an
+    /// event. If not, it asks them, and the request runs again when they have answered.
     pub(crate) fn has_heard_peers(&mut self, event: EventId) -> bool {
         let Some(session) = self.chat.sessions.all.get_mut(&self.id) else { return false };
-        if session.causal.settling.replace(event) == Some(event) {
+        let is_rerun = session.causal.settling.replace(event) == Some(event);
+        if is_rerun {
             return true;
         }
+
         self.node.settle(self.now, event);
         self.rerun_when_durable();
         false
     }
 
-    /// Like [`Self::has_heard_peers`], for everything that this and the linked servers had written when the request
-    /// arrived.
+    /// Like [`Self::has_heard_peers`], for everything that this and the linked servers had written
+    /// when the request arrived.
     pub(crate) fn has_caught_up(&mut self) -> bool {
         let session = self.chat.sessions.all.get(&self.id);
         let seq = self.node.broadcast.next_seq() - 1;
-        session.is_some_and(|session| session.causal.settling.is_some())
-            || self.has_heard_peers(EventId { log: self.node.own_log(), seq })
+        let is_rerun = session.is_some_and(|session| session.causal.settling.is_some());
+        is_rerun || self.has_heard_peers(EventId { log: self.node.own_log(), seq })
     }
 
     /// Whether an event is on the disks of a majority of servers.
@@ -105,18 +109,17 @@ pub(crate) fn operator_link(
     Chat::check_ready(node, super::super::request::refuse::SESSION)?;
     let unknown = || (ErrorReason::NoSuchPerson, format!("No account is named {nick:?}.").into());
     let account = chat.state.account(nick).ok_or_else(unknown)?;
+
     let seed = node.rng.bits128().to_be_bytes();
     let key = &node.config.token_key;
     let now_ms = node.clock.client_time_ms(now);
     let random = key.sign(OPERATOR_LINKS, &seed).to_be_bytes();
     let stored = StoredLink::new(&chat.state, key, now_ms, account, None, &random)?;
+
     let value = (stored, Trailing::ABSENT);
-    chat.write_change(
-        node,
-        now,
-        Author::without_session(account),
-        registers::reset_link(account),
-        &value,
-    )?;
-    Ok(value.0.reveal(account, &random, &link_bases(chat)))
+    let by = Author::without_session(account);
+    chat.write_change(node, now, by, registers::reset_link(account), &value)?;
+
+    let (stored, _) = value;
+    Ok(stored.reveal(account, &random, &link_bases(chat)))
 }

@@ -38,11 +38,11 @@ use crate::wire::session::{Attach, ErrorReason, RawRequest};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct ClientAdmission {
     guests: GuestPolicy,
-    /// Its address, used to throttle password attempts.
+    /// The client's address, used to throttle password attempts.
     pub(crate) from: AddressHash,
     /// The same address, unless it is a shared one.
     pub(crate) identifying_address: Option<AddressHash>,
-    /// The link that it presented, until redeemed.
+    /// The link that the client presented, until it is redeemed.
     presented_link: Option<PresentedLink>,
 }
 
@@ -56,8 +56,10 @@ enum PresentedLink {
 impl PresentedLink {
     fn read(secret: &Secret, node: &Node) -> Option<Self> {
         let key = &node.config.token_key;
-        let pass = OwnerPass::open(secret, key, node.config.me.cluster).map(Self::Pass);
-        pass.or_else(|| invite::id(secret, key).ok().map(Self::Invitation))
+        if let Some(pass) = OwnerPass::open(secret, key, node.config.me.cluster) {
+            return Some(Self::Pass(pass));
+        }
+        invite::id(secret, key).ok().map(Self::Invitation)
     }
 }
 
@@ -76,13 +78,13 @@ impl Chat {
     pub(crate) fn on_connected(&mut self, node: &Node, id: SessionId, source: ClientSource) {
         let hash = |from| node.config.token_key.address(from);
         let from = source.from.map(hash);
-        let own = source.from.filter(|from| is_identifying(*from)).map(hash);
+        let identifying_address = source.from.filter(|from| is_identifying(*from)).map(hash);
         if let Some(session) = self.sessions.all.get_mut(&id) {
             let from = from.unwrap_or_default();
             session.client.admission = ClientAdmission {
                 guests: source.guests,
                 from,
-                identifying_address: own,
+                identifying_address,
                 presented_link: None,
             };
         }
@@ -95,10 +97,12 @@ impl Chat {
         id: SessionId,
         feature_request: &RawRequest,
     ) {
-        let shown = postcard::take_from_bytes::<UseInvitation>(&feature_request.what).ok();
-        let shown = shown.and_then(|(shown, _)| PresentedLink::read(&shown.secret, node));
+        let link = match postcard::take_from_bytes::<UseInvitation>(&feature_request.what) {
+            Ok((request, _)) => PresentedLink::read(&request.secret, node),
+            Err(_) => None,
+        };
         if let Some(session) = self.sessions.all.get_mut(&id) {
-            session.client.admission.presented_link = shown;
+            session.client.admission.presented_link = link;
         }
     }
 
@@ -110,26 +114,27 @@ impl Chat {
         id: SessionId,
         attach: &Attach,
     ) -> Result<(), RequestRejection> {
-        let is_closed = attach.token.is_empty() && self.state.has_external_members();
+        // While the cluster has external members, nobody joins without an invitation.
+        let needs_invitation = attach.token.is_empty() && self.state.has_external_members();
         let Some(session) = self.sessions.all.get_mut(&id) else { return Ok(()) };
 
         // The setting may have changed since the client connected.
         let is_open = session.client.admission.guests == GuestPolicy::Allowed
             && node.settings.stored.switch(GUESTS) != Some(false)
-            && !is_closed;
+            && !needs_invitation;
         if !attach.token.is_empty() || is_open {
             session.client.admission.presented_link = None;
             return Ok(());
         }
 
-        let Some(shown) = session.client.admission.presented_link else {
+        let Some(link) = session.client.admission.presented_link else {
             let reason = text!(
                 "invitation-required",
                 "guests are not allowed here: log in, or ask the cluster's owner for an invitation"
             );
             return Err(refusal(SESSION, ErrorReason::Forbidden, reason));
         };
-        self.check_newcomer(node, now, shown).map_err(session_refusal)
+        self.check_newcomer(node, now, link).map_err(session_refusal)
     }
 
     /// Whether anyone can join on some listener of this server.
@@ -140,14 +145,19 @@ impl Chat {
 
     /// Whether a newcomer has presented an invitation for external members.
     pub(super) fn is_external_newcomer(&self, id: SessionId) -> bool {
-        let link =
-            self.sessions.all.get(&id).and_then(|session| session.client.admission.presented_link);
-        matches!(link, Some(PresentedLink::Invitation(id)) if invite::admits_external(&self.state, id))
+        let Some(session) = self.sessions.all.get(&id) else { return false };
+        match session.client.admission.presented_link {
+            Some(PresentedLink::Invitation(invitation)) => {
+                invite::admits_external(&self.state, invitation)
+            }
+            _ => false,
+        }
     }
 
-    fn check_newcomer(&self, node: &Node, now: Now, shown: PresentedLink) -> Result<(), Refusal> {
+    /// Checks that a presented link can still admit a new user.
+    fn check_newcomer(&self, node: &Node, now: Now, link: PresentedLink) -> Result<(), Refusal> {
         let now_ms = node.clock.client_time_ms(now);
-        match shown {
+        match link {
             PresentedLink::Pass(pass) => owner::check_unredeemed(&self.state, pass, now_ms),
             PresentedLink::Invitation(id) => {
                 let invitation = Invitation::find(&self.state, id, &node.unreachable())?;
@@ -167,27 +177,21 @@ impl Chat {
     ) -> Result<(), RequestRejection> {
         let Some(session) = self.sessions.all.get_mut(&id) else { return Ok(()) };
         let account = session.account;
-        let shown = session.client.admission.presented_link.take();
-        let Some(shown) = shown else { return Ok(()) };
-        self.check_newcomer(node, now, shown).map_err(session_refusal)?;
+        let Some(link) = session.client.admission.presented_link.take() else { return Ok(()) };
+        self.check_newcomer(node, now, link).map_err(session_refusal)?;
 
-        let PresentedLink::Invitation(shown) = shown else { return Ok(()) };
+        let PresentedLink::Invitation(invitation) = link else { return Ok(()) };
         let by = Author { account, mid: None, seen: self.sessions.seen(id) };
         if account.is_of_external() {
-            self.write_change(
-                node,
-                now,
-                by,
-                registers::external(account),
-                &Some(External::default()),
-            )
-            .map_err(session_refusal)?;
+            let external = Some(External::default());
+            self.write_change(node, now, by, registers::external(account), &external)
+                .map_err(session_refusal)?;
         }
 
-        let written =
-            self.write_change(node, now, by, registers::invitation_use(shown, account), &());
-        self.sessions.await_own(id, written.map_err(session_refusal)?);
-        self.invitations.record(shown, account);
+        let register = registers::invitation_use(invitation, account);
+        let written = self.write_change(node, now, by, register, &()).map_err(session_refusal)?;
+        self.sessions.await_own(id, written);
+        self.invitations.record(invitation, account);
         Ok(())
     }
 

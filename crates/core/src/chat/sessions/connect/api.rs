@@ -1,10 +1,11 @@
 //! Sessions that attach with an API token, as the HTTP API does for each request.
 //!
-//! Such a session can only read, post and update its user's Activity and profile. It never gets a session token,
-//! which would unlock the whole account. It is unattended, and doesn't make its user appear online.
+//! Such a session can only read, post and update its user's Activity and profile. It never gets a
+//! session token, which would unlock the whole account. It is unattended, and doesn't make its user
+//! appear online.
 //!
-//! One that takes direct messages is an event stream: it also receives every room of which the account
-//! is a member, including those that it joins later.
+//! An API session that takes direct messages is an *event stream*. It also receives every room of
+//! which the account is a member, including those that it joins later.
 
 use super::attach::Admitted;
 use crate::chat::Chat;
@@ -25,14 +26,15 @@ pub(super) fn has_api_token(attach: &Attach) -> bool {
 }
 
 impl Session {
-    /// Whether it attached with an API token.
+    /// Whether this session attached with an API token.
     pub(crate) const fn is_api(&self) -> bool {
         self.credentials.current.api_token.is_some()
     }
 }
 
 impl Sessions {
-    /// Whether a session receives messages without requesting them, or may do so once it is welcomed.
+    /// Whether a session receives messages without requesting them, or may do so once it is
+    /// welcomed.
     pub(crate) fn is_listening(&self, id: SessionId) -> bool {
         self.all.get(&id).is_some_and(|session| {
             session.client.direct || !session.rooms.is_empty() || !session.is_welcomed()
@@ -62,15 +64,18 @@ impl Chat {
         // The gate refuses a token that has no login to look up.
         let login = api_tokens::check(&self.state, account, id).unwrap_or_default();
         let credential = Credential { login, api_token: Some(id), ..Credential::default() };
-        let credential = self
-            .admit_credential(node, node.clock.client_time_ms(now), account, credential)
-            .map_err(refused)?;
-        if attach.direct == Direct::Take && self.state.can_only_post(account) {
+        let now_ms = node.clock.client_time_ms(now);
+        let credential =
+            self.admit_credential(node, now_ms, account, credential).map_err(refused)?;
+
+        let is_stream = attach.direct == Direct::Take;
+        if is_stream && self.state.can_only_post(account) {
             return Err(refusal(SESSION, ErrorReason::Forbidden, posting_only()));
         }
 
-        let cost = if attach.direct == Direct::Take { 2 * cost::READ } else { cost::LOOKUP };
+        let cost = if is_stream { 2 * cost::READ } else { cost::LOOKUP };
         self.sessions.rates.pay_as(now.time, account, node.config.limits.session_rate, cost)?;
+
         attach.nick = None;
         attach.rooms = Vec::new();
         let seen = Hlc::default();
@@ -80,17 +85,16 @@ impl Chat {
 
     /// Opens all of its account's rooms in a session, if it is an event stream.
     pub(super) fn start_stream(&mut self, now_ms: u64, id: SessionId) {
-        if self
-            .sessions
-            .all
-            .get(&id)
-            .is_some_and(|session| session.is_api() && session.client.direct)
-        {
-            for room in
-                self.state.memberships(self.sessions.account(id)).into_iter().collect::<Vec<_>>()
-            {
-                self.stream_room(now_ms, id, room);
-            }
+        let session = self.sessions.all.get(&id);
+        let is_stream = session.is_some_and(|session| session.is_api() && session.client.direct);
+        if !is_stream {
+            return;
+        }
+
+        let account = self.sessions.account(id);
+        let rooms: Vec<RoomId> = self.state.memberships(account).collect();
+        for room in rooms {
+            self.stream_room(now_ms, id, room);
         }
     }
 
@@ -107,7 +111,8 @@ impl Chat {
                 session.is_api() && session.is_welcomed() && !session.rooms.contains_key(&room)
             })
         };
-        for id in sessions.taking_direct(account).filter(lacks_room).collect::<Vec<_>>() {
+        let streams: Vec<SessionId> = sessions.taking_direct(account).filter(lacks_room).collect();
+        for id in streams {
             self.stream_room(now.wall_ms, id, room);
         }
     }
@@ -115,16 +120,17 @@ impl Chat {
     /// Opens one of its user's rooms in a session, and returns whether they can watch it.
     pub(crate) fn stream_room(&mut self, now_ms: u64, id: SessionId, room: RoomId) -> bool {
         let account = self.sessions.account(id);
-        let can_watch = self.check_access(now_ms, account, room, Permission::Watch).is_ok();
-        if can_watch {
-            let name = self.state.name(room).unwrap_or_default().to_owned();
-            // Leaving closes the room only in sessions that opened it earlier.
-            let since = self
-                .state
-                .membership(room, account)
-                .map_or_else(Hlc::default, |membership| membership.0.hlc);
-            self.enter_room(id, room, OpenRoom { name, since, newest: Key::MIN });
+        if self.check_access(now_ms, account, room, Permission::Watch).is_err() {
+            return false;
         }
-        can_watch
+
+        let name = self.state.name(room).unwrap_or_default().to_owned();
+        // Leaving closes the room only in sessions that opened it earlier.
+        let since = match self.state.membership(room, account) {
+            Some((key, _)) => key.hlc,
+            None => Hlc::default(),
+        };
+        self.enter_room(id, room, OpenRoom { name, since, newest: Key::MIN });
+        true
     }
 }

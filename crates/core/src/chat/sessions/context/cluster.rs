@@ -1,4 +1,6 @@
-//! The cluster: its link secrets and addresses, its servers, and which events they have.
+//! The methods of [`RequestContext`] through which a request handler learns about the cluster: its
+//! servers, which events they have, and the secrets and addresses that go into links such as
+//! invitations.
 
 use std::sync::Arc;
 
@@ -39,7 +41,8 @@ impl RequestContext<'_> {
         self.node.links.len()
     }
 
-    /// Whether this server may lack recent events, because it is still catching up or a link is down.
+    /// Whether this server may lack recent events, because it is still catching up or a link is
+    /// down.
     pub(crate) fn may_be_outdated(&self) -> bool {
         self.node.reported_state() != ServerState::Ready
             || self.link_count() + 1 < self.members().all.len()
@@ -70,7 +73,7 @@ impl RequestContext<'_> {
         &self.node.config.token_key
     }
 
-    /// The pass in a link, if it belongs to this cluster.
+    /// The owner pass in a link's secret, if it belongs to this cluster.
     pub(crate) fn pass(&self, secret: &Secret) -> Option<OwnerPass> {
         OwnerPass::open(secret, self.token_key(), self.node.config.me.cluster)
     }
@@ -126,7 +129,8 @@ impl RequestContext<'_> {
         self.node.has_quorum()
     }
 
-    /// Whether a cut-off server's clients would be better off here, if they need these events.
+    /// Whether a cut-off server's clients would be better off here: this server is part of a
+    /// working majority, and has the events in `needs` on its disk.
     pub(crate) fn confirms_majority(&self, needs: &Vector) -> bool {
         self.node.confirms_majority() && self.node.broadcast.durable().covers_all(needs)
     }
@@ -155,14 +159,14 @@ impl RequestContext<'_> {
     /// therefore known here.
     pub(crate) fn is_settled(&self, register: &RegisterKey) -> bool {
         let Some(event) = self.state().written_by(register).map(Key::event) else { return false };
-        let of: Vector = [(event.log, event.seq)].into_iter().collect();
+        let events: Vector = [(event.log, event.seq)].into_iter().collect();
         let broadcast = &self.node.broadcast;
 
         // A disk that was rolled back does not count here either.
-        let counts = |peer: &&Peer| peer.standing != DiskHealth::RolledBack;
-        let mut linked = self.node.relied_links().map(|(_, peer)| peer).filter(counts);
-        broadcast.not_replicated(&of) == 0
-            && linked.all(|peer| broadcast.missing_on(&peer.slot, &of) == 0)
+        let is_counted = |peer: &&Peer| peer.standing != DiskHealth::RolledBack;
+        let mut linked = self.node.relied_links().map(|(_, peer)| peer).filter(is_counted);
+        broadcast.not_replicated(&events) == 0
+            && linked.all(|peer| broadcast.missing_on(&peer.slot, &events) == 0)
             && broadcast.durable().covers_all(&broadcast.claimed_by_relied().without_imports())
     }
 }
