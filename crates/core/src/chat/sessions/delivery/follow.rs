@@ -1,4 +1,7 @@
-//! Sessions that follow their account: each receives all its conversations, and then every change.
+//! Keeps each client's list of conversations current.
+//!
+//! A session that *follows* its account (a follower) first receives the state of all the account's
+//! conversations, and then every change to them.
 //!
 //! The account's settings and the server list are sent first; `subscriptions.rs` sends their
 //! changes.
@@ -66,21 +69,21 @@ pub(crate) struct Followers {
 struct Follower {
     /// The account and its settings, which determine what is unread.
     reader: Arc<Reader>,
-    /// Its unanswered request, and the deadline for the response.
+    /// The session's unanswered request, and the deadline for the response.
     request: Option<(RequestId, Time)>,
     /// All of the account's conversations that are known here.
     rooms: BTreeSet<RoomId>,
-    /// Those whose state has yet to be sent.
+    /// The rooms whose state has yet to be sent.
     stale: BTreeSet<RoomId>,
-    /// Those whose state is sent once their history has loaded.
+    /// The rooms whose state is sent once their history has loaded.
     loading: BTreeSet<RoomId>,
-    /// Those whose count changed without any new message.
+    /// The rooms whose unread count changed without any new message.
     recounted: BTreeSet<RoomId>,
-    /// The latest reasons for a read-only room whose codes it was sent.
+    /// Recent reasons why a room is read-only. The session has been sent the text code of each.
     explained: BTreeSet<String>,
-    /// The `conversation_updates` that it last received, for the rooms that have any.
+    /// The `conversation_updates` that the session last received, for the rooms that have any.
     details: BTreeMap<RoomId, Vec<RawUpdate>>,
-    /// Whether it is in `Followers::due`.
+    /// Whether the session is in `Followers::due`.
     is_due: bool,
 }
 
@@ -137,20 +140,21 @@ impl Followers {
 
     /// Removes a room from a session's interests, and returns whether it was there.
     fn leave(&mut self, id: SessionId, room: RoomId) -> bool {
-        let known = self.all.get_mut(&id).is_some_and(|follower| {
-            follower.details.remove(&room);
-            follower.rooms.remove(&room)
-        });
-        if known {
+        let Some(follower) = self.all.get_mut(&id) else { return false };
+        follower.details.remove(&room);
+        let was_known = follower.rooms.remove(&room);
+        if was_known {
             self.unindex(id, room);
         }
-        known
+        was_known
     }
 
+    /// Queues a session for an update, unless it is queued already.
     fn push(&mut self, id: SessionId) {
         if let Some(follower) = self.all.get_mut(&id)
-            && !std::mem::replace(&mut follower.is_due, true)
+            && !follower.is_due
         {
+            follower.is_due = true;
             self.due.push_back(id);
         }
     }
@@ -187,7 +191,7 @@ impl Followers {
     /// Handles a room's loaded history. Returns whether that unblocked an initial response.
     fn on_loaded(&mut self, now: Time, room: RoomId) -> bool {
         let ids: Vec<SessionId> = self.in_room.get(&room).into_iter().flatten().copied().collect();
-        let mut is_first = false;
+        let mut has_unblocked = false;
         for id in ids {
             let Some(follower) = self.all.get_mut(&id) else { continue };
             if !follower.loading.remove(&room) {
@@ -196,25 +200,25 @@ impl Followers {
 
             follower.stale.insert(room);
             if !follower.waits(now) {
-                is_first |= follower.request.is_some();
+                has_unblocked |= follower.request.is_some();
                 self.push(id);
                 self.schedule_flush(now);
             }
         }
-        is_first
+        has_unblocked
     }
 
     /// Makes timed-out initial responses due, and returns whether there were any.
     fn end_waits(&mut self, now: Time) -> bool {
-        let mut any = false;
+        let mut has_timed_out = false;
         while let Some((until, id)) = self.waits.first().copied()
             && until <= now
         {
             self.waits.pop_first();
             self.push(id);
-            any = true;
+            has_timed_out = true;
         }
-        any
+        has_timed_out
     }
 
     /// Notes that a session was updated, and returns the request that this completes, if any.
@@ -284,18 +288,34 @@ impl Chat {
 
     fn follow(&mut self, node: &mut Node, now: Now, id: SessionId, request: RequestId) {
         let before = self.sessions.followers.remove(id);
-        if let Some((requested, _)) = before.and_then(|follower| follower.request) {
+        if let Some((earlier, _)) = before.and_then(|follower| follower.request) {
             // Complete the earlier request, since everything is sent again.
-            self.answer(node, id, Item::Done(Plain { request: requested }));
+            self.answer(node, id, Item::Done(Plain { request: earlier }));
         }
 
         let Some(session) = self.sessions.all.get_mut(&id).filter(|s| s.is_live()) else { return };
         session.follows = true;
         let account = session.account;
+        let follower = self.new_follower(now, account, request);
+        self.sessions.followers.insert(id, follower);
+
+        // Send mute settings before anything that could trigger a notification.
+        self.send_account_state(node, now, account, &[id]);
+        let servers = self.servers_update(node);
+        self.send_update(node, vec![id], &servers);
+        self.load_histories(node);
+        self.update_followers(node, now);
+    }
+
+    /// A follower that has yet to be sent any of its account's conversations.
+    fn new_follower(&mut self, now: Now, account: AccountId, request: RequestId) -> Follower {
         let reader = self.reader(account);
-        let requested = Some((request, now.time + FIRST_WAIT));
-        let mut follower =
-            Follower { reader: reader.clone(), request: requested, ..Follower::default() };
+        let mut follower = Follower {
+            reader: reader.clone(),
+            request: Some((request, now.time + FIRST_WAIT)),
+            ..Follower::default()
+        };
+
         let rooms = self.state.memberships(account).chain(self.state.directs(account));
         let rooms: Vec<RoomId> =
             rooms.filter(|room| self.has_conversation(account, *room)).collect();
@@ -307,14 +327,7 @@ impl Chat {
                 follower.loading.insert(room);
             }
         }
-        self.sessions.followers.insert(id, follower);
-
-        // Send mute settings before anything that could trigger a notification.
-        self.send_account_state(node, now, account, &[id]);
-        let servers = self.servers_update(node);
-        self.send_update(node, vec![id], &servers);
-        self.load_histories(node);
-        self.update_followers(node, now);
+        follower
     }
 
     /// Handles an event that is persisted and applied to its register. The effects of a feature's
@@ -366,7 +379,10 @@ impl Chat {
         account: AccountId,
         setting: Option<&Setting>,
     ) {
-        setting.into_iter().for_each(|setting| self.tails.learn_highlight(setting));
+        if let Some(setting) = setting {
+            self.tails.learn_highlight(setting);
+        }
+
         if !self.sessions.followers_of(account).is_empty() {
             let followers = &mut self.sessions.followers;
             followers.settings_changed.insert(account);
@@ -388,15 +404,13 @@ impl Chat {
             return;
         }
 
+        // A deleted account is no longer a member, so also look at its imported identities' rooms.
+        let identities = self.state.identities_of(account);
+        let identity_rooms = identities.flat_map(|identity| self.state.identity_rooms(identity));
         let groups = self
             .state
             .memberships(account)
-            // A deleted account is no longer a member.
-            .chain(
-                self.state
-                    .identities_of(account)
-                    .flat_map(|identity| self.state.identity_rooms(identity)),
-            )
+            .chain(identity_rooms)
             .filter(|room| is_named_by_members(&self.state, *room));
         let rooms: Vec<RoomId> = self.state.directs(account).chain(groups).collect();
         for room in rooms {
@@ -405,7 +419,8 @@ impl Chat {
 
         // The name decides whether a ban mask keeps the user from posting.
         let has_bans = |room: &RoomId| masks::has_bans(&self.state, *room);
-        for room in self.state.memberships(account).filter(has_bans).collect::<Vec<_>>() {
+        let with_bans: Vec<RoomId> = self.state.memberships(account).filter(has_bans).collect();
+        for room in with_bans {
             self.changed_for(now, account, room);
         }
     }

@@ -34,7 +34,8 @@ pub(crate) fn update_item(update: &Line) -> Item {
     Item::Fact(RawUpdate { number: MessageUpdate::WIRE_NUMBER, what: update.event.body.clone() })
 }
 
-/// Whether an update deletes a scheduled message that no server can have sent, and that others must not learn of.
+/// Whether an update cancels a scheduled message that no server can have sent yet. Other users must
+/// not learn of such a message.
 pub(crate) fn is_private_cancellation(node: &Node, now: Now, event: &Event) -> bool {
     event.is_update() && event.mid.is_scheduled() && event.mid.unix_ms() > node.latest_id_ms(now)
 }
@@ -51,9 +52,9 @@ impl Sessions {
         session.is_some_and(|s| s.client.message_updates && s.is_live() && s.account != account)
     }
 
-    /// Applies the updates that were delivered during a disk read, from the cache's position
-    /// `position` on. The client ignored those for messages that it did not have yet. Returns `false`
-    /// if they are no longer cached.
+    /// Applies to the rows of a disk read the updates that were delivered while it ran, starting at
+    /// `position` in the cache of recent entries. The client ignored those updates if it did not
+    /// have their messages yet. Returns `false` if the updates are needed but no longer cached.
     pub(crate) fn refresh_rows(&self, position: u64, rows: &mut Rows) -> bool {
         let entries = match rows {
             Rows::Page(entries, _)
@@ -69,7 +70,9 @@ impl Sessions {
         };
 
         if !bug!(ReadRacesUpdate) {
-            entries.iter_mut().for_each(|entry| _ = entry.refresh(|message| updated.get(message)));
+            for entry in entries.iter_mut() {
+                _ = entry.refresh(|message| updated.get(message));
+            }
         }
         true
     }
@@ -112,8 +115,9 @@ impl Chat {
             }
 
             // The conversation may be new here, if its messages have been erased.
-            for account in annotation.peer.into_iter().flat_map(|peer| [peer, event.actor]) {
-                self.changed_for(now, account, message.room);
+            if let Some(peer) = annotation.peer {
+                self.changed_for(now, peer, message.room);
+                self.changed_for(now, event.actor, message.room);
             }
         } else if outcome == Outcome::Deleted {
             self.erase_when_replicated(now, event.id(entry.log));
@@ -146,7 +150,9 @@ impl Chat {
         let deleted = Annotations::deleted();
         self.withheld.refresh(|message| (message.account == account).then_some(&deleted));
         self.sessions.recent.entries.clear();
-        for room in self.state.sums().map(|(room, _)| room).collect::<Vec<_>>() {
+
+        let rooms: Vec<RoomId> = self.state.sums().map(|(room, _)| room).collect();
+        for room in rooms {
             self.tails.invalidate(room);
             self.changed(now, room);
             self.sessions.subscriptions.room_changed(room);
@@ -155,6 +161,7 @@ impl Chat {
         if let Some(key) = self.state.written_by(&erasure_of(account)) {
             self.erase_when_replicated(now, key.event());
         }
+
         let live =
             self.sessions.all.iter().filter(|(_, s)| s.is_live() && s.client.message_updates);
         let live: Vec<SessionId> = live.map(|(id, _)| *id).collect();
@@ -173,7 +180,8 @@ impl Chat {
             key.is_some_and(|key| !cursor.covers(key.event()))
         };
         let missed = erased.map(|(account, ..)| AccountId::new(account)).filter(is_missed);
-        for account in missed.collect::<Vec<_>>() {
+        let missed: Vec<AccountId> = missed.collect();
+        for account in missed {
             self.send_update(node, vec![id], &MessagesStale::erased(account));
         }
     }
@@ -190,6 +198,7 @@ impl Chat {
     }
 }
 
+/// The register that records that an account was deleted with its messages.
 fn erasure_of(account: AccountId) -> RegisterKey {
     registers::account_erasure(account).raw()
 }

@@ -1,4 +1,7 @@
-//! History pages: their size limit, and whether they are complete.
+//! Sends pages of history to clients, within a size limit.
+//!
+//! Each page says whether it is *complete*, which means that this server has no reason to think
+//! that it lacks messages that another server has.
 
 use std::time::Duration;
 
@@ -28,27 +31,31 @@ impl Chat {
         node.unreachable().is_empty() && self.has_all_of_linked(node, now)
     }
 
-    /// The same for what is replicated, for which a majority of the servers is enough.
+    /// Like [`Self::is_complete`], but only for replicated events, so a majority of the servers is
+    /// enough.
     pub(crate) fn has_all_replicated(&self, node: &Node, now: Now) -> bool {
         node.has_quorum() && self.has_all_of_linked(node, now)
     }
 
+    /// Whether this server shows everything that its linked peers had on disk a few seconds ago.
     fn has_all_of_linked(&self, node: &Node, now: Now) -> bool {
         let is_up = |link: &LinkId| {
             let (state, _) = node.health.link(*link);
             state == LinkState::Up
                 && (node.round_trip(*link) < ROUND_TRIP_MAX || node.broadcast.is_remote(*link))
         };
-        let since = node.broadcast.saving_since();
+        let saving_since = node.broadcast.saving_since();
         node.links.keys().all(|link| node.broadcast.has_announced(*link))
             && node.links.keys().all(is_up)
             && node.broadcast.missing() == 0
             && !node.broadcast.has_forks()
             && self.withheld.is_empty()
             && !node.disk_failing
-            && since.is_none_or(|since| now.time.since(since) < DISK_LAG_MAX)
+            && saving_since.is_none_or(|since| now.time.since(since) < DISK_LAG_MAX)
     }
 
+    /// Responds to a request with the newest of these entries that the session may see and that fit
+    /// in a page. `more` says that there are further entries besides these.
     pub(crate) fn page(
         &mut self,
         node: &mut Node,
@@ -61,20 +68,24 @@ impl Chat {
         let mut entries = self.withheld.filter_visible(node, entries);
         let reader = self.sessions.account(id);
         if self.state.can_only_post(reader) {
-            // It needs its own messages, to update them and to post in their threads.
+            // An account that can only post still needs its own messages, to update them and to
+            // post in their threads.
             entries
                 .retain(|entry| entry.identity().is_some_and(|message| message.account == reader));
         }
 
+        // A deleted message is read as an update, and is sent apart from the page.
         let deleted: Vec<Line> = entries.extract_if(.., |entry| entry.event.is_update()).collect();
         if self.sessions.takes_message_updates(id) {
-            deleted.iter().for_each(|update| self.answer(node, id, update_item(update)));
+            for update in &deleted {
+                self.answer(node, id, update_item(update));
+            }
         }
 
-        let (entries, cut) = newest_entries(entries);
+        let (entries, is_cut) = newest_entries(entries);
         self.cover_with_token(node, id, &entries);
         let unreachable = node.unreachable();
-        let page = Page { request, lines: entries, more: more || cut, complete, unreachable };
+        let page = Page { request, lines: entries, more: more || is_cut, complete, unreachable };
         self.answer(node, id, Item::Page(page));
     }
 }
@@ -89,15 +100,16 @@ pub(crate) fn entries_in(room: RoomId, entries: Vec<Entry>) -> Vec<Line> {
 /// The newest entries that fit a page, and whether older ones were cut off.
 pub(crate) fn newest_entries(mut entries: Vec<Line>) -> (Vec<Line>, bool) {
     let mut bytes = 0;
-    let fits = entries
-        .iter()
-        .rev()
-        .take_while(|entry| {
-            bytes += entry.event.cost();
-            bytes <= PAGE_BYTES_MAX
-        })
-        .count();
-    let cut = entries.len() - fits;
+    let mut fitting = 0;
+    for entry in entries.iter().rev() {
+        bytes += entry.event.cost();
+        if bytes > PAGE_BYTES_MAX {
+            break;
+        }
+        fitting += 1;
+    }
+
+    let cut = entries.len() - fitting;
     entries.drain(..cut);
     (entries, cut > 0)
 }

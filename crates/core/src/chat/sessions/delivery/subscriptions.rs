@@ -38,7 +38,7 @@ pub(crate) struct Subscriptions {
     watched: BTreeMap<RoomId, RoomSubscription>,
     /// Subscribed rooms that changed.
     rooms: BTreeSet<RoomId>,
-    /// Accounts that changed, in whatever rooms they are.
+    /// Accounts that changed. Every subscribed room that contains one is evaluated again.
     accounts: BTreeSet<AccountId>,
     /// Subscribers that were backlogged when the others were updated.
     behind: BTreeSet<(SessionId, RoomId)>,
@@ -176,9 +176,10 @@ impl Chat {
     /// Sends the updates for everything marked, when due.
     pub(crate) fn subscriptions_timeout(&mut self, node: &mut Node, now: Now) {
         self.collect_presence_changes(now);
-        if self.sessions.subscriptions.flush_at.take_if(|at| *at <= now.time).is_none() {
+        if self.sessions.subscriptions.flush_at.is_none_or(|at| at > now.time) {
             return;
         }
+        self.sessions.subscriptions.flush_at = None;
 
         for room in self.take_rooms() {
             self.update_subscribers(node, now, room);
@@ -194,37 +195,46 @@ impl Chat {
         }
 
         if std::mem::take(&mut self.sessions.subscriptions.servers) {
-            let sessions: Vec<_> = self.sessions.following().collect();
-            let servers = self.servers_update(node);
-            let sites = sites_update(node);
-            if std::mem::replace(&mut self.handover.has_sites, sites.is_some()) || sites.is_some() {
-                self.send_update(node, sessions.clone(), &sites.unwrap_or_default());
-            }
-            self.send_update(node, sessions, &servers);
+            self.send_server_list(node);
         }
         self.sessions.subscriptions.set_timer(now.time);
+    }
+
+    /// Sends the cluster's sites and servers to every session that follows its account.
+    fn send_server_list(&mut self, node: &mut Node) {
+        let sessions: Vec<_> = self.sessions.following().collect();
+        let servers = self.servers_update(node);
+        let sites = sites_update(node);
+
+        // If the cluster no longer has sites, clients are sent an empty update once.
+        let had_sites = std::mem::replace(&mut self.handover.has_sites, sites.is_some());
+        if had_sites || sites.is_some() {
+            self.send_update(node, sessions.clone(), &sites.unwrap_or_default());
+        }
+        self.send_update(node, sessions, &servers);
     }
 
     /// Takes the subscribed rooms that changed or contain a changed account.
     fn take_rooms(&mut self) -> BTreeSet<RoomId> {
         let accounts = std::mem::take(&mut self.sessions.subscriptions.accounts);
         let mut rooms = std::mem::take(&mut self.sessions.subscriptions.rooms);
-        let watched = self.sessions.subscriptions.watched.iter();
-        let has_any = |room: RoomId, users: usize| {
+        for (room, watched) in &self.sessions.subscriptions.watched {
             // Iterate over the smaller set, since either may have thousands of entries.
-            if users < accounts.len() {
-                let mut users = self.state.members(room).chain(self.presence.in_room(room));
-                return users.any(|account| accounts.contains(&account));
+            let has_changed_account = if watched.snapshot.participants < accounts.len() {
+                let mut users = self.state.members(*room).chain(self.presence.in_room(*room));
+                users.any(|account| accounts.contains(&account))
+            } else {
+                accounts.iter().any(|account| self.is_participant(*room, *account))
+            };
+            if has_changed_account {
+                rooms.insert(*room);
             }
-            accounts.iter().any(|account| self.is_participant(room, *account))
-        };
-
-        let theirs =
-            watched.filter(|(room, watched)| has_any(**room, watched.snapshot.participants));
-        rooms.extend(theirs.map(|(room, _)| *room));
+        }
         rooms
     }
 
+    /// Sends a room's subscribers the updates that differ from those that they last received. If it
+    /// is too early for the room's next update, the room stays marked.
     fn update_subscribers(&mut self, node: &mut Node, now: Now, room: RoomId) {
         let Some(watched) = self.sessions.subscriptions.watched.get(&room) else { return };
         if watched.next_at > now.time {
@@ -258,9 +268,9 @@ impl Chat {
     /// Brings lagging subscribers up to date once their backlog has drained.
     fn update_lagging(&mut self, node: &mut Node) {
         let behind = std::mem::take(&mut self.sessions.subscriptions.behind);
-        let (waits, ready): (BTreeSet<_>, BTreeSet<_>) =
+        let (still_behind, ready): (BTreeSet<_>, BTreeSet<_>) =
             behind.into_iter().partition(|(id, _)| self.is_backlogged(node, *id));
-        self.sessions.subscriptions.behind = waits;
+        self.sessions.subscriptions.behind = still_behind;
 
         for (id, room) in ready {
             let watched = self.sessions.subscriptions.watched.get(&room);
@@ -308,8 +318,8 @@ impl RequestContext<'_> {
         // After a server failure thousands subscribe at once. The first pays for the snapshot. The
         // others get the same one, and later changes with the regular update.
         let watched = self.chat.sessions.subscriptions.watched.get(&room);
-        let snapshot = match watched.map(|watched| watched.snapshot.clone()) {
-            Some(snapshot) => snapshot,
+        let snapshot = match watched {
+            Some(watched) => watched.snapshot.clone(),
             None => {
                 let entries = self.presence().count_in(room) + self.state().members(room).count();
                 if !self.pay_list(entries) {
@@ -321,7 +331,9 @@ impl RequestContext<'_> {
 
         let updates = snapshot.updates.clone();
         self.chat.sessions.subscriptions.watch(self.id, room, snapshot);
-        updates.into_iter().for_each(|update| self.answer(Item::Fact(update)));
+        for update in updates {
+            self.answer(Item::Fact(update));
+        }
         self.done();
         Ok(())
     }

@@ -2,8 +2,8 @@
 //! ([`crate::chat::tails`]) and shared by all its devices.
 //!
 //! When a user changes whom they ignore or their highlight words, the affected rooms are recounted.
-//! No message was sent there, so this must not notify anyone: these rooms are listed in the same
-//! way as those that load late.
+//! No message was sent there, so this must not notify anyone. The update therefore lists these
+//! rooms under `later`, like those whose history loads late.
 
 use std::sync::Arc;
 
@@ -90,13 +90,13 @@ impl Chat {
     /// A user's unread counts in a room, the key up to which everything is read, and what they have
     /// read beyond it.
     fn unread(&self, reader: &Reader, room: RoomId) -> Option<(Unread, Key, Vector)> {
-        let since = match self.state.membership(room, reader.account) {
+        let joined = match self.state.membership(room, reader.account) {
             Some((key, Membership::Joined)) => key,
             _ => Key::MIN,
         };
-        let seen = self.marks.read_state(&self.state, (reader.account, room));
-        let since = since.max(seen.since());
-        let seen = seen.to_vector().without_imports();
+        let read_state = self.marks.read_state(&self.state, (reader.account, room));
+        let since = joined.max(read_state.since());
+        let seen = read_state.to_vector().without_imports();
         let unread = self.tails.get(room)?.unread(reader, room, since, &seen);
         Some((unread, since, seen))
     }
@@ -121,7 +121,7 @@ impl Chat {
             }
             None => {
                 let name = self.state.name(room)?.to_string();
-                // Activity counts mentions by name.
+                // For a session that watches Activity, mentions by name are counted there instead.
                 let has_activity =
                     self.activity.is_watching(account, id) && activity::has_begun(self);
                 let mentions = if has_activity { unread.highlights } else { unread.mentions };

@@ -1,4 +1,7 @@
-//! Sends changes to followers, a few conversations at a time, each in its then-current state.
+//! Sends conversation updates to the sessions that follow their account (see `follow.rs`).
+//!
+//! The work is done in batches of limited size. A change only marks a conversation as stale, and
+//! its state is read when the update is sent.
 
 use std::time::Duration;
 
@@ -28,10 +31,12 @@ const IDS_PER_UPDATE: usize = 1000;
 const EXPLAINED_MAX: usize = 32;
 
 impl Chat {
+    /// Sends the next batch if it is due, or if an initial response has stopped waiting for the
+    /// disk.
     pub(crate) fn follow_timeout(&mut self, node: &mut Node, now: Now) {
         let followers = &mut self.sessions.followers;
-        let is_late = followers.end_waits(now.time);
-        if !is_late && followers.flush_at.is_none_or(|at| at > now.time) {
+        let has_timed_out = followers.end_waits(now.time);
+        if !has_timed_out && followers.flush_at.is_none_or(|at| at > now.time) {
             return;
         }
 
@@ -65,22 +70,25 @@ impl Chat {
 
     /// Updates the due sessions in turn, up to one batch.
     pub(super) fn update_followers(&mut self, node: &mut Node, now: Now) {
-        let mut left = BATCH_MAX;
-        let mut behind = Vec::new();
-        while left > 0
+        let mut budget = BATCH_MAX;
+        let mut backlogged = Vec::new();
+        while budget > 0
             && let Some(id) = self.sessions.followers.due.pop_front()
         {
             if self.is_backlogged(node, id) {
-                behind.push(id);
+                backlogged.push(id);
             } else {
-                left -= self.update_follower(node, now, id, left);
+                budget -= self.update_follower(node, now, id, budget);
             }
         }
 
         self.load_histories(node);
         let followers = &mut self.sessions.followers;
         followers.flush_at = (!followers.due.is_empty()).then(|| now.time + BATCH_PAUSE);
-        followers.due.extend(behind);
+
+        // Backlogged sessions rejoin the queue only now, so that they wait for the next regular
+        // batch instead of causing one after the short pause.
+        followers.due.extend(backlogged);
         let is_changed = !followers.changed.is_empty()
             || !followers.changed_for.is_empty()
             || !followers.settings_changed.is_empty();
@@ -99,47 +107,49 @@ impl Chat {
 
         let reader = follower.reader.clone();
         let now_ms = node.clock.client_time_ms(now);
-        let mut mine = ConversationsUpdate::default();
-        let mut looked = 0;
-        while looked < max
+        let mut update = ConversationsUpdate::default();
+        let mut processed = 0;
+        while processed < max
             && let Some(room) = self.sessions.followers.take_stale(id)
         {
-            looked += 1;
-            self.add_conversation(now_ms, id, &reader, room, &mut mine);
-            if let Some(added) = mine.conversations.last().filter(|last| last.room == room) {
+            processed += 1;
+            self.add_conversation(now_ms, id, &reader, room, &mut update);
+            if let Some(added) = update.conversations.last().filter(|last| last.room == room) {
                 self.explain_read_only(node, now_ms, id, added);
-            }
-            if mine.conversations.last().is_some_and(|added| added.room == room) {
                 self.send_details(node, id, reader.account, room);
             }
-            if mine.conversations.len() + mine.gone.len() >= CONVERSATIONS_PER_UPDATE {
-                self.send_update(node, vec![id], &std::mem::take(&mut mine));
+            if update.conversations.len() + update.gone.len() >= CONVERSATIONS_PER_UPDATE {
+                self.send_update(node, vec![id], &std::mem::take(&mut update));
             }
         }
 
-        if mine != ConversationsUpdate::default() {
-            self.send_update(node, vec![id], &mine);
+        if update != ConversationsUpdate::default() {
+            self.send_update(node, vec![id], &update);
         }
 
         if let Some(request) = self.sessions.followers.on_sent(now.time, id) {
             self.send_still_loading(node, id, reader.account);
             self.answer(node, id, Item::Done(Plain { request }));
         }
-        looked
+        processed
     }
 
-    /// Sends what features add to a conversation, unless the session has it.
+    /// Sends the updates that features add to a conversation, except those that the session has.
     fn send_details(&mut self, node: &mut Node, id: SessionId, account: AccountId, room: RoomId) {
         let updates = conversation_updates(self, room, account);
-        let follower = self.sessions.followers.all.get_mut(&id);
-        let Some(follower) = follower.filter(|_| !updates.is_empty()) else { return };
+        if updates.is_empty() {
+            return;
+        }
+
+        let Some(follower) = self.sessions.followers.all.get_mut(&id) else { return };
         let before = follower.details.insert(room, updates.clone()).unwrap_or_default();
         for update in updates.into_iter().filter(|update| !before.contains(update)) {
             self.deliver_answer(node, vec![id], Item::Fact(update));
         }
     }
 
-    /// Sends the code of the reason that a room is read-only, once rather than with each of its updates.
+    /// If a room is read-only, sends the text code of the reason. Each reason's code is sent once,
+    /// rather than with every update of the room.
     fn explain_read_only(
         &mut self,
         node: &mut Node,
@@ -159,26 +169,28 @@ impl Chat {
         }
 
         let account = follower.reader.account;
-        if follower.explained.insert(reason.clone())
-            && let Err(denied) =
-                self.check_access(now_ms, account, conversation.room, Permission::Say)
-            && let Some(code) = self.text_code(id, &denied.to_refusal(name, Permission::Say).1)
-        {
+        let is_new_reason = follower.explained.insert(reason.clone());
+        if !is_new_reason {
+            return;
+        }
+
+        let access = self.check_access(now_ms, account, conversation.room, Permission::Say);
+        let Err(denied) = access else { return };
+        let (_, text) = denied.to_refusal(name, Permission::Say);
+        if let Some(code) = self.text_code(id, &text) {
             self.deliver_answer(node, vec![id], code);
         }
     }
 
     /// Lists the conversations that were still loading when the initial response timed out.
     fn send_still_loading(&mut self, node: &mut Node, id: SessionId, account: AccountId) {
-        let is_known = |room: &RoomId| self.is_known(account, *room);
-        let unread = self.sessions.followers.all.get(&id).map(|follower| &follower.loading);
-        let later: Vec<RoomId> = unread.into_iter().flatten().copied().filter(is_known).collect();
-        for later in later.chunks(IDS_PER_UPDATE) {
-            self.send_update(
-                node,
-                vec![id],
-                &ConversationsUpdate { later: later.to_vec(), ..ConversationsUpdate::default() },
-            );
+        let Some(follower) = self.sessions.followers.all.get(&id) else { return };
+        let loading = follower.loading.iter().copied();
+        let rooms: Vec<RoomId> = loading.filter(|room| self.is_known(account, *room)).collect();
+        for chunk in rooms.chunks(IDS_PER_UPDATE) {
+            let update =
+                ConversationsUpdate { later: chunk.to_vec(), ..ConversationsUpdate::default() };
+            self.send_update(node, vec![id], &update);
         }
     }
 
@@ -190,26 +202,26 @@ impl Chat {
         id: SessionId,
         reader: &Reader,
         room: RoomId,
-        mine: &mut ConversationsUpdate,
+        update: &mut ConversationsUpdate,
     ) {
         let follower = self.sessions.followers.all.get_mut(&id);
         let is_recounted = follower.is_some_and(|follower| follower.recounted.remove(&room));
         if !self.has_conversation(reader.account, room) {
             if self.sessions.followers.leave(id, room) {
-                mine.gone.push(room);
+                update.gone.push(room);
             }
             return;
         }
 
         self.sessions.followers.enter(id, room);
         if is_recounted && self.is_known(reader.account, room) {
-            mine.later.push(room);
+            update.later.push(room);
         }
 
         if self.can_count(reader, room) {
             if let Some((conversation, read)) = self.conversation(now_ms, id, reader, room) {
-                mine.conversations.push(conversation);
-                mine.read_upto.extend(read);
+                update.conversations.push(conversation);
+                update.read_upto.extend(read);
             }
         } else if let Some(follower) = self.sessions.followers.all.get_mut(&id) {
             follower.loading.insert(room);
