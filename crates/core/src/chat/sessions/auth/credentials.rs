@@ -101,8 +101,8 @@ impl RequestContext<'_> {
             self.chat.try_password(self.now, account, from, None).map_err(throttled)?;
         }
 
-        // Servers that predate resets do not normalise at login, and would reject the password as it
-        // was typed.
+        // Servers that predate resets do not normalise at login, and would reject the password as
+        // it was typed.
         if let PasswordWork::Hash(new) | PasswordWork::Change { new, .. } = &mut work
             && self.node.check_feature(registers::RESET_LINK).is_ok()
         {
