@@ -67,8 +67,8 @@ impl RequestContext<'_> {
     /// event. If not, it asks them, and the request runs again when they have answered.
     pub(crate) fn has_heard_peers(&mut self, event: EventId) -> bool {
         let Some(session) = self.chat.sessions.all.get_mut(&self.id) else { return false };
-        let is_rerun = session.causal.settling.replace(event) == Some(event);
-        if is_rerun {
+        let has_asked_peers = session.causal.settling.replace(event) == Some(event);
+        if has_asked_peers {
             return true;
         }
 
@@ -82,8 +82,8 @@ impl RequestContext<'_> {
     pub(crate) fn has_caught_up(&mut self) -> bool {
         let session = self.chat.sessions.all.get(&self.id);
         let seq = self.node.broadcast.next_seq() - 1;
-        let is_rerun = session.is_some_and(|session| session.causal.settling.is_some());
-        is_rerun || self.has_heard_peers(EventId { log: self.node.own_log(), seq })
+        let has_asked_peers = session.is_some_and(|session| session.causal.settling.is_some());
+        has_asked_peers || self.has_heard_peers(EventId { log: self.node.own_log(), seq })
     }
 
     /// Whether an event is on the disks of a majority of servers.
