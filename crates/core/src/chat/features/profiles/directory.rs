@@ -1,4 +1,4 @@
-//! Listing and searching the people of the chat.
+//! The directory: lists and searches the chat's users by name, one page at a time.
 
 pub use chatty_protocol::features::profiles::directory::{
     DirectoryPosition, PeoplePage, SearchPeople,
@@ -18,8 +18,8 @@ const WORDS_MAX: usize = 8;
 /// Scanning this many accounts costs about as much as listing one.
 pub(crate) const SCANNED_PER_ENTRY: usize = 4;
 
-/// Whether a word of the text starts with `prefix`. Only a Latin letter rules that out for the next one, because other
-/// scripts may be written without spaces.
+/// Whether a word of the text starts with `prefix`. Any position counts as the start of a word,
+/// except between two Latin letters, because other scripts may be written without spaces.
 fn has_word(text: &str, prefix: &str) -> bool {
     let is_latin = |c: char| c.is_ascii_alphabetic();
     let starts_word = |at: usize| !(prefix.starts_with(is_latin) && text[..at].ends_with(is_latin));
@@ -48,13 +48,16 @@ impl FeatureHandler for SearchPeople {
     }
 }
 
+/// One page of the matching users that the requester can see. An exact nickname comes first.
 fn people_page(request: &SearchPeople, context: &RequestContext<'_>) -> PeoplePage {
     let state = context.state();
     let now_ms = context.clock_ms();
     let mut viewer = context.viewer();
+
     let typed = request.query.trim().trim_start_matches('@');
     let query = searchable(typed);
     let words: Vec<_> = query.split_whitespace().take(WORDS_MAX).collect();
+
     let exact = state.account(typed).filter(|account| !state.is_account_deleted(*account));
     let after = request.after.as_ref().map(|cursor| (cursor.key.as_str(), cursor.account));
     let others = state.directory(after).filter(|(text, account)| {
@@ -67,10 +70,17 @@ fn people_page(request: &SearchPeople, context: &RequestContext<'_>) -> PeoplePa
         .into_iter()
         .chain(others)
         .filter(|(_, account)| viewer.sees(*account) && !is_removed(state, now_ms, *account));
+
     let limit = (request.limit as usize).clamp(1, PROFILES_MAX);
     let found: Vec<_> = matches.by_ref().take(limit).collect();
-    let last = matches.next().and(found.last());
-    let next = last.map(|(key, account)| DirectoryPosition::new((*key).to_owned(), *account));
+    let has_more = matches.next().is_some();
+    let next = match found.last() {
+        Some((key, account)) if has_more => {
+            Some(DirectoryPosition::new((*key).to_owned(), *account))
+        }
+        _ => None,
+    };
+
     let profiles =
         found.iter().map(|(_, id)| user_profile(context.state(), context.presence(), now_ms, *id));
     PeoplePage::new(request.clone(), profiles.collect(), next)

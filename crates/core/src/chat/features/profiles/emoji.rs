@@ -1,5 +1,6 @@
-//! Custom emoji. Any user can add one, and its creator or an administrator can remove it. They belong to the chat, so they
-//! outlive their creator's account. If both sides of a partition add one name, the later one wins.
+//! Custom emoji. Any user can add one, and its creator or an administrator can remove it. They
+//! belong to the chat, so they outlive their creator's account. If both sides of a partition add
+//! one name, the later one wins.
 
 pub use chatty_protocol::features::profiles::emoji::{
     AddEmoji, CustomEmoji, EmojiList, RemoveEmoji, WatchEmoji,
@@ -28,6 +29,7 @@ pub(crate) const EMOJI_MAX: usize = 2000;
 /// How many of them one user other than the owner can add.
 pub(crate) const EMOJI_PER_USER_MAX: usize = 200;
 
+/// Identifies the register that stores the emoji with this name.
 pub(crate) fn subkey(name: &str) -> u128 {
     digest(name.as_bytes())
 }
@@ -38,7 +40,7 @@ pub(super) fn stored_emoji(state: &ReplicatedState, subkey: u128) -> Option<Cust
     Some(CustomEmoji::new(name, ImageId::new(ImageSubject::Emoji(subkey), digest), creator))
 }
 
-/// Looks one up by its name.
+/// Looks up a custom emoji, and refuses an unknown name.
 pub(crate) fn emoji_named(state: &ReplicatedState, name: &str) -> Result<CustomEmoji, Refusal> {
     stored_emoji(state, subkey(name)).ok_or_else(|| {
         let reason = text!("custom-emoji-unknown", "no emoji is named :{name}:", name = name);
@@ -53,11 +55,13 @@ pub(crate) fn emoji_list(state: &ReplicatedState) -> EmojiList {
     EmojiList::new(emoji)
 }
 
-/// The list, which doesn't tell an external member who added each.
+/// The emoji list as `viewer` may see it. External members don't learn who added each emoji.
 pub(super) fn emoji_for(state: &ReplicatedState, viewer: AccountId) -> EmojiList {
     let mut list = emoji_list(state);
     if state.is_external(viewer) {
-        list.emoji.iter_mut().for_each(|emoji| emoji.creator = AccountId::default());
+        for emoji in &mut list.emoji {
+            emoji.creator = AccountId::default();
+        }
     }
     list
 }
@@ -71,7 +75,8 @@ impl FeatureHandler for WatchEmoji {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if context.pay_list(context.state().features(CUSTOM_EMOJI, RoomId::cluster()).count()) {
+        let entries = context.state().features(CUSTOM_EMOJI, RoomId::cluster()).count();
+        if context.pay_list(entries) {
             let session = context.id;
             context.people_watchers().watch_emoji(session);
             context.answer(emoji_for(context.state(), context.account()).to_item());
@@ -141,6 +146,7 @@ impl FeatureHandler for AddEmoji {
         check_name(self, context.state())?;
         check_image(&self.image).map_err(|error| (ErrorReason::Invalid, error))?;
         check_limits(context, subkey(&self.name))?;
+
         let header = to_bytes(&(&self.name, digest(&self.image)));
         let value = ImageChange { header: &header, image: &self.image };
         context.change(registers::emoji(subkey(&self.name)), &value)?;
@@ -184,6 +190,7 @@ impl FeatureHandler for RemoveEmoji {
             context.audit(Draft::new(AuditAction::EmojiRemoved, account).target(creator));
         }
 
+        // An empty value removes the emoji.
         let value = ImageChange::default();
         context.change(registers::emoji(subkey(&self.name)), &value)?;
         context.done();

@@ -1,4 +1,4 @@
-//! Changing one's own profile.
+//! Validates and stores changes to a user's own name, title, time zone and status.
 
 use chatty_protocol::features::profiles::update::UpdateProfileFields;
 pub use chatty_protocol::features::profiles::update::{
@@ -27,8 +27,10 @@ const TIME_ZONE_BYTES_MAX: usize = 64;
 const TAGS: [&str; 2] = ["bot", "imported"];
 const BRACKETS: [char; 8] = ['(', ')', '[', ']', '<', '>', '{', '}'];
 
-/// A text as one line with single spaces, and without the invisible characters that no script or emoji needs.
+/// A text as one line with single spaces, and without the invisible characters that no script or
+/// emoji needs.
 fn single_line(text: &str) -> String {
+    // Besides whitespace, these are the zero-width non-joiner and joiner, and variation selectors.
     let is_needed = |c: char| {
         c.is_whitespace()
             || matches!(c, '\u{200c}' | '\u{200d}' | '\u{fe0f}' | '\u{e0100}'..='\u{e01ef}')
@@ -38,6 +40,7 @@ fn single_line(text: &str) -> String {
     composed(&words.collect::<Vec<_>>().join(" "))
 }
 
+/// Whether a word looks like one of the [`TAGS`], even if it is spelled with lookalike letters.
 fn is_tag(word: &str) -> bool {
     TAGS.map(skeleton).contains(&skeleton(word))
 }
@@ -97,7 +100,7 @@ fn check_status(status: &UserStatus) -> Result<(), Text> {
     }
 }
 
-/// An imported text as it is stored, unless a user couldn't have set it.
+/// Normalises an imported profile field. Returns `None` if a user couldn't have set this value.
 pub(crate) fn imported_field(field: ProfileField, text: &str) -> Option<String> {
     let text = single_line(text);
     let checked = match field {
@@ -108,18 +111,29 @@ pub(crate) fn imported_field(field: ProfileField, text: &str) -> Option<String> 
     checked.ok().map(|()| text)
 }
 
-/// The values as they are stored.
+/// Validates an update, and returns it in the form in which it is stored.
 pub(crate) fn normalize(update: &UpdateProfile) -> Result<UpdateProfile, Text> {
-    let [name, title, time_zone] = [&update.name, &update.title, &update.time_zone]
-        .map(|field| field.as_deref().map(single_line));
+    let name = update.name.as_deref().map(single_line);
+    let title = update.title.as_deref().map(single_line);
+    let time_zone = update.time_zone.as_deref().map(single_line);
     let status = update
         .status
         .clone()
         .map(|status| UserStatus::new(status.emoji, single_line(&status.text), status.expires_ms));
-    name.as_deref().map_or(Ok(()), check_name)?;
-    title.as_deref().map_or(Ok(()), check_title)?;
-    time_zone.as_deref().map_or(Ok(()), check_time_zone)?;
-    status.as_ref().map_or(Ok(()), check_status)?;
+
+    if let Some(name) = &name {
+        check_name(name)?;
+    }
+    if let Some(title) = &title {
+        check_title(title)?;
+    }
+    if let Some(time_zone) = &time_zone {
+        check_time_zone(time_zone)?;
+    }
+    if let Some(status) = &status {
+        check_status(status)?;
+    }
+
     Ok(UpdateProfileFields { name, title, time_zone, status }.build())
 }
 

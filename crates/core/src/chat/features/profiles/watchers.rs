@@ -1,4 +1,8 @@
-//! Sends sessions the changes to the profiles that they have requested, and to the custom emoji.
+//! Keeps clients' copies of profiles and custom emoji up to date.
+//!
+//! A session *watches* the profiles that it has requested most recently, and the emoji list once it
+//! has asked for that. Changes are only noted when they happen, and [`flush`] sends them. A session
+//! that is *backlogged*, because its client reads too slowly, gets them in a later flush.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
@@ -21,25 +25,28 @@ pub(crate) struct PeopleWatchers {
     sessions: BTreeMap<SessionId, Watcher>,
     /// The accounts whose profiles may have changed.
     changed: BTreeSet<AccountId>,
-    /// The sessions that were backlogged when their profiles changed.
+    /// The sessions whose watched profiles must all be checked, for example because they were
+    /// backlogged when one changed.
     lagging: BTreeSet<SessionId>,
+    /// The sessions that watch the custom emoji.
     emoji_sessions: BTreeSet<SessionId>,
-    /// Those of them that lack the current list.
+    /// The sessions in `emoji_sessions` that lack the current list.
     emoji_outdated: BTreeSet<SessionId>,
 }
 
+/// The profiles that one session watches.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 struct Watcher {
     profiles: BTreeMap<AccountId, Watched>,
-    /// How many profiles it has requested.
+    /// How many profiles the session has requested so far.
     requested: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Watched {
-    /// The value of `requested` when it was last requested.
+    /// The value of [`Watcher::requested`] when this profile was last requested.
     serial: u64,
-    /// The fingerprint of what the session has.
+    /// The fingerprint of the profile as it was last sent to the session.
     sent: u64,
 }
 
@@ -48,7 +55,7 @@ fn fingerprint(profile: &UserProfile) -> u64 {
 }
 
 impl Watcher {
-    /// Those of the accounts that it watches.
+    /// The given accounts that this session watches. Iterates over the smaller of the two sets.
     fn among(&self, accounts: &BTreeSet<AccountId>) -> Vec<AccountId> {
         if accounts.len() < self.profiles.len() {
             accounts.iter().copied().filter(|account| self.profiles.contains_key(account)).collect()
@@ -68,6 +75,7 @@ impl PeopleWatchers {
             watcher.profiles.insert(profile.account, watched);
         }
 
+        // Above the limit, stop watching the profiles that were requested longest ago.
         if let Some(excess) = watcher.profiles.len().checked_sub(WATCHED_MAX) {
             let mut serials: Vec<_> =
                 watcher.profiles.values().map(|watched| watched.serial).collect();
@@ -106,7 +114,7 @@ impl PeopleWatchers {
         !(self.changed.is_empty() && self.lagging.is_empty() && self.emoji_outdated.is_empty())
     }
 
-    /// Takes the profiles that each session lacks.
+    /// Returns the profiles that each session lacks, and records them as sent.
     fn take_profiles(
         &mut self,
         chat: &Chat,
@@ -115,15 +123,18 @@ impl PeopleWatchers {
     ) -> Vec<(SessionId, Vec<UserProfile>)> {
         let mut changed = take(&mut self.changed);
         let lagging = take(&mut self.lagging);
-        changed.extend(
-            changed.iter().flat_map(|account| chat.state.namesakes(*account)).collect::<Vec<_>>(),
-        );
 
-        let with_fingerprint = |profile| (fingerprint(&profile), profile);
+        // A new name can make other users' names ambiguous, which changes their profiles too.
+        let namesakes: Vec<_> =
+            changed.iter().flat_map(|account| chat.state.namesakes(*account)).collect();
+        changed.extend(namesakes);
+
+        // Sessions share each profile that is built: one form for the users who can see its
+        // account, and one for those who can't.
         let mut current = BTreeMap::new();
         let mut updates = Vec::new();
         for (id, watcher) in &mut self.sessions {
-            let due = if lagging.contains(id) {
+            let due: Vec<AccountId> = if lagging.contains(id) {
                 watcher.profiles.keys().copied().collect()
             } else {
                 watcher.among(&changed)
@@ -139,24 +150,31 @@ impl PeopleWatchers {
 
             let own = chat.sessions.account(*id);
             let mut viewer = Viewer::new(chat, node, now_ms, own);
-            let profiles = due
-                .into_iter()
-                .filter(|account| !chat.state.hides_user(own, *account))
-                .filter_map(|account| {
-                    let key = (account, viewer.sees(account));
-                    let (latest, profile) = current
-                        .entry(key)
-                        .or_insert_with(|| with_fingerprint(viewer.profile(account)));
-                    let sent = &mut watcher.profiles.get_mut(&account)?.sent;
-                    (std::mem::replace(sent, *latest) != *latest).then(|| profile.clone())
+            let mut profiles = Vec::new();
+            for account in due {
+                if chat.state.hides_user(own, account) {
+                    continue;
+                }
+
+                let key = (account, viewer.sees(account));
+                let (latest, profile) = current.entry(key).or_insert_with(|| {
+                    let profile = viewer.profile(account);
+                    (fingerprint(&profile), profile)
                 });
-            updates.push((*id, profiles.collect()));
+                if let Some(watched) = watcher.profiles.get_mut(&account)
+                    && watched.sent != *latest
+                {
+                    watched.sent = *latest;
+                    profiles.push(profile.clone());
+                }
+            }
+            updates.push((*id, profiles));
         }
         updates
     }
 }
 
-/// Sends what has changed to the sessions that can take it.
+/// Sends the changed profiles and emoji to the watching sessions that are not backlogged.
 pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now_ms: u64) {
     if !chat.sessions.subscriptions.people.has_changes() {
         return;
@@ -167,6 +185,7 @@ pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now_ms: u64) {
     let is_ready = |id: &SessionId| !chat.is_backlogged(node, *id);
     let outdated: Vec<_> = watchers.emoji_outdated.extract_if(.., is_ready).collect();
     chat.sessions.subscriptions.people = watchers;
+
     for (id, profiles) in updates {
         for chunk in profiles.chunks(PROFILES_MAX) {
             // As an answer, so that it can't overtake an older profile that waits for the disk.
@@ -174,6 +193,7 @@ pub(crate) fn flush(chat: &mut Chat, node: &mut Node, now_ms: u64) {
         }
     }
 
+    // The emoji list has only two forms, so any session can stand for its whole group.
     let (external, others): (Vec<_>, Vec<_>) =
         outdated.into_iter().partition(|id| chat.state.is_external(chat.sessions.account(*id)));
     for sessions in [external, others] {
