@@ -1,4 +1,10 @@
-//! Apps: accounts of programs, which have commands and can post buttons.
+//! The requests and updates of apps. An app is an account that a program uses through a
+//! Slack-compatible API. It can have slash commands and post buttons.
+//!
+//! An *interaction* is something that a user does with an app, such as a command or a click. It is
+//! delivered over the app's socket, or to its request URL if it has no socket.
+
+use std::collections::BTreeSet;
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -31,7 +37,7 @@ pub const STATE_BYTES_MAX: usize = 5000;
 pub const INTERACTION_MS: u64 = 3000;
 /// What the token for an app's requests starts with.
 pub const BOT_TOKEN_PREFIX: &str = "xoxb-";
-/// What the token for its socket starts with. Both can do the same.
+/// What the token for an app's socket starts with. Both tokens have the same permissions.
 pub const APP_TOKEN_PREFIX: &str = "xapp-";
 
 /// How users reach an app.
@@ -104,11 +110,11 @@ pub struct RemoveApp {
 #[non_exhaustive]
 pub struct ListApps {}
 
-/// What keeps a command or a click from running late or twice.
+/// Identifies a command or a click and limits its life, so that it never runs late or twice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct Trigger {
-    /// The client's number for it.
+    /// The number that the client gave the command or click.
     pub id: u64,
     /// The server that it is sent to. Others refuse it.
     pub server: ServerName,
@@ -150,7 +156,7 @@ pub struct ClickButton {
     pub index: u8,
 }
 
-/// What has a button.
+/// The message or private reply that a clicked button belongs to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ButtonSource {
@@ -435,7 +441,7 @@ pub enum InteractionInput {
 }
 
 impl AppSetup {
-    /// Each argument is the field of its name.
+    /// Creates a setup without an App Home or shortcuts.
     pub const fn new(commands: Vec<String>, url: String) -> Self {
         Self { commands, url, surfaces: None }
     }
@@ -444,7 +450,7 @@ impl AppSetup {
     pub fn parse(commands: &str, url: &str) -> Self {
         let words =
             commands.split(|c: char| c == ',' || c.is_whitespace()).filter(|word| !word.is_empty());
-        let commands: std::collections::BTreeSet<_> =
+        let commands: BTreeSet<_> =
             words.map(|word| word.trim_start_matches('/').to_lowercase()).collect();
         Self::new(commands.into_iter().collect(), url.trim().to_owned())
     }
@@ -462,7 +468,7 @@ impl AppCredentials {
     }
 }
 
-/// Why an app can't read.
+/// The error for an app that may still post, but may no longer read.
 pub fn posting_only() -> Text {
     text!(
         "app-can-only-post",

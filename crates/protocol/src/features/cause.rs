@@ -1,7 +1,9 @@
-//! The errors that a client acts on, although no number in a frame distinguishes them.
+//! The errors that a client must recognise in order to act on them, but that have no error number
+//! of their own.
 //!
-//! A client recognises one by the code of its [`Text`]. Servers before 0.3.0 send no codes, and no server sends them
-//! with a closed room or in a transfer. [`Cause::from_english`] covers these cases, so the sentences must not be reworded.
+//! A client recognises such an error by the translation code of its [`Text`]. Servers before 0.3.0
+//! send no codes, and no server sends them with a closed room or in a transfer. In those cases,
+//! [`Cause::from_english`] compares the English sentence, so the sentences must not be reworded.
 
 use super::account::check_name::NAME_IN_USE;
 use super::account::delete::{DELETED, DELETED_WITH_MESSAGES};
@@ -45,7 +47,7 @@ impl Cause {
         Self::LoginNotRecorded,
     ];
 
-    /// What a server sends.
+    /// The text that a server sends for this cause.
     pub fn text(self) -> Text {
         match self {
             Self::ForeignToken => text!("foreign-token", FOREIGN_TOKEN),

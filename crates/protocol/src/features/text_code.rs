@@ -1,6 +1,8 @@
 //! The code and arguments of an English text, with which a client can translate it.
 //!
-//! The items that carry such texts are frozen, so this update comes before them, and repeats the English as a key.
+//! The encoding of the responses and updates that carry such texts can't change. So a server first
+//! sends a separate [`TextCode`] update, which repeats the English so that the client can match
+//! the two.
 
 use chatty_derive::update;
 use serde::{Deserialize, Serialize};
@@ -31,20 +33,25 @@ enum Value {
     Text(#[serde(with = "serde_bytes")] Vec<u8>),
 }
 
+impl Value {
+    fn of(arg: &Arg) -> Self {
+        match arg {
+            Arg::String(string) => Self::String(string.clone()),
+            Arg::Number(number) => Self::Number(*number),
+            Arg::Bytes(bytes) => Self::Bytes(*bytes),
+            Arg::Time(unix_ms) => Self::Time(*unix_ms),
+            Arg::Text(nested) => Self::Text(to_bytes(&TextCode::of(nested))),
+        }
+    }
+}
+
 impl TextCode {
     /// The update for a text.
     pub fn of(text: &Text) -> Self {
-        let value = |arg: &Arg| match arg {
-            Arg::String(string) => Value::String(string.clone()),
-            Arg::Number(number) => Value::Number(*number),
-            Arg::Bytes(bytes) => Value::Bytes(*bytes),
-            Arg::Time(unix_ms) => Value::Time(*unix_ms),
-            Arg::Text(nested) => Value::Text(to_bytes(&Self::of(nested))),
-        };
         Self {
             english: text.to_string(),
             code: text.code().unwrap_or_default().to_owned(),
-            args: text.args().iter().map(|(name, arg)| (name.clone(), value(arg))).collect(),
+            args: text.args().iter().map(|(name, arg)| (name.clone(), Value::of(arg))).collect(),
         }
     }
 
@@ -53,7 +60,7 @@ impl TextCode {
         self.decode(DEPTH_MAX)
     }
 
-    fn decode(self, depth: usize) -> Option<Text> {
+    fn decode(self, levels_left: usize) -> Option<Text> {
         let mut args: Vec<(String, Arg)> = Vec::new();
         for (name, value) in self.args {
             let arg = match value {
@@ -63,7 +70,7 @@ impl TextCode {
                 Value::Time(unix_ms) => Arg::Time(unix_ms),
                 Value::Text(bytes) => {
                     let nested: Self = postcard::from_bytes(&bytes).ok()?;
-                    Arg::Text(nested.decode(depth.checked_sub(1)?)?)
+                    Arg::Text(nested.decode(levels_left.checked_sub(1)?)?)
                 }
             };
             args.push((name, arg));

@@ -1,4 +1,5 @@
-//! Scheduled messages, as they are stored. Each is a [flag](super::flag::Flag) of its author on the message that it will be.
+//! Scheduled messages, as they are stored. Each is a [flag](super::flag::Flag): a private event of
+//! its author, which refers to the identity that the message will have once it is sent.
 
 use serde::{Deserialize, Serialize};
 
@@ -25,7 +26,8 @@ pub struct ScheduledMessage {
     pub is_thread_only: bool,
     /// The site whose servers send it, unless that is the main one.
     pub site: Option<ServerName>,
-    /// Its mark, which is stored after everything else.
+    /// Its mark, which says whether a text in the form of a poll, for example, is meant as one.
+    /// The mark is stored after everything else.
     #[serde(skip)]
     #[doc(hidden)]
     pub extensions: Extensions,
@@ -92,10 +94,10 @@ impl ScheduledMessage {
 }
 
 impl Event {
-    /// What a [`Flag::Scheduled`] holds.
+    /// Decodes the message and the credential in a [`Flag::Scheduled`].
     pub fn scheduled(&self) -> Option<(ScheduledMessage, Option<LoginClaims>)> {
         let value = self.change()?.value;
-        let ((_, message, login), rest) =
+        let ((_flag, message, login), rest) =
             postcard::take_from_bytes::<((AccountId, Flag), ScheduledMessage, _)>(&value).ok()?;
         Some((ScheduledMessage { extensions: Extensions::decode(rest), ..message }, login))
     }

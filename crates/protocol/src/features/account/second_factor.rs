@@ -1,4 +1,5 @@
-//! Time-based one-time passwords (RFC 6238) and recovery codes.
+//! An account's second factor: time-based one-time passwords (RFC 6238) and recovery codes. The
+//! authenticator app's key and the recovery codes are all derived from one random [`FactorSetup`].
 
 use std::fmt;
 
@@ -20,7 +21,7 @@ const KEY_BYTES: usize = 20;
 pub struct FactorSetup([u8; 32]);
 
 impl FactorSetup {
-    /// From bytes of a cryptographic random number generator.
+    /// Creates a second factor from the output of a cryptographic random number generator.
     pub const fn new(random: [u8; 32]) -> Self {
         Self(random)
     }
@@ -37,23 +38,20 @@ impl FactorSetup {
 
     /// The `otpauth://` address for a QR code.
     pub fn uri(&self, chat_name: &str, user: &str) -> String {
-        let escape = |byte: u8| match byte {
-            b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' | b'.' | b'-' => char::from(byte).to_string(),
-            // Apps split the label at a colon, even an escaped one.
-            b':' => "_".into(),
-            _ => format!("%{byte:02X}"),
-        };
-        let [issuer, user] =
-            [chat_name, user].map(|text| text.bytes().map(escape).collect::<String>());
+        let issuer = escape_label(chat_name);
+        let user = escape_label(user);
         format!("otpauth://totp/{issuer}:{user}?secret={}&issuer={issuer}", self.key())
     }
 
-    /// The codes that each replace the app once.
+    /// The recovery codes. Each can be used once in place of a code from the authenticator app.
     pub fn recovery_codes(&self) -> Vec<String> {
         let key = blake3::derive_key("chatty 1 recovery codes", &self.0);
-        let code =
-            |n| Secret::of(&blake3::keyed_hash(&key, &[n]).as_bytes()[..RECOVERY_CODE_BYTES]);
-        (0..RECOVERY_CODES).map(|n| code(n).in_groups()).collect()
+        let mut codes = Vec::with_capacity(usize::from(RECOVERY_CODES));
+        for index in 0..RECOVERY_CODES {
+            let hash = blake3::keyed_hash(&key, &[index]);
+            codes.push(Secret::of(&hash.as_bytes()[..RECOVERY_CODE_BYTES]).in_groups());
+        }
+        codes
     }
 
     /// The code that an authenticator app shows at a time.
@@ -68,7 +66,22 @@ impl fmt::Debug for FactorSetup {
     }
 }
 
-/// SHA-1, six digits and steps of 30 seconds, of which the previous and the next are accepted too.
+/// Percent-encodes the chat's name or the user's name for an `otpauth://` address.
+fn escape_label(text: &str) -> String {
+    let mut escaped = String::new();
+    for byte in text.bytes() {
+        match byte {
+            b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' | b'.' | b'-' => escaped.push(char::from(byte)),
+            // Apps split the label at a colon, even an escaped one.
+            b':' => escaped.push('_'),
+            _ => escaped.push_str(&format!("%{byte:02X}")),
+        }
+    }
+    escaped
+}
+
+/// The generator of codes for a key. It uses SHA-1, six digits and steps of 30 seconds, and also
+/// accepts the codes of the previous and the next step.
 #[doc(hidden)]
 pub fn totp(key: Vec<u8>) -> Totp {
     Builder::new().with_secret(key).with_skew(1).build_noncompliant()

@@ -1,4 +1,7 @@
-//! A user's plans: scheduled messages and reminders. Only they can see them.
+//! The requests and updates for a user's *plans*: their scheduled messages and their reminders.
+//! Nobody else can see a user's plans.
+//!
+//! A message's *mark* says whether a text in the form of a poll, for example, is meant as one.
 
 use chatty_derive::{New, request, update};
 use serde::{Deserialize, Serialize};
@@ -70,7 +73,7 @@ impl ScheduleMessage {
         Self { to, text, at_ms, reply, is_thread_only, extensions: Extensions::NONE }
     }
 
-    /// Says that it is ordinary text, even if that has the form of a poll.
+    /// Marks the message as ordinary text, even if the text has the form of a poll.
     #[must_use]
     pub fn marked_as_text(self) -> Self {
         Self { extensions: Extensions::marking(Kind::Text.mark_for(&self.text)), ..self }
