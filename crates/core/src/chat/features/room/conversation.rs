@@ -1,7 +1,8 @@
 //! Group conversations: direct messages between three or more users.
 //!
-//! One is stored as a private room, so that IRC and released clients can use it. Its ID says what it is, and comes from
-//! its members. It has no founder and no moderators, so nobody has the permissions that could change it.
+//! A conversation is stored as a private room, so that IRC and released clients can use it. The
+//! room's ID is derived from the members, and marks the room as a conversation. The room has no
+//! founder and no moderators, so nobody has the permissions that could change it.
 
 use std::collections::BTreeSet;
 
@@ -19,7 +20,7 @@ use crate::types::strings::name::check_direction;
 use crate::types::token::TokenKey;
 use crate::wire::session::ErrorReason;
 
-/// How much of its members' nicknames its name has, in characters.
+/// How many characters of the members' nicknames a conversation's name starts with.
 const NICKS_CHARS_MAX: usize = 40;
 
 impl FeatureHandler for OpenGroupConversation {
@@ -38,6 +39,7 @@ impl FeatureHandler for OpenGroupConversation {
     /// Runs again after its writes, and completes what a crash has interrupted.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if !context.has_feature(CONVERSATION) {
+            // Some server is too old for conversations.
             return as_room(self).execute(context);
         }
 
@@ -57,7 +59,9 @@ impl FeatureHandler for OpenGroupConversation {
         let state = context.state();
         let is_missing = |account: &AccountId| state.membership(room, *account).is_none();
         let missing: Vec<_> = members.iter().copied().filter(is_missing).collect();
-        if let Some(name) = state.name(room).filter(|_| missing.is_empty()) {
+        if missing.is_empty()
+            && let Some(name) = state.name(room)
+        {
             context.open(name.to_owned());
             return Ok(());
         }
@@ -70,14 +74,18 @@ impl FeatureHandler for OpenGroupConversation {
         }
 
         for one in &members {
-            members.range(one..).try_for_each(|other| state.check_can_converse(*one, *other))?;
+            for other in members.range(one..) {
+                state.check_can_converse(*one, *other)?;
+            }
         }
         context.charge_conversation(room)?;
 
         // This comes first, because it keeps out the servers that would give the room a founder.
         context.change(registers::conversation_members(room), &members)?;
         context.create_room(room, &name(context, room, &members))?;
-        missing.into_iter().try_for_each(|account| context.write_join(room, account))?;
+        for account in missing {
+            context.write_join(room, account)?;
+        }
         context.rerun_when_settled();
         Ok(())
     }
@@ -87,34 +95,39 @@ impl FeatureHandler for OpenGroupConversation {
     }
 }
 
+/// The equivalent request for an ordinary private room.
 fn as_room(request: &OpenGroupConversation) -> CreateGroup {
     CreateGroup { name: None, people: request.people.clone() }
 }
 
-/// The name for clients that need one. Outsiders can't derive its number, so they can't try whether it is taken.
+/// The room's name, for clients that need one: nicknames, followed by a secret number. Outsiders
+/// can't derive the number, so they can't probe whether the name is taken.
 fn name(context: &RequestContext<'_>, room: RoomId, members: &BTreeSet<AccountId>) -> String {
     let nicks: BTreeSet<_> = members.iter().map(|member| context.nick_of(*member)).collect();
-    let start: String =
-        name_of(&nicks.into_iter().collect::<Vec<_>>(), 1).chars().take(NICKS_CHARS_MAX).collect();
+    let nicks: Vec<_> = nicks.into_iter().collect();
+    let start: String = name_of(&nicks, 1).chars().take(NICKS_CHARS_MAX).collect();
+
     let secret = context.token_key().sign("chatty 1 names of conversations", &room.to_bytes());
-    let number =
-        with_check_digits(context.token_key(), &format!("{:010}", secret % 10_000_000_000));
+    let secret_digits = format!("{:010}", secret % 10_000_000_000);
+    let number = with_check_digits(context.token_key(), &secret_digits);
+
     let name = format!("{start}-{number}");
     if check_direction(&name).is_ok() { name } else { format!("group-{number}") }
 }
 
+/// Appends five digits by which any server of this cluster can recognise a conversation's name.
 fn with_check_digits(key: &TokenKey, digits: &str) -> String {
     let check = key.sign("chatty 7 check digits of conversations", digits.as_bytes());
     format!("{digits}{:05}", check % 100_000)
 }
 
-/// Refuses a conversation's name for a room. During a partition or after a restore, a server may not have that
-/// conversation, and a message to it would otherwise create a public room.
+/// Refuses a conversation's name for a room. During a partition or after a restore, a server may
+/// not have that conversation, and a message to it would otherwise create a public room.
 pub(crate) fn check_not_of_conversation(key: &TokenKey, name: &str) -> Result<(), Refusal> {
     let number = name.rsplit('-').next().unwrap_or_default();
-    if number.get(..SECRET_DIGITS).is_none_or(|digits| with_check_digits(key, digits) != number)
-        || bug!(LostNameIsFree)
-    {
+    let is_of_conversation =
+        number.get(..SECRET_DIGITS).is_some_and(|digits| with_check_digits(key, digits) == number);
+    if !is_of_conversation || bug!(LostNameIsFree) {
         return Ok(());
     }
 

@@ -1,4 +1,8 @@
 //! Joining a room that has a key or a limit, and the invitations that get a user past them.
+//!
+//! An invitation from someone who can admit users, such as a moderator, is stored as an
+//! *admission*. Any other member's invitation only notifies the invited user and the room's
+//! moderators.
 
 pub use chatty_protocol::features::room::entry::{
     InviteUser, InvitedRooms, JoinRoom, ListInvitedRooms, UserInvited,
@@ -31,6 +35,7 @@ pub(crate) const INVITATION_EVENT: u16 = 25;
 /// The maximum number of rooms in [`InvitedRooms`].
 const INVITED_ROOMS_MAX: usize = 200;
 
+/// The equivalent [`Open`] request, which has no key.
 fn as_open(join: &JoinRoom, context: &RequestContext<'_>) -> Open {
     let request = context.request;
     let room = join.room.clone();
@@ -43,7 +48,7 @@ impl FeatureHandler for JoinRoom {
     const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
-        // A key that is too long is merely wrong.
+        // The limit is generous, so that a key that is too long is refused like any wrong key.
         let key = TextField { what: "key", text: &self.key, max: 8 * KEY_BYTES_MAX };
         vec![TextField::name(&self.room), key]
     }
@@ -115,9 +120,13 @@ impl FeatureHandler for InviteUser {
             // Written even if they are already admitted, so that they are notified again.
             admit::write_admission(context, room, invited)?;
         } else {
-            let number = INVITATION_EVENT;
             let payload = crate::types::to_bytes(&invited);
-            context.broadcast(RawEphemeral { account: by, room, number, what: payload });
+            context.broadcast(RawEphemeral {
+                account: by,
+                room,
+                number: INVITATION_EVENT,
+                what: payload,
+            });
             context.announce_invitation(room, invited);
         }
         context.done();
@@ -154,7 +163,7 @@ pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, now: Now, event: &RawE
 }
 
 /// Tells an invited user that they can join, unless they have blocked the inviter, and tells the
-/// room's other moderators.
+/// room's other moderators. `by` is the inviter's account and nickname.
 pub(crate) fn announce(
     chat: &mut Chat,
     node: &mut Node,
@@ -166,18 +175,23 @@ pub(crate) fn announce(
     // The invitation may be stale and the user banned by now, in which case they must not learn
     // the room's name.
     let can_join = chat.check_access(now_ms, invited, room, Permission::Join).is_ok();
-    let Some(name) = chat.state.name(room).filter(|_| can_join).map(str::to_owned) else { return };
+    if !can_join {
+        return;
+    }
+    let Some(name) = chat.state.name(room).map(str::to_owned) else { return };
 
+    let inviter = by.0;
     let is_notified = |account| {
-        account != by.0 && account != invited && privileges(&chat.state, room, account).moderator
+        account != inviter && account != invited && privileges(&chat.state, room, account).moderator
     };
     let mut gateways = chat.gateways_of_members(room, is_notified);
-    if !ignores(&chat.state, invited, by.0) {
+    if !ignores(&chat.state, invited, inviter) {
         gateways.extend(own_sessions(chat, invited));
         let to_you = RoomRelation::Joinable { by: by.1.clone() };
         let details = room_details(&chat.state, room, to_you);
         chat.send_update(node, chat.sessions.followers_of(invited), &details);
     }
+
     let update = UserInvited { room: name, by, invited: (invited, chat.nick_of(invited)) };
     chat.send_update(node, gateways, &update);
 }

@@ -13,7 +13,7 @@ use crate::chat::state::ReplicatedState;
 use crate::types::id::{AccountId, ClusterId, RoomId};
 use crate::wire::session::Item;
 
-/// Describes a conversation.
+/// Describes a conversation and its members. A step without a conversation ends the export.
 pub(crate) fn export_step(
     cluster: ClusterId,
     state: &ReplicatedState,
@@ -23,14 +23,16 @@ pub(crate) fn export_step(
         return ExportStepFields { cluster, room: None, members: Vec::new() }.build();
     };
 
-    let name = state.name(id).map(str::to_owned);
     let accounts = state.members(id).chain(state.direct_members(id));
+    // An imported author is listed as a member until an account holds their identity.
     let unassigned = state.imported_members(id).into_iter().filter_map(|identity| {
         let profile = state.identity(identity)?;
         state.identity_holder(identity).is_none().then_some((identity, profile.name))
     });
     let members = accounts.map(|account| (account, state.display_name(account)));
     let members: Vec<_> = members.chain(unassigned).collect();
+
+    let name = state.name(id).map(str::to_owned);
     let founder =
         state.founder(id).filter(|founder| members.iter().any(|(member, _)| member == founder));
     let is_public = name.is_some() && access::is_public(state, id);
@@ -62,13 +64,17 @@ impl FeatureHandler for NextExportStep {
         let state = context.state();
         let account = context.account();
         let now_ms = context.clock_ms();
+
+        // Rooms and direct conversations are exported together, in the order of their IDs.
         let is_next = |room: &RoomId| Some(*room) > self.after;
         let is_readable = |room: &RoomId| {
             access::directory_visibility(state, account, *room) == DirectoryVisibility::All
                 && access::authorize(state, now_ms, account, *room, Permission::Read).is_ok()
         };
-        let room = state.rooms().map(|(room, _)| room).filter(is_next).find(is_readable);
-        let next = room.into_iter().chain(state.directs(account).find(is_next)).min();
+        let next_room = state.rooms().map(|(room, _)| room).filter(is_next).find(is_readable);
+        let next_direct = state.directs(account).find(is_next);
+        let next = next_room.into_iter().chain(next_direct).min();
+
         let ExportStep { cluster, room, members, .. } =
             export_step(context.cluster_id(), state, next);
         if context.pay_list(members.len()) {
@@ -77,9 +83,8 @@ impl FeatureHandler for NextExportStep {
             }
 
             context.answer_list(members, |members, _| {
-                Item::Fact(
-                    ExportStepFields { cluster, room: room.clone(), members }.build().to_raw(),
-                )
+                let step = ExportStepFields { cluster, room: room.clone(), members }.build();
+                Item::Fact(step.to_raw())
             });
             context.done();
         }

@@ -1,4 +1,5 @@
-//! What an export says about users, and about a room besides its [outline](super::export::RoomOutline).
+//! What an export says about users, and about a room besides its
+//! [outline](super::export::RoomOutline).
 
 pub use chatty_protocol::features::room::export_details::{
     ExportDetails, ExportedUser, GetExportDetails,
@@ -24,29 +25,28 @@ use crate::chat::state::rules::is_archived;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::message::MessageRef;
 
+/// Whether anyone is banned from the room, or read-only in it.
 fn has_restricted_users(state: &ReplicatedState, room: RoomId) -> bool {
     let users = |kind| state.features(kind, room).map(|(user, ..)| AccountId::new(user));
     users(BANS).any(|user| StoredBan::of(state, room, user).is_some())
         || users(QUIET).any(|user| is_quiet(state, room, user))
 }
 
-/// Describes a room, with the personal state of `users`.
+/// Describes a room, including which of `users` have it as a favourite.
 pub(crate) fn export_details(
     state: &ReplicatedState,
     room: RoomId,
     users: impl Iterator<Item = AccountId>,
 ) -> ExportDetails {
     let group = group_members(state, room, AccountId::default());
+    let restricts_posting = RoomRules::of(state, room).writers != Writers::All;
     ExportDetailsFields {
         room,
         is_direct: group.is_some_and(|group| !group.others.is_empty()) || is_direct(state, room),
         is_archived: is_archived(state, room),
         section: state.get(crate::chat::registers::section(room)).unwrap_or_default().to_owned(),
         is_default: default_rooms(state).is_some_and(|defaults| defaults.rooms.contains(&room)),
-        restrictions: (
-            RoomRules::of(state, room).writers != Writers::All,
-            has_restricted_users(state, room),
-        ),
+        restrictions: (restricts_posting, has_restricted_users(state, room)),
         pins: pinned(state, room).map(MessageRef::from).collect(),
         favourite_of: users.filter(|user| is_favourite(state, *user, room)).collect(),
     }
@@ -74,6 +74,7 @@ impl FeatureHandler for GetExportDetails {
     }
 }
 
+/// Describes an account or an imported identity. A deleted account's email address is left out.
 pub(crate) fn exported_user(chat: &Chat, now_ms: u64, account: AccountId) -> ExportedUser {
     let state = &chat.state;
     let profile = user_profile(&chat.state, &chat.presence, now_ms, account);

@@ -1,5 +1,9 @@
 //! Setting up paging, and acknowledging alerts. `notifications/push/pages.rs` sends the pages.
 //!
+//! A *paging webhook* posts the alerts of a monitoring system. An alert is *open*, and notifies
+//! (*pages*) a user group, until it is acknowledged or resolved. A group can have a *fallback*:
+//! another group that is paged after a delay.
+//!
 //! - `post.rs`: turning a sender's reports into messages and edits
 //! - `status.rs`: who would be paged, and what is broken
 
@@ -34,7 +38,7 @@ const WEBHOOKS_MAX: usize = 200;
 /// How many alerts are acknowledged between two writes to the disk.
 const ACKNOWLEDGED_PER_STEP: usize = 128;
 
-/// The name of a group as it was written.
+/// Looks up a user group, and returns its name in the stored spelling.
 fn group_named(state: &ReplicatedState, name: &str) -> Result<String, Refusal> {
     let found = state.mentioned_group(name).map(str::to_owned);
     found.ok_or_else(|| {
@@ -42,7 +46,8 @@ fn group_named(state: &ReplicatedState, name: &str) -> Result<String, Refusal> {
     })
 }
 
-/// Refuses a change that would keep a paging webhook from working.
+/// Refuses a change that would keep a paging webhook from working. `is_affected` is called with
+/// each webhook and the group that it pages.
 fn refuse_if_used(
     state: &ReplicatedState,
     is_affected: impl Fn(&StoredWebhook, &str) -> bool,
@@ -76,8 +81,13 @@ pub(crate) fn check_group_unused(context: &RequestContext<'_>, name: &str) -> Re
     refuse_if_used(state, |_, group| pages_this_group(group))?;
 
     // A revoked webhook's alerts still page.
-    if context.pushes().open_alerts.by_webhook().keys().any(|source| pages_this_group(source.group))
-    {
+    let has_open_alerts = context
+        .pushes()
+        .open_alerts
+        .by_webhook()
+        .keys()
+        .any(|source| pages_this_group(source.group));
+    if has_open_alerts {
         let reason = text!(
             "paging-alerts-open",
             "open alerts still page that group; acknowledge them first"
@@ -87,7 +97,8 @@ pub(crate) fn check_group_unused(context: &RequestContext<'_>, name: &str) -> Re
     Ok(())
 }
 
-/// Checks that the requester can end the pages of these groups for everyone.
+/// Checks that the requester can acknowledge an alert that pages `group`, which ends its pages for
+/// everyone.
 pub(crate) fn authorize_acknowledgement(
     context: &RequestContext<'_>,
     room: RoomId,
@@ -95,6 +106,7 @@ pub(crate) fn authorize_acknowledgement(
 ) -> Result<(), Refusal> {
     let state = context.state();
     let user = context.account();
+
     let fallback = state.fallback(group);
     let mut groups = [group].into_iter().chain(fallback.as_ref().map(|to| to.group.as_str()));
     let is_paged = state.is_member(room, user)
@@ -236,7 +248,8 @@ impl FeatureHandler for SetFallback {
     }
 }
 
-/// Removes the fallback of a group that is being removed, so that a new one of that name starts without.
+/// Removes the fallback of a group that is being removed, so that a new group of that name doesn't
+/// inherit it.
 pub(crate) fn forget_fallback(
     context: &mut RequestContext<'_>,
     group: &str,
@@ -248,7 +261,8 @@ pub(crate) fn forget_fallback(
     Ok(())
 }
 
-/// The latest state of a room's alerts that may be open. With `None`, the request runs again after a disk read.
+/// The latest state of a room's alerts that may be open. `None` means that some must be read from
+/// disk first, after which the request runs again.
 fn current_alerts(
     context: &mut RequestContext<'_>,
     room: RoomId,
@@ -263,10 +277,27 @@ fn current_alerts(
             return None;
         }
     };
+
     let known = open.in_room(room).map(|(message, alert)| (message, alert.line.clone()));
     let mut alerts: BTreeMap<_, _> = known.into_iter().collect();
-    alerts.extend(lines.iter().filter_map(|line| Some((line.event.subject()?, line.clone()))));
+    for line in lines {
+        if let Some(message) = line.event.subject() {
+            alerts.insert(message, line.clone());
+        }
+    }
     Some(alerts)
+}
+
+/// Refuses the request while this server may lack alerts that the requester has seen.
+fn require_all_alerts_known(context: &RequestContext<'_>) -> Result<(), Refusal> {
+    // After a restore, what the user saw earlier never arrives.
+    let may_lack_some = !context.is_caught_up() && !context.has_all_replicated();
+    if context.pushes().open_alerts.is_loading() || may_lack_some {
+        let reason =
+            text!("syncing-messages", "this server is still syncing recent messages; try again");
+        return Err((ErrorReason::Busy, reason));
+    }
+    Ok(())
 }
 
 impl FeatureHandler for AcknowledgeAlerts {
@@ -277,9 +308,10 @@ impl FeatureHandler for AcknowledgeAlerts {
     );
     const COST: u64 = cost::WRITE;
 
-    /// It runs again until none are left.
+    /// Acknowledges one batch of alerts, and runs again until none are left.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Some(alerts) = current_alerts(context, self.room) else { return Ok(()) };
+
         let mut messages = Vec::new();
         let mut rejection = None;
         for (message, line) in alerts.into_iter().filter(|(_, line)| line.key() <= self.upto) {
@@ -297,17 +329,10 @@ impl FeatureHandler for AcknowledgeAlerts {
         }
 
         if messages.is_empty() {
-            rejection.map_or(Ok(()), Err)?;
-            // After a restore, what the user saw earlier never arrives.
-            let may_lack_some = !context.is_caught_up() && !context.has_all_replicated();
-            if context.pushes().open_alerts.is_loading() || may_lack_some {
-                let reason = text!(
-                    "syncing-messages",
-                    "this server is still syncing recent messages; try again"
-                );
-                return Err((ErrorReason::Busy, reason));
+            if let Some(refusal) = rejection {
+                return Err(refusal);
             }
-
+            require_all_alerts_known(context)?;
             context.done();
             return Ok(());
         }

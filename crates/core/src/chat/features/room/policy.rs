@@ -1,5 +1,5 @@
 //! Room settings: public or private, listed or hidden, and who can post. [`crate::chat::access`]
-//! defines their effect.
+//! defines their effect. The protocol calls the first setting, the join policy, a room's [`Door`].
 
 pub use chatty_protocol::features::room::policy::{
     Door, Listing, RoomDetails, RoomRelation, RoomRules, SetRoom, Writers,
@@ -46,7 +46,8 @@ impl FeatureHandler for SetRoom {
 
     fn cost(&self) -> u64 {
         let given = [self.door.is_some(), self.listing.is_some(), self.writers.is_some()];
-        Self::COST * given.into_iter().map(u64::from).sum::<u64>().max(1)
+        let writes: u64 = given.into_iter().map(u64::from).sum();
+        Self::COST * writes.max(1)
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
@@ -60,10 +61,11 @@ impl FeatureHandler for SetRoom {
 
         set(context, registers::join_policy(self.room), self.door)?;
         set(context, registers::listing(self.room), self.listing)?;
+
         let current =
             context.state().get(registers::writers(self.room)).map(|(writers, _)| writers);
-        if let Some(writers) =
-            self.writers.filter(|writers| current != Some(*writers) || !context.is_caught_up())
+        if let Some(writers) = self.writers
+            && (current != Some(writers) || !context.is_caught_up())
         {
             context.change(registers::writers(self.room), &(writers, Trailing::ABSENT))?;
         }
@@ -82,7 +84,7 @@ impl FeatureHandler for SetRoom {
             listing: self.listing.filter(|_| is_missing(LISTING)),
             writers: self.writers.filter(|_| is_missing(WRITERS)),
         };
-        if (rest.door, rest.listing, rest.writers) == (None, None, None) {
+        if rest.door.is_none() && rest.listing.is_none() && rest.writers.is_none() {
             context.done();
             return Ok(());
         }
@@ -90,7 +92,7 @@ impl FeatureHandler for SetRoom {
     }
 }
 
-/// The audit log's words for all that a request sets.
+/// Describes a request's settings for the audit log, such as "private, hidden".
 fn summary(request: &SetRoom) -> String {
     let words = [
         request.door.map(door_word),
@@ -158,7 +160,7 @@ pub(super) fn keep_requester_in(
     context.add_member(room, account)
 }
 
-/// Writes one setting, unless it already has that value.
+/// Writes one setting, unless `to` is `None` or the setting is known to have that value already.
 pub(super) fn set<T: Serialize + DeserializeOwned + PartialEq>(
     context: &mut RequestContext<'_>,
     register: TypedKey<T>,

@@ -1,4 +1,5 @@
-//! A room's topic.
+//! Reading and setting a room's topic. [`Topic`] deals with its text, and [`TopicLine`] fetches the
+//! event that set it, which gives the author and the time.
 
 pub use chatty_protocol::features::room::topic::{Topic, TopicLine};
 
@@ -28,7 +29,7 @@ impl FeatureHandler for TopicLine {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = context.readable(self.room)?;
         match context.state().winner(&RegisterKey::Topic(self.room)) {
-            // It is not a message, so it is in no timeline.
+            // The event is not a message, so it can't be read from a timeline.
             Some(set) => context.read_event(room, set),
             None => context.read_entries(room, Vec::new()),
         }
@@ -59,8 +60,12 @@ impl FeatureHandler for Topic {
     }
 
     fn texts(&self) -> Vec<TextField<'_>> {
-        let topic = |text| TextField { what: "topic", text, max: TOPIC_BYTES_MAX };
-        self.text.as_deref().map(topic).into_iter().chain([TextField::name(&self.room)]).collect()
+        let topic = self.text.as_deref().map(|text| TextField {
+            what: "topic",
+            text,
+            max: TOPIC_BYTES_MAX,
+        });
+        topic.into_iter().chain([TextField::name(&self.room)]).collect()
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
@@ -70,8 +75,8 @@ impl FeatureHandler for Topic {
             set_topic(context, permit, text)?;
         }
 
-        let now = context.state().topic(room);
-        let topic = self.text.as_deref().unwrap_or(now).to_string();
+        let current = context.state().topic(room);
+        let topic = self.text.as_deref().unwrap_or(current).to_string();
         let name = context.state().name(room).unwrap_or(&self.room).to_string();
         context.answer(Item::TopicIs(TopicIs { request: self.request, room: name, topic }));
         Ok(())

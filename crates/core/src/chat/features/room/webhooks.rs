@@ -48,6 +48,8 @@ const STORED_PER_ACCOUNT_MAX: usize = 1000;
 /// Once this many are stored, only the cluster's owner can create more.
 const STORED_MAX: usize = 100_000;
 
+/// Stores a new webhook, which pages `paged_group` if that is given. The response is sent when the
+/// request runs again, by `CreateWebhook::execute_retry`.
 pub(super) fn create(
     request: &CreateWebhook,
     context: &mut RequestContext<'_>,
@@ -65,7 +67,8 @@ pub(super) fn create(
         )
     })?;
 
-    if context.listeners().webhook_origins().0.is_empty() {
+    let (origins, _) = context.listeners().webhook_origins();
+    if origins.is_empty() {
         let reason = text!(
             "webhook-needs-address",
             "webhooks need a web address, and no server has one; the operator can set \
@@ -80,7 +83,7 @@ pub(super) fn create(
     check_capacity(context, request.room)?;
     let (_, account) = stored::new_secret(context);
     if let Some(group) = paged_group {
-        // A retry is recognised by the last write.
+        // A retry is recognised by the last write, so this earlier one is not tied to the session.
         let by = Author::without_session(context.account());
         context.change_as(by, registers::paged_group(account), &group)?;
     }
@@ -108,6 +111,7 @@ impl FeatureHandler for CreateWebhook {
         create(self, context, None)
     }
 
+    /// Responds with the URLs, once [`create`] has stored the webhook.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let (secret, account) = stored::new_secret(context);
         let Some(webhook) = StoredWebhook::find(context.state(), account) else {
@@ -124,7 +128,7 @@ impl FeatureHandler for CreateWebhook {
             room: webhook.room,
             info: describe(context, &webhook),
             urls: origins.into_iter().map(url).collect(),
-            warning: (!has_failover).then(|| warning.into()),
+            warning: if has_failover { None } else { Some(warning.into()) },
         }
         .build();
         context.answer(created.to_item());
@@ -205,7 +209,8 @@ impl FeatureHandler for RevokeWebhook {
     }
 }
 
-/// The webhooks of these rooms with a folded name such as `alerts` or `alerts~hook`, including revoked ones.
+/// The accounts of these rooms' webhooks that have this name, including revoked ones. `name` must
+/// be case-folded, and may have the suffix: both `alerts` and `alerts~hook` work.
 pub(crate) fn authors_named(
     state: &ReplicatedState,
     name: &str,
@@ -238,11 +243,13 @@ pub(crate) fn pay_scan(context: &mut RequestContext<'_>) -> bool {
 fn check_capacity(context: &RequestContext<'_>, room: RoomId) -> Result<(), Refusal> {
     let state = context.state();
     let user = context.account();
-    let counts = |webhook: &StoredWebhook| {
+    let is_active_or_recent = |webhook: &StoredWebhook| {
         (!webhook.is_revoked(state) && !state.is_deleted(webhook.room))
             || context.clock_ms().saturating_sub(webhook.created_ms(state)) < RECENT_MS
     };
-    let creators = || StoredWebhook::all(state).filter(counts).map(|webhook| webhook.creator);
+    let creators =
+        || StoredWebhook::all(state).filter(is_active_or_recent).map(|webhook| webhook.creator);
+
     let reason = if StoredWebhook::active_in(state, room).count() >= WEBHOOKS_PER_ROOM_MAX {
         text!(
             "limit-room-webhooks",

@@ -1,4 +1,5 @@
-//! Tells gateway sessions which modes an event has changed.
+//! Tells gateway sessions which modes an event has changed. Modes are a room's settings as IRC
+//! presents them, such as its key, its moderators and its ban list.
 //!
 //! The modes are compared before and after the event is applied. So it does not matter which
 //! request wrote it, and one that loses to a newer write or repeats a value announces nothing.
@@ -27,6 +28,7 @@ pub(crate) struct ModesBefore<'a> {
 /// A room's modes. Of its lists, only the entry that the event is about is included.
 struct Snapshot {
     modes: Vec<RoomMode>,
+    /// Whether posting by non-members was explicitly allowed, and is not just the default.
     welcomes_outsiders: bool,
     moderators: BTreeSet<AccountId>,
 }
@@ -74,7 +76,9 @@ impl Snapshot {
         }
     }
 
+    /// The modes to announce, given the room's snapshot from before the event.
     fn changes_since(self, before: &Self, state: &ReplicatedState, room: RoomId) -> Vec<RoomMode> {
+        // Explicitly letting outsiders post is announced, although it equals the default.
         let opened = self.welcomes_outsiders && !before.welcomes_outsiders;
         let mut changes = self.modes;
         changes.retain(|mode| {
@@ -100,9 +104,10 @@ fn entry(state: &ReplicatedState, now_ms: u64, room: RoomId, change: &Change) ->
             return Some(RoomMode::Voice(state.display_name(account), is_voiced));
         }
         BANS => (MaskList::Bans, account_mask(state, account)?),
-        ROOM_MASKS => registers::room_mask(room, change.about)
-            .decode(&change.value)
-            .map(|stored| (stored.list, stored.mask))?,
+        ROOM_MASKS => {
+            let stored = registers::room_mask(room, change.about).decode(&change.value)?;
+            (stored.list, stored.mask)
+        }
         _ => return None,
     };
 

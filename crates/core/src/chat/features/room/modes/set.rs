@@ -1,4 +1,10 @@
-//! Changing one of a room's modes.
+//! Changing one of a room's modes, which are its settings as IRC presents them.
+//!
+//! A *mask* is a pattern of the form `nick!user@host` in one of the room's lists, such as its bans.
+//! A *voiced* user can post even while the room is moderated.
+//!
+//! A write that would change nothing is skipped, but usually only if this server has caught up with
+//! what the requester has seen. Otherwise, the value here may be outdated.
 
 use chatty_protocol::features::room::policy::{Door, Listing, RoomRules};
 
@@ -84,7 +90,7 @@ impl FeatureHandler for SetRoomMode {
         Ok(())
     }
 
-    /// Completes the two writes of a server that crashed between them.
+    /// Some modes take several writes. This completes them if a server crashed before the last one.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let last_write = |room| match &self.mode {
             RoomMode::Private(_) => Some(registers::join_policy(room).raw()),
@@ -117,20 +123,7 @@ fn write_mode(
 
     let posting = Posting::of(context.state(), room);
     match &request.mode {
-        RoomMode::Private(on) => {
-            let join_policy = if *on { Door::Invited } else { Door::Open };
-            context.describe_as(policy::door_word(join_policy).into());
-
-            // The default listing follows the join policy, so the current one is stored first.
-            let listing = RoomRules::of(context.state(), room).listing;
-            if !context.state().has(registers::listing(room)) {
-                policy::set(context, registers::listing(room), Some(listing))?;
-            }
-            if *on {
-                policy::keep_requester_in(context, room)?;
-            }
-            policy::set(context, registers::join_policy(room), Some(join_policy))
-        }
+        RoomMode::Private(on) => set_private(context, room, *on),
         RoomMode::Hidden(on) => {
             let listing = if *on { Listing::Hidden } else { Listing::Listed };
             policy::set(context, registers::listing(room), Some(listing))
@@ -174,10 +167,26 @@ fn is_word(text: &str) -> bool {
     !text.is_empty() && !text.starts_with(':') && !text.contains(is_separator)
 }
 
-/// A mask with all three parts.
+/// Expands a partial mask to the form `nick!user@host`.
 fn complete(mask: &str) -> String {
     let [nick, user, host] = masks::split(mask);
     format!("{nick}!{user}@{host}")
+}
+
+fn set_private(context: &mut RequestContext<'_>, room: RoomId, on: bool) -> Result<(), Refusal> {
+    let join_policy = if on { Door::Invited } else { Door::Open };
+    context.describe_as(policy::door_word(join_policy).into());
+
+    // The default listing follows the join policy, so the current one is stored first.
+    let listing = RoomRules::of(context.state(), room).listing;
+    if !context.state().has(registers::listing(room)) {
+        policy::set(context, registers::listing(room), Some(listing))?;
+    }
+
+    if on {
+        policy::keep_requester_in(context, room)?;
+    }
+    policy::set(context, registers::join_policy(room), Some(join_policy))
 }
 
 fn set_posting(
@@ -217,12 +226,16 @@ fn set_moderator(
     on: bool,
 ) -> Result<(), Refusal> {
     let is_set = modes::privileges(context.state(), room, account).moderator == on;
-    if context.state().founder(room) != Some(account) {
+    let is_founder = context.state().founder(room) == Some(account);
+    if !is_founder {
         if is_set && context.is_caught_up() {
             return Ok(());
         }
-        return set_rank(context, room, account, if on { Rank::Op } else { Rank::Member });
+        let rank = if on { Rank::Op } else { Rank::Member };
+        return set_rank(context, room, account, rank);
     }
+
+    // A founder's role is not a rank. A register records whether they have stepped down.
     if is_set {
         return Ok(());
     }
@@ -233,7 +246,9 @@ fn set_moderator(
             text!("founder-role-own", "only the founder can give up their own role"),
         ));
     }
-    context.change(registers::stepped_down(room), &(!on).then_some(account))
+
+    let stepped_down = if on { None } else { Some(account) };
+    context.change(registers::stepped_down(room), &stepped_down)
 }
 
 /// Makes a founder who has stepped down a moderator again.
@@ -303,7 +318,7 @@ fn add_mask(
     store_mask(context, room, list, mask, true)
 }
 
-/// Removes a mask, and lifts the account's ban that it stands for.
+/// Removes a mask. If the mask stands for a banned account, this lifts that ban.
 fn remove_mask(
     context: &mut RequestContext<'_>,
     room: RoomId,

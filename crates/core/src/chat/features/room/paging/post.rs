@@ -1,7 +1,9 @@
-//! Turns a sender's reports into messages and edits.
+//! Turns reports into messages and edits. A *report* comes from a *sender*, such as Prometheus, and
+//! says that one alert is firing or is resolved.
 //!
-//! A message's ID is derived from its report, so repeats and both sides of a partition give one message. The ID's time is
-//! the alert's start, moved by whole days into the last day. So an alert that keeps firing gets a new message each day.
+//! A message's ID is derived from its report, so repeats and both sides of a partition give one
+//! message. The ID's time is the alert's start, moved by whole days into the last day. So an alert
+//! that keeps firing gets a new message each day.
 
 use super::{ALERTS_PER_REQUEST_MAX, PostAlerts};
 use crate::bugs::bug;
@@ -31,10 +33,11 @@ const RESOLVED_DAYS_MAX: u64 = 30;
 
 /// The IDs that the messages of one alert can have.
 struct Ids {
+    /// The part that all the IDs share. They differ only in their times.
     random: u128,
     /// The time of the ID for a new message.
     current_ms: u64,
-    /// An ID from this time on is that of the same message.
+    /// A firing report updates a message whose ID has this time or a later one.
     same_from_ms: u64,
     /// The times of all IDs that are looked up.
     times_ms: Vec<u64>,
@@ -44,20 +47,25 @@ impl Ids {
     fn of(report: &Report, now_ms: u64) -> Self {
         let key = to_bytes(&(report.fingerprint, report.started_ms));
         let random = first_sixteen(&blake3::derive_key("chatty alerts", &key).into());
+
         let Some(started_ms) = report.started_ms else {
+            // Without a start, the time is rounded, so that a retry finds the same message.
             let current_ms = now_ms - now_ms % RETRY_PERIOD_MS;
             let previous_ms = current_ms.saturating_sub(RETRY_PERIOD_MS);
             let times_ms = vec![previous_ms, current_ms, current_ms + RETRY_PERIOD_MS];
             return Self { random, current_ms, same_from_ms: previous_ms, times_ms };
         };
 
+        // Move the alert's start by whole days into the last 24 hours.
         let first_ms = started_ms.saturating_sub(SENDER_SKEW_MS);
         let since_ms = (now_ms % DAY_MS + DAY_MS - first_ms % DAY_MS) % DAY_MS;
         let current_ms = now_ms.saturating_sub(since_ms);
+
+        // A resolution also ends the messages of earlier days.
+        let days_firing = current_ms.saturating_sub(first_ms) / DAY_MS;
         let earlier_days =
-            (current_ms.saturating_sub(first_ms) / DAY_MS).clamp(1, RESOLVED_DAYS_MAX);
-        let earlier = (1..=earlier_days).filter(|_| report.is_resolved());
-        let earlier = earlier.map(|days| current_ms.saturating_sub(days * DAY_MS));
+            if report.is_resolved() { days_firing.clamp(1, RESOLVED_DAYS_MAX) } else { 0 };
+        let earlier = (1..=earlier_days).map(|days| current_ms.saturating_sub(days * DAY_MS));
 
         // Another server's clock may have begun the next day.
         let times_ms = earlier.chain([current_ms, current_ms + DAY_MS]).collect();
@@ -92,20 +100,21 @@ impl Stored {
     }
 }
 
-/// Whether a resolution also ends this alert. A restarted Prometheus gives the same alert a later start.
+/// Whether a resolution also ends this alert. A restarted Prometheus gives the same alert a later
+/// start.
 fn ends(resolution: &Report, alert: &Report) -> bool {
     let times = alert.started_ms.zip(resolution.resolved_ms);
     alert.fingerprint == resolution.fingerprint
         && times.is_some_and(|(started_ms, resolved_ms)| started_ms < resolved_ms)
 }
 
-/// One request's work.
+/// The state that is shared while the reports of one request are applied.
 struct Posting<'a, 'b> {
     context: &'a mut RequestContext<'b>,
     webhook: StoredWebhook,
-    /// What an alert that fires now has besides its report.
+    /// The content of an alert that fires now, with a placeholder for the report.
     paging: AlertContent,
-    /// Whom it pages first.
+    /// The users whom such an alert pages first.
     recipients: Vec<AccountId>,
     /// Whether another server may have received a state that this one doesn't know of.
     may_be_outdated: bool,
@@ -115,13 +124,15 @@ impl<'a, 'b> Posting<'a, 'b> {
     fn new(context: &'a mut RequestContext<'b>, webhook: StoredWebhook, group: String) -> Self {
         let fired_ms = context.clock_ms();
         let team = context.on_call_team(webhook.room, webhook.account, &group);
+
+        // If nobody in the group can be reached, its fallback is paged without delay.
         let is_escalated = !team.reaches_members();
         let first = if is_escalated { &team.fallback_members } else { &team.members };
         let reachable = first.iter().filter(|member| member.reach.is_reachable());
         let recipients: Vec<_> =
             reachable.map(|member| member.account).take(MENTIONS_MAX).collect();
         let mut fallback = team.fallback;
-        if let Some(fallback) = fallback.as_mut().filter(|_| is_escalated) {
+        if is_escalated && let Some(fallback) = &mut fallback {
             fallback.after_minutes = 0;
         }
 
@@ -132,6 +143,7 @@ impl<'a, 'b> Posting<'a, 'b> {
         Self { context, webhook, paging, recipients, may_be_outdated }
     }
 
+    /// Updates the stored messages that a report is about, or posts a new one if there are none.
     fn apply(&mut self, report: &Report, stored: &[Stored]) -> Result<(), Refusal> {
         let ids = Ids::of(report, self.paging.fired_ms);
         let is_same = |stored: &&Stored| {
@@ -157,11 +169,13 @@ impl<'a, 'b> Posting<'a, 'b> {
         if is_before_cutoff(mid, self.context.state().cutoff_ms(room)) || bug!(AlertIdIsFresh) {
             mid = ids.at(self.paging.fired_ms);
         }
+
         let content = AlertContent { report: report.clone(), ..self.paging.clone() };
         let body = Body::Msg(Msg { nick: self.webhook.nick(), text: content.text() });
         let recipients = if report.is_resolved() { Vec::new() } else { self.recipients.clone() };
         let mut extras = Extras::default();
         extras.alert = Some(Box::new(PagedAlert { content: content.clone(), recipients }));
+
         let author = self.webhook.account;
         let draft =
             Draft { to: Writable::of_webhook(&self.webhook), author, body: &body, extras: &extras };
@@ -175,8 +189,10 @@ impl<'a, 'b> Posting<'a, 'b> {
         Ok(())
     }
 
+    /// Edits an alert's message if the alert was resolved or fires again. An unchanged state is
+    /// written again only if another server may have a different one.
     fn update(&mut self, report: &Report, stored: &Stored) -> Result<(), Refusal> {
-        // A moderator has deleted it.
+        // A message without content was deleted by a moderator.
         let Some(before) = &stored.content else { return Ok(()) };
         if before.report.is_resolved() == report.is_resolved() {
             if self.may_be_outdated && self.pay().is_ok() {
@@ -191,15 +207,17 @@ impl<'a, 'b> Posting<'a, 'b> {
         self.edit(stored, &AlertContent { report, ..paging.clone() }, false)
     }
 
+    /// Writes an edit. With `is_repeat`, the message is not marked as edited.
     fn edit(
         &mut self,
         stored: &Stored,
         content: &AlertContent,
         is_repeat: bool,
     ) -> Result<(), Refusal> {
-        // It must beat an edit from a server whose clock is ahead.
+        // The new ID must beat that of an edit from a server whose clock is ahead.
         let after_ms = stored.edit.map_or(0, |edit| edit.unix_ms() + 1);
         let mid = Mid::at(self.paging.fired_ms.max(after_ms), self.context.random_bits());
+
         let mut trailer = EditTrailer::default();
         trailer.extensions.set_alert(content);
         if is_repeat {
@@ -207,9 +225,9 @@ impl<'a, 'b> Posting<'a, 'b> {
         }
 
         let edit = AnnotationKind::Edit { text: content.text(), salt: self.context.next_salt() };
-        let trailer = |length: usize| trailer.encode(BODY_BYTES_MAX.saturating_sub(length));
+        let encode_trailer = |length: usize| trailer.encode(BODY_BYTES_MAX.saturating_sub(length));
         let by = (self.webhook.account, mid);
-        self.context.append_annotation(by, (stored.message, edit), trailer)
+        self.context.append_annotation(by, (stored.message, edit), encode_trailer)
     }
 
     fn pay(&mut self) -> Result<(), Refusal> {
@@ -230,7 +248,7 @@ fn candidates(
         messages.extend(ids.times_ms.iter().map(|time_ms| identity(ids.at(*time_ms))));
     }
 
-    // These may have other IDs, because of retention or another start.
+    // Open alerts may have other IDs, because of retention or a different start time.
     let open = &context.pushes().open_alerts;
     messages.extend(
         open.unread_in_room(webhook.room).filter(|message| message.account == webhook.account),
@@ -274,6 +292,8 @@ impl FeatureHandler for PostAlerts {
         {
             return Err((ErrorReason::Invalid, "too many alerts, or one is too long".into()));
         }
+
+        // The first run only starts a disk read, after which the request runs again.
         let MessageLookup::Several(lines) = &context.lookup else {
             context.look_up_all(candidates(context, &webhook, &self.reports));
             return Ok(());
@@ -282,7 +302,9 @@ impl FeatureHandler for PostAlerts {
         let stored: Vec<_> = lines.iter().filter_map(Stored::of).collect();
         context.require_writable_server()?;
         let mut posting = Posting::new(context, webhook, group);
-        self.reports.iter().try_for_each(|report| posting.apply(report, &stored))?;
+        for report in &self.reports {
+            posting.apply(report, &stored)?;
+        }
         context.settle();
         context.done();
         Ok(())

@@ -1,12 +1,12 @@
 //! Who would be paged now, and what keeps a paging webhook from working.
 
-use super::{GetPaging, OnCall, PagingProblem, PagingStatus, PagingWebhookFields};
+use super::{GetPaging, OnCall, PagingProblem, PagingStatus, PagingWebhook, PagingWebhookFields};
 use crate::chat::access::Permission;
 use crate::chat::features::account::ntfy;
 use crate::chat::features::room::webhooks::{StoredWebhook, pay_scan};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
-use crate::chat::notifications::push::on_call::OnCallTeam;
+use crate::chat::notifications::push::on_call::{Member, OnCallTeam};
 use crate::chat::state::ReplicatedState;
 use crate::chat::state::rules::is_archived;
 use crate::chat::{Chat, registers};
@@ -26,6 +26,7 @@ pub struct PagingHealth {
     pub has_broken_webhook: bool,
 }
 
+/// The first problem that keeps a webhook's alerts from paging `group`, if there is any.
 fn problem(
     state: &ReplicatedState,
     now_ms: u64,
@@ -43,11 +44,14 @@ fn problem(
         Some(PagingProblem::Paused)
     } else if state.user_group(group).is_none() {
         Some(PagingProblem::GroupGone)
+    } else if is_unreachable {
+        Some(PagingProblem::NobodyReachable)
     } else {
-        is_unreachable.then_some(PagingProblem::NobodyReachable)
+        None
     }
 }
 
+/// Checks every paging webhook and every open alert.
 pub(crate) fn health(chat: &Chat, now_ms: u64) -> PagingHealth {
     let mut health = PagingHealth::default();
     for (webhook, group) in StoredWebhook::paging(&chat.state) {
@@ -70,6 +74,64 @@ pub(crate) fn health(chat: &Chat, now_ms: u64) -> PagingHealth {
     health
 }
 
+/// Describes a webhook to a requester with this `rank`. Returns `None` if it is none of their
+/// concern, or if it was revoked and has no open alerts.
+fn describe(
+    context: &RequestContext<'_>,
+    rank: ChatRank,
+    webhook: &StoredWebhook,
+    group: &str,
+) -> Option<PagingWebhook> {
+    let state = context.state();
+    let user = context.account();
+    let open_in_room = context.pushes().open_alerts.in_room(webhook.room);
+    let open = open_in_room.filter(|(message, _)| message.account == webhook.account).count();
+    if open == 0 && webhook.was_revoked(state) {
+        return None;
+    }
+
+    let team = context.on_call_team(webhook.room, webhook.account, group);
+    let is_unreachable = team.reaches_nobody();
+    let can_read = context.authorize(webhook.room, Permission::Read).is_ok();
+    let is_full_member = rank >= ChatRank::Member;
+
+    let edits =
+        |group: &str| state.user_group(group).is_some_and(|(_, editors)| editors.contains(&user));
+    let is_editor =
+        edits(group) || team.fallback.as_ref().is_some_and(|fallback| edits(&fallback.group));
+    let is_concerned = team.everyone().any(|member| member.account == user)
+        || (is_full_member && is_editor)
+        || (is_full_member && context.authorize(webhook.room, Permission::ManageWebhooks).is_ok());
+    if !(can_read && is_concerned) && rank < ChatRank::Administrator {
+        return None;
+    }
+
+    // Like the list of groups, other people are not shown to external members.
+    let visible = |members: &[Member]| -> Vec<OnCall> {
+        members
+            .iter()
+            .filter(|member| can_read && (is_full_member || member.account == user))
+            .map(|member| OnCall::new(context.nick_of(member.account), member.reach))
+            .collect()
+    };
+    let members = visible(&team.members);
+    let fallback_members = visible(&team.fallback_members);
+
+    let described = PagingWebhookFields {
+        id: webhook.id(),
+        name: if can_read { webhook.name.clone() } else { String::new() },
+        creator: if is_full_member { context.nick_of(webhook.creator) } else { String::new() },
+        room: state.name(webhook.room).filter(|_| can_read).map(str::to_owned),
+        group: group.to_owned(),
+        fallback: team.fallback,
+        members,
+        fallback_members,
+        open_alerts: u32::try_from(open).unwrap_or(u32::MAX),
+        problem: problem(state, context.clock_ms(), webhook, group, is_unreachable),
+    };
+    Some(described.build())
+}
+
 impl FeatureHandler for GetPaging {
     const ACCESS: Access<Self> = Access::new(Scopes::API, Needs::Nothing, Audit::None);
     const COST: u64 = cost::READ;
@@ -84,68 +146,20 @@ impl FeatureHandler for GetPaging {
         }
 
         let state = context.state();
-        let user = context.account();
-        let now_ms = context.clock_ms();
-        let rank = context.chat_rank();
         let mut status = PagingStatus::default();
-        status.ntfy = ntfy::status(state, context.pushes(), user).unwrap_or_default();
+        status.ntfy = ntfy::status(state, context.pushes(), context.account()).unwrap_or_default();
 
-        // Like the list of groups, other people are not shown to external members.
-        let is_full_member = rank >= ChatRank::Member;
+        let rank = context.chat_rank();
         for (webhook, group) in StoredWebhook::ever_paging(state) {
-            let open = context.pushes().open_alerts.in_room(webhook.room);
-            let open = open.filter(|(message, _)| message.account == webhook.account).count();
-            if open == 0 && webhook.was_revoked(state) {
-                continue;
-            }
-
-            let team = context.on_call_team(webhook.room, webhook.account, group);
-            let is_unreachable = team.reaches_nobody();
-            let can_read = context.authorize(webhook.room, Permission::Read).is_ok();
-            let edits = |group: &str| {
-                state.user_group(group).is_some_and(|(_, editors)| editors.contains(&user))
-            };
-            let is_editor =
-                edits(group) || team.fallback.as_ref().is_some_and(|to| edits(&to.group));
-            let is_concerned = team.everyone().any(|member| member.account == user)
-                || (is_full_member && is_editor)
-                || (is_full_member
-                    && context.authorize(webhook.room, Permission::ManageWebhooks).is_ok());
-            if !(can_read && is_concerned) && rank < ChatRank::Administrator {
-                continue;
-            }
-
-            let [members, fallback_members] = [&team.members, &team.fallback_members].map(|all| {
-                let shown = all
-                    .iter()
-                    .filter(|member| can_read && (is_full_member || member.account == user));
-                shown
-                    .map(|member| OnCall::new(context.nick_of(member.account), member.reach))
-                    .collect()
-            });
-
-            let described = PagingWebhookFields {
-                id: webhook.id(),
-                name: if can_read { webhook.name.clone() } else { String::new() },
-                creator: if is_full_member {
-                    context.nick_of(webhook.creator)
-                } else {
-                    String::new()
-                },
-                room: state.name(webhook.room).filter(|_| can_read).map(str::to_owned),
-                group: group.to_owned(),
-                fallback: team.fallback,
-                members,
-                fallback_members,
-                open_alerts: u32::try_from(open).unwrap_or(u32::MAX),
-                problem: problem(state, now_ms, &webhook, group, is_unreachable),
-            };
-            status.webhooks.push(described.build());
+            status.webhooks.extend(describe(context, rank, &webhook, group));
         }
 
-        let groups = state.user_group_names().filter(|_| is_full_member);
-        for group in groups.into_iter().flatten() {
-            status.fallbacks.extend(state.fallback(group).map(|to| (group.to_owned(), to)));
+        if rank >= ChatRank::Member {
+            for group in state.user_group_names().into_iter().flatten() {
+                if let Some(fallback) = state.fallback(group) {
+                    status.fallbacks.push((group.to_owned(), fallback));
+                }
+            }
         }
         context.respond::<Self>(&status);
         Ok(())
