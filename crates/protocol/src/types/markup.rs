@@ -23,6 +23,8 @@ pub use span::{Alignment, TextSpan};
 const BLOCK_DEPTH_MAX: usize = 4;
 /// How deep emphasis and links nest.
 const INLINE_DEPTH_MAX: usize = 3;
+/// The highest number that starts a list item.
+const ITEM_NUMBER_MAX: u32 = 999;
 /// How the target of a labelled link may start. The last leads to a message in this chat, at any of its addresses.
 const SCHEMES: [&str; 4] = ["https://", "http://", "mailto:", "#message/"];
 /// Put before a paragraph, so that the parser finds no blocks in it.
@@ -33,7 +35,7 @@ const LEAD: &str = "x ";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Markup {
     spans: Vec<TextSpan>,
-    /// The same with tables, if it has a table or code in a named language.
+    /// The spans with tables recognized. `None` unless there is a table or code with a language.
     rich: Option<Vec<TextSpan>>,
 }
 
@@ -49,32 +51,32 @@ pub enum Tables {
 impl Markup {
     /// Parses a text. `None` if it has no markup.
     pub fn parse(typed: &str, tables: Tables) -> Option<Self> {
-        let is_numbered = |line: &str| line.starts_with(|c: char| c.is_ascii_digit());
         let may_be_rich = typed.contains('\n') && typed.contains(['|', '`']);
-        if !may_be_rich
-            && !typed.contains(['*', '_', '~', '[', '>', '-'])
-            && !typed.lines().any(is_numbered)
-        {
+        if !may_be_rich && !may_have_styles(typed) {
             return None;
         }
 
         let text = text::plain(typed);
         let mask = mask::of(&text);
-        let mut lines = Vec::new();
-        let mut start = 0;
-        for mask in mask.split('\n') {
-            lines.push(Line { text: text.get(start..start + mask.len())?, mask });
-            start += mask.len() + 1;
+        let lines = split_lines(&text, &mask)?;
+        let spans = blocks(&lines, 0, Tables::None);
+
+        let mut rich = None;
+        if may_be_rich {
+            let with_tables = blocks(&lines, 0, tables);
+            if with_tables != spans || names_a_language(&text) {
+                rich = Some(with_tables);
+            }
         }
 
-        let spans = blocks(&lines, 0, Tables::None);
-        let rich = may_be_rich.then(|| blocks(&lines, 0, tables)).filter(|rich| {
-            *rich != spans || mask::code_blocks(&text).any(|(tag, _)| !tag.is_empty())
-        });
-        if spans.iter().any(|span| !matches!(span, TextSpan::Text(_))) {
-            return Some(Self { spans, rich });
+        let has_styles = spans.iter().any(|span| !matches!(span, TextSpan::Text(_)));
+        if has_styles {
+            Some(Self { spans, rich })
+        } else if rich.is_some() {
+            Some(Self { spans: vec![TextSpan::Text(typed.to_owned())], rich })
+        } else {
+            None
         }
-        rich.is_some().then(|| Self { spans: vec![TextSpan::Text(typed.to_owned())], rich })
     }
 
     /// Whether [`Self::spans`] leaves out any markup.
@@ -87,10 +89,32 @@ impl Markup {
         finish(&self.spans, names, Leaves::Plain)
     }
 
-    /// The same with its tables and the languages of its code, if it has any.
+    /// Like [`Self::spans`], with tables and the languages of code. `None` if the text has neither.
     pub fn rich_spans(&self, names: &MentionMatcher) -> Option<Vec<TextSpan>> {
         Some(finish(self.rich.as_ref()?, names, Leaves::WithLanguages))
     }
+}
+
+/// A quick check for anything that could start an emphasis, a link, a quote or a list.
+fn may_have_styles(typed: &str) -> bool {
+    typed.contains(['*', '_', '~', '[', '>', '-'])
+        || typed.lines().any(|line| line.starts_with(|c: char| c.is_ascii_digit()))
+}
+
+/// Whether any code block has a tag after its opening fence.
+fn names_a_language(text: &str) -> bool {
+    mask::code_blocks(text).any(|(tag, _)| !tag.is_empty())
+}
+
+/// Splits a text and its mask at the mask's line breaks, which leaves code blocks whole.
+fn split_lines<'a>(text: &'a str, mask: &'a str) -> Option<Vec<Line<'a>>> {
+    let mut lines = Vec::new();
+    let mut start = 0;
+    for mask in mask.split('\n') {
+        lines.push(Line { text: text.get(start..start + mask.len())?, mask });
+        start += mask.len() + 1;
+    }
+    Some(lines)
 }
 
 /// The spans of a text, without highlighted names.
@@ -105,8 +129,11 @@ pub fn parse(text: &str) -> Vec<TextSpan> {
 /// What to find in a tree's leaves.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Leaves {
+    /// Code, URLs and names.
     Plain,
+    /// Only code and names, because the leaves are in a link's label.
     WithoutLinks,
+    /// Code, URLs, names and the languages of code blocks.
     WithLanguages,
 }
 
@@ -165,6 +192,14 @@ struct Line<'a> {
     mask: &'a str,
 }
 
+/// The bullet or number that starts a list item.
+struct ItemMark {
+    /// `None` for a bullet.
+    number: Option<u32>,
+    /// The length of the mark and the space after it, in bytes.
+    width: usize,
+}
+
 impl Line<'_> {
     /// The line without its first `bytes`, which are ASCII.
     fn skip(self, bytes: usize) -> Self {
@@ -180,8 +215,8 @@ impl Line<'_> {
         }
     }
 
-    /// If it starts a list item: its number, if any, and the length of its mark.
-    fn item(self) -> Option<(Option<u32>, usize)> {
+    /// Parses the bullet or number that starts a list item.
+    fn item(self) -> Option<ItemMark> {
         let (mark, rest) = self.text.split_once(' ')?;
         // `* * *` is a rule.
         if rest.trim_matches(['-', '*', ' ']).is_empty() {
@@ -191,9 +226,15 @@ impl Line<'_> {
         let number = match mark {
             "-" | "*" => None,
             _ if mark.starts_with(['0', '+']) => return None,
-            _ => Some(mark.strip_suffix('.')?.parse().ok().filter(|number| *number < 1000)?),
+            _ => {
+                let number: u32 = mark.strip_suffix('.')?.parse().ok()?;
+                if number > ITEM_NUMBER_MAX {
+                    return None;
+                }
+                Some(number)
+            }
         };
-        Some((number, mark.len() + 1))
+        Some(ItemMark { number, width: mark.len() + 1 })
     }
 
     /// The line without up to `width` spaces, if it is indented enough to continue a list item.
@@ -203,48 +244,58 @@ impl Line<'_> {
     }
 }
 
+/// Parses lines into quotes, lists, tables and the paragraphs between them. `depth` is the number
+/// of blocks around these lines.
 fn blocks(lines: &[Line<'_>], depth: usize, tables: Tables) -> Vec<TextSpan> {
     let mut spans = Vec::new();
-    let mut paragraph = 0;
+    let mut paragraph_start = 0;
     let mut at = 0;
     while at < lines.len() && depth < BLOCK_DEPTH_MAX {
         let rest = &lines[at..];
-        let block = quote(rest, depth, tables).or_else(|| list(rest, depth, tables));
-        match block.or_else(|| table::parse(rest, tables)) {
-            Some((block, length)) => {
-                spans.extend(inline(&lines[paragraph..at]));
-                spans.push(block);
-                at += length;
-                paragraph = at;
-            }
-            None => at += 1,
-        }
+        let block = quote(rest, depth, tables)
+            .or_else(|| list(rest, depth, tables))
+            .or_else(|| table::parse(rest, tables));
+        let Some((block, line_count)) = block else {
+            at += 1;
+            continue;
+        };
+
+        spans.extend(inline(&lines[paragraph_start..at]));
+        spans.push(block);
+        at += line_count;
+        paragraph_start = at;
     }
-    spans.extend(inline(&lines[paragraph..]));
+    spans.extend(inline(&lines[paragraph_start..]));
     spans
 }
 
 /// The quote that starts these lines, and how many it takes.
 fn quote(lines: &[Line<'_>], depth: usize, tables: Tables) -> Option<(TextSpan, usize)> {
-    lines.first()?.unquoted().filter(|first| !first.text.trim().is_empty())?;
+    let first = lines.first()?.unquoted()?;
+    if first.text.trim().is_empty() {
+        return None;
+    }
+
     let quoted: Vec<Line<'_>> = lines.iter().map_while(|line| line.unquoted()).collect();
     Some((TextSpan::BlockQuote(blocks(&quoted, depth + 1, tables)), quoted.len()))
 }
 
-/// The list that starts these lines, and how many it takes. It ends where the numbers skip, so none is changed.
+/// The list that starts these lines, and how many it takes. A list ends where its numbers skip, so
+/// that every item is shown with the number that was typed.
 fn list(lines: &[Line<'_>], depth: usize, tables: Tables) -> Option<(TextSpan, usize)> {
-    let (start, _) = lines.first()?.item()?;
+    let start = lines.first()?.item()?.number;
     let mut items = Vec::new();
     let mut at = 0;
-    let mut next = start;
+    let mut next_number = start;
     while let Some(first) = lines.get(at)
-        && let Some((_, width)) = first.item().filter(|(number, _)| *number == next)
+        && let Some(ItemMark { number, width }) = first.item()
+        && number == next_number
     {
         let mut item = vec![first.skip(width)];
         item.extend(lines[at + 1..].iter().map_while(|line| line.unindented(width)));
         items.push(blocks(&item, depth + 1, tables));
         at += item.len();
-        next = next.map(|number| number + 1);
+        next_number = number.map(|number| number + 1);
     }
     Some((TextSpan::List { start, items }, at))
 }
@@ -265,22 +316,25 @@ enum Style {
     Link(String),
 }
 
+/// Parses the emphasis and the links in the lines of one paragraph.
 fn inline(lines: &[Line<'_>]) -> Vec<TextSpan> {
     let text = lines.iter().map(|line| line.text).collect::<Vec<_>>().join("\n");
     let mask = LEAD.to_owned() + &lines.iter().map(|line| line.mask).collect::<Vec<_>>().join(" ");
+
     let events = Parser::new_ext(&mask, Options::ENABLE_STRIKETHROUGH).into_offset_iter();
-    let styled = events.filter_map(|(event, range)| match event {
-        Event::Start(tag) => {
-            styled(&text, tag, range.start.checked_sub(LEAD.len())?..range.end - LEAD.len())
-        }
-        _ => None,
+    let styled_parts = events.filter_map(|(event, range)| {
+        let Event::Start(tag) = event else { return None };
+        // The parser's offsets include the lead, which the text doesn't have.
+        let start = range.start.checked_sub(LEAD.len())?;
+        styled(&text, tag, start..range.end - LEAD.len())
     });
-    nest(&text, 0..text.len(), &mut styled.peekable(), 0)
+    nest(&text, 0..text.len(), &mut styled_parts.peekable(), 0)
 }
 
+/// The emphasis or link that the parser found at `outer`, or `None` if it must stay as typed.
 fn styled(text: &str, tag: Tag<'_>, outer: Range<usize>) -> Option<Styled> {
     let typed = text.get(outer.clone())?;
-    let (style, before, after) = match tag {
+    let (style, opening_len, closing_len) = match tag {
         Tag::Strong => (Style::Bold, 2, 2),
         Tag::Emphasis => (Style::Italic, 1, 1),
         Tag::Strikethrough => (Style::Strikethrough, 2, 2),
@@ -292,23 +346,32 @@ fn styled(text: &str, tag: Tag<'_>, outer: Range<usize>) -> Option<Styled> {
             if label.chars().all(is_invisible) || !is_allowed(url) {
                 return None;
             }
-            (Style::Link(url.to_owned()), 1, url.len() + 3)
+            (Style::Link(url.to_owned()), "[".len(), "](".len() + url.len() + ")".len())
         }
         _ => return None,
     };
 
-    let inner = outer.start + before..outer.end.checked_sub(after)?;
+    let inner = outer.start + opening_len..outer.end.checked_sub(closing_len)?;
     let content = text.get(inner.clone())?;
     let has_block = content.contains("\n\n") || (content.contains("```") && content.contains('\n'));
     (!has_block).then_some(Styled { outer, inner, style })
 }
 
+/// Whether a labelled link may have this target.
 fn is_allowed(url: &str) -> bool {
-    let has = |scheme: &&str| {
-        let parts = url.split_at_checked(scheme.len());
-        parts.is_some_and(|(start, rest)| start.eq_ignore_ascii_case(scheme) && !rest.is_empty())
-    };
-    SCHEMES.iter().any(has) && !url.contains(is_invisible)
+    SCHEMES.iter().any(|scheme| has_scheme(url, scheme)) && !url.contains(is_invisible)
+}
+
+/// Whether a URL starts with this scheme, in either case, and has something after it.
+fn has_scheme(url: &str, scheme: &str) -> bool {
+    let Some((start, rest)) = url.split_at_checked(scheme.len()) else { return false };
+    start.eq_ignore_ascii_case(scheme) && !rest.is_empty()
+}
+
+/// A range of the text as a plain span, unless the range is empty.
+fn plain_span(text: &str, range: Range<usize>) -> Option<TextSpan> {
+    let part = text.get(range)?;
+    (!part.is_empty()).then(|| TextSpan::Text(part.to_owned()))
 }
 
 /// The spans of a range of the text. `all` yields the styled parts in order, each before those that it contains.
@@ -318,9 +381,6 @@ fn nest(
     all: &mut std::iter::Peekable<impl Iterator<Item = Styled>>,
     depth: usize,
 ) -> Vec<TextSpan> {
-    let leaf = |range: Range<usize>| {
-        text.get(range).filter(|text| !text.is_empty()).map(|text| TextSpan::Text(text.to_owned()))
-    };
     let mut spans = Vec::new();
     let mut at = range.start;
     while let Some(Styled { outer, inner, style }) =
@@ -330,7 +390,7 @@ fn nest(
             continue;
         }
 
-        spans.extend(leaf(at..outer.start));
+        spans.extend(plain_span(text, at..outer.start));
         let inner = nest(text, inner, all, depth + 1);
         spans.push(match style {
             Style::Bold => TextSpan::Bold(inner),
@@ -340,7 +400,7 @@ fn nest(
         });
         at = outer.end;
     }
-    spans.extend(leaf(at..range.end));
+    spans.extend(plain_span(text, at..range.end));
     spans
 }
 

@@ -1,4 +1,7 @@
 //! Hides from the Markdown parser what must not count as markup.
+//!
+//! The parser reads a *mask*: a copy of the text in which code, URLs and stray punctuation are
+//! overwritten byte for byte. An offset that it reports is therefore valid in the text too.
 
 use std::ops::Range;
 
@@ -16,19 +19,20 @@ pub(super) fn of(text: &str) -> String {
         mask.get_mut(range).unwrap_or_default().fill(WORD);
     }
 
-    // Only whole characters are replaced.
+    // The mask is still valid UTF-8, because only whole characters were replaced.
     let text = String::from_utf8(mask.clone()).unwrap_or_default();
     let mut at = 0;
     while let Some(c) = text[at..].chars().next() {
+        // Each step handles a whole run of one character, such as `**`.
         let end = text.len() - text[at..].trim_start_matches(c).len();
         let is_inert = match c {
             // HTML, entities, images and unmatched backticks.
             '<' | '&' | '!' | '`' => true,
-            '*' | '_' | '~' => !is_delimiter(
-                &text[at..end],
-                text[..at].chars().next_back(),
-                text[end..].chars().next(),
-            ),
+            '*' | '_' | '~' => {
+                let before = text[..at].chars().next_back();
+                let after = text[end..].chars().next();
+                !is_delimiter(&text[at..end], before, after)
+            }
             _ => false,
         };
 
@@ -49,10 +53,12 @@ fn is_delimiter(run: &str, before: Option<char>, after: Option<char>) -> bool {
     match (before, after) {
         // Paths, globs, escapes and `¯\_(ツ)_/¯`.
         (Some('/' | '\\'), _) | (_, Some('/' | '\\')) => false,
-        // Arithmetic. Scripts without spaces have no other place for emphasis than between letters.
+        // Arithmetic, as in `2*3`. Only ASCII counts, because scripts without spaces can only have
+        // emphasis between letters.
         (Some(before), Some(after)) => {
-            !((before.is_ascii_alphanumeric() || before == ')')
-                && (after.is_ascii_alphanumeric() || after == '('))
+            let follows_operand = before.is_ascii_alphanumeric() || before == ')';
+            let precedes_operand = after.is_ascii_alphanumeric() || after == '(';
+            !(follows_operand && precedes_operand)
         }
         _ => true,
     }
@@ -90,17 +96,21 @@ fn code_and_urls(text: &str) -> Vec<Range<usize>> {
     ranges
 }
 
-/// The first backticks from `at` on, up to the end of those that close them.
+/// The range of the first inline code or code block from `at` on, including its backticks.
 fn code_from(text: &str, at: usize) -> Option<Range<usize>> {
     const FENCE: usize = 3;
-    let run_from = |at: usize| {
-        let start = at + text.get(at..)?.find('`')?;
-        Some(start..text.len() - text[start..].trim_start_matches('`').len())
-    };
-    let opening = run_from(at)?;
-    let mut closing = run_from(opening.end)?;
+    let opening = backticks_from(text, at)?;
+    let mut closing = backticks_from(text, opening.end)?;
+    // The two runs must be equally long, except that any fence closes any other.
     while closing.len().min(FENCE) != opening.len().min(FENCE) {
-        closing = run_from(closing.end)?;
+        closing = backticks_from(text, closing.end)?;
     }
     Some(opening.start..closing.end)
+}
+
+/// The range of the first run of backticks from `at` on.
+fn backticks_from(text: &str, at: usize) -> Option<Range<usize>> {
+    let start = at + text.get(at..)?.find('`')?;
+    let end = text.len() - text[start..].trim_start_matches('`').len();
+    Some(start..end)
 }

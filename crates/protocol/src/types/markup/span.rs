@@ -1,4 +1,5 @@
-//! The tree of a formatted text.
+//! [`TextSpan`], the tree that the markup parser produces and that clients display. It converts to
+//! and from the flat [`Span`], which has no styles.
 
 use serde::Serialize;
 
@@ -119,22 +120,33 @@ impl TextSpan {
                 format!("> {}", Self::plain_text(inner).replace('\n', "\n> "))
             }
             Self::SourceCode { code, .. } => code.clone(),
-            Self::Table { rows, .. } => {
-                let row = |row: &Vec<Vec<Self>>| {
-                    row.iter().map(|cell| Self::plain_text(cell)).collect::<Vec<_>>().join(" | ")
-                };
-                rows.iter().map(row).collect::<Vec<_>>().join("\n")
-            }
-            Self::List { start, items } => {
-                let item = |(index, item): (u64, &Vec<Self>)| {
-                    let number = start.map(|start| format!("{}.", u64::from(start) + index));
-                    let text = Self::plain_text(item).replace('\n', "\n  ");
-                    format!("{} {text}", number.as_deref().unwrap_or("-"))
-                };
-                (0..).zip(items).map(item).collect::<Vec<_>>().join("\n")
-            }
+            Self::Table { rows, .. } => plain_table(rows),
+            Self::List { start, items } => plain_list(*start, items),
         }
     }
+}
+
+/// A table as plain text, with a line for each row and `|` between the cells.
+fn plain_table(rows: &[Vec<Vec<TextSpan>>]) -> String {
+    let mut lines = Vec::with_capacity(rows.len());
+    for row in rows {
+        let cells: Vec<String> = row.iter().map(|cell| TextSpan::plain_text(cell)).collect();
+        lines.push(cells.join(" | "));
+    }
+    lines.join("\n")
+}
+
+/// A list as plain text. Its items are numbered from `start`, or have bullets if that is `None`.
+fn plain_list(start: Option<u32>, items: &[Vec<TextSpan>]) -> String {
+    let mut lines = Vec::with_capacity(items.len());
+    for (index, item) in (0_u64..).zip(items) {
+        let text = TextSpan::plain_text(item).replace('\n', "\n  ");
+        lines.push(match start {
+            Some(start) => format!("{}. {text}", u64::from(start) + index),
+            None => format!("- {text}"),
+        });
+    }
+    lines.join("\n")
 }
 
 impl From<Span> for TextSpan {
