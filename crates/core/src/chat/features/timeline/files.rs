@@ -1,4 +1,7 @@
 //! Attachments: sending a file's message, storage limits, and tickets for transferring the bytes.
+//!
+//! A file's bytes travel separately from its message. A *ticket* is a sealed, expiring permission
+//! for one user to transfer one file, and their access is checked again when they use it.
 
 pub use chatty_protocol::features::timeline::files::{
     CheckUpload, FileAccess, FileSetting, FileTickets, GetFileTickets, SendFile,
@@ -28,7 +31,7 @@ use crate::wire::transfer::{RefusalCode, TransferRefusal};
 
 /// A new message's file counts as being uploaded for this long, even before a piece has arrived.
 const UPLOAD_STARTS_MS: u64 = 60_000;
-/// One account can have one in this many of the files that the cluster can hold.
+/// One account's limit on the number of files is the cluster's limit divided by this.
 const FILE_SHARES: usize = 5;
 
 /// Checks a file and the text of its message.
@@ -68,13 +71,15 @@ impl FeatureHandler for CheckUpload {
             // This code makes the client try the other servers.
             let may_fit_elsewhere =
                 reason.code() == Some("file-disk-full") && context.link_count() > 0;
-            (if may_fit_elsewhere { ErrorReason::Storage } else { code }, reason)
+            let code = if may_fit_elsewhere { ErrorReason::Storage } else { code };
+            (code, reason)
         })?;
         context.done();
         Ok(())
     }
 }
 
+/// Tells clients whether attachments are turned off. `None` if the size limit was never set.
 pub(crate) fn file_setting(state: &ReplicatedState) -> Option<FileSetting> {
     let is_off = state.cluster_setting(FILE_SIZE) == FILE_SIZE.kind.normalize("0");
     state.was_ever_set(FILE_SIZE).then(|| FileSetting::new(is_off))
@@ -96,32 +101,37 @@ pub(crate) fn check_limits(
 ) -> Result<(), Refusal> {
     let limits = &node.config.limits;
     let ledger = &node.broadcast.files;
-    let left = |limit: u64, of| limit.saturating_sub(ledger.used_bytes(of));
-    let own = limits.account_file_bytes;
-    let all = limits.cluster_file_bytes;
+    let account_limit = limits.account_file_bytes;
+    let cluster_limit = limits.cluster_file_bytes;
 
-    // Stranded files have a quota of their own. Without one, leaving rooms would let one account fill the cluster.
-    let own_left = left(own.saturating_add(stranded.bytes.min(own)), Some(account));
-    let all_left = left(all, None);
+    // Stranded files have a quota of their own. Without one, leaving rooms would let one account
+    // fill the cluster.
+    let own_allowance = account_limit.saturating_add(stranded.bytes.min(account_limit));
+    let own_left = own_allowance.saturating_sub(ledger.used_bytes(Some(account)));
+    let all_left = cluster_limit.saturating_sub(ledger.used_bytes(None));
 
     let files_max = node.files_limit();
     let own_files_max = files_max.div_ceil(FILE_SHARES);
     let own_files = ledger.count_of(account).saturating_sub(stranded.files.min(own_files_max));
-    let problem = if bug!(FileLimitsIgnored) {
+
+    if bug!(FileLimitsIgnored) {
         return Ok(());
-    } else if limits.file_bytes == 0 {
+    }
+    if limits.file_bytes == 0 {
         return Err((
             ErrorReason::Forbidden,
             text!("files-turned-off", "the server operator has turned off attachments"),
         ));
-    } else if size > limits.file_bytes {
+    }
+
+    let problem = if size > limits.file_bytes {
         text!(
             "file-too-large",
             "the file is {size}, but the limit is {limit}; the server operator can raise the limit",
             size = Arg::Bytes(size),
             limit = Arg::Bytes(limits.file_bytes)
         )
-    } else if (bytes > own_left && stranded.bytes > own)
+    } else if (bytes > own_left && stranded.bytes > account_limit)
         || (own_files >= own_files_max && stranded.files > own_files_max)
     {
         text!(
@@ -129,7 +139,7 @@ pub(crate) fn check_limits(
             "your files in rooms that you have left fill your storage; ask their moderators to delete some"
         )
     } else if bytes > own_left {
-        let [size, left, limit] = [size, own_left, own].map(Arg::Bytes);
+        let [size, left, limit] = [size, own_left, account_limit].map(Arg::Bytes);
         text!(
             "file-account-full",
             "the file is {size}, but your account has {left} of {limit} left; delete some of your files first",
@@ -138,7 +148,7 @@ pub(crate) fn check_limits(
             limit
         )
     } else if bytes > all_left {
-        let [size, left, limit] = [size, all_left, all].map(Arg::Bytes);
+        let [size, left, limit] = [size, all_left, cluster_limit].map(Arg::Bytes);
         text!(
             "file-storage-full",
             "the file is {size}, but the cluster has {left} of {limit} left; the server operator can raise the limit",
@@ -232,9 +242,9 @@ pub(crate) fn authorize_transfer(
         true => access::check_active(&chat.state, now_ms, account, Scope::Login),
         false => check_credential(&chat.state, now_ms, account, Credential::of_ticket(login)),
     };
-    checked.map_err(
-        |(code, reason)| if code == ErrorReason::NotReady { behind() } else { forbidden(&reason) },
-    )?;
+    if let Err((code, reason)) = checked {
+        return Err(if code == ErrorReason::NotReady { behind() } else { forbidden(&reason) });
+    }
 
     // Tickets for a direct conversation are only issued to its two users, who never lose access.
     let room = ticket.message.room;
@@ -248,8 +258,9 @@ pub(crate) fn authorize_transfer(
         // The disk shows a message before this server has decided whether to withhold it.
         Some(entry) if !node.broadcast.durable().covers(entry.key().event()) => Err(behind()),
         Some(entry) if chat.withheld.has(node, entry) && !bug!(WithheldFileServed) => Err(behind()),
-        Some(entry) if entry.event.kind == Msg::KIND => {
-            chat.state.name(room).map(drop).ok_or_else(behind)
+        // The access check above was skipped if this server doesn't know the message's room.
+        Some(entry) if entry.event.kind == Msg::KIND && chat.state.name(room).is_none() => {
+            Err(behind())
         }
         _ => Ok(()),
     }

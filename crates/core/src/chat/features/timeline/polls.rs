@@ -1,4 +1,6 @@
 //! Voting in polls, and closing them.
+//!
+//! A poll is a message. Its votes and its closing are annotations of that message, called *notes*.
 
 pub use chatty_protocol::features::timeline::polls::*;
 
@@ -37,7 +39,8 @@ fn close(context: &mut RequestContext<'_>, poll: Identity, mid: Mid) -> Result<(
     context.annotate_as(poll.account, mid, poll, closing)
 }
 
-/// Closes a poll again before its author reacts, if it may have a closing of format 6, which reactions displace.
+/// Closes a poll again before its author reacts to it. The poll may have been closed in data format
+/// 6, where the author's reactions displace the closing.
 pub(super) fn renew_closing(
     context: &mut RequestContext<'_>,
     poll: Identity,
@@ -65,11 +68,12 @@ fn withdraw_imported_votes(
 ) -> Result<(), Refusal> {
     let has_voted =
         |identity: &AccountId| notes.votes.iter().any(|option| option.includes(*identity));
-    for identity in
-        context.state().identities_of(context.account()).filter(has_voted).collect::<Vec<_>>()
-    {
-        let none = context.note_annotation(&MessageNote::Vote(0, id));
-        context.annotate_as(identity, context.mid.unwrap_or_default(), poll, none)?;
+    let voters: Vec<_> =
+        context.state().identities_of(context.account()).filter(has_voted).collect();
+    for identity in voters {
+        // A vote without choices withdraws the earlier one.
+        let withdrawal = context.note_annotation(&MessageNote::Vote(0, id));
+        context.annotate_as(identity, context.mid.unwrap_or_default(), poll, withdrawal)?;
     }
     Ok(())
 }
@@ -84,32 +88,36 @@ impl FeatureHandler for Vote {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Some(notes) = find_poll(context, self.message)? else { return Ok(()) };
-        let has_voted = notes.votes.iter().any(|option| option.includes(context.account()));
         if notes.is_closed {
-            Err((ErrorReason::Forbidden, text!("poll-closed", "this poll is closed")))
-        } else if !matches!(context.found_content(), Content::Poll(poll) if poll.allows(self.choices))
-        {
-            Err((
-                ErrorReason::Invalid,
-                text!("poll-choice-invalid", "this poll has no such option, or allows only one"),
-            ))
-        } else if !has_voted && notes.voters as usize >= REACTIONS_MAX {
-            Err((
-                ErrorReason::Full,
-                text!(
-                    "limit-voters",
-                    "this poll has reached the limit of {max} voters",
-                    max = REACTIONS_MAX
-                ),
-            ))
-        } else {
-            let bits = context.mid.unwrap_or_default().bits();
-            let id = (bits ^ bits >> 64) as u32;
-            context.check_annotation(self.message.room)?;
-            withdraw_imported_votes(context, self.message, &notes, id)?;
-            let vote = context.note_annotation(&MessageNote::Vote(self.choices, id));
-            context.annotate(self.message, vote)
+            return Err((ErrorReason::Forbidden, text!("poll-closed", "this poll is closed")));
         }
+
+        let is_valid_choice =
+            matches!(context.found_content(), Content::Poll(poll) if poll.allows(self.choices));
+        if !is_valid_choice {
+            let reason =
+                text!("poll-choice-invalid", "this poll has no such option, or allows only one");
+            return Err((ErrorReason::Invalid, reason));
+        }
+
+        let has_voted = notes.votes.iter().any(|option| option.includes(context.account()));
+        if !has_voted && notes.voters as usize >= REACTIONS_MAX {
+            let reason = text!(
+                "limit-voters",
+                "this poll has reached the limit of {max} voters",
+                max = REACTIONS_MAX
+            );
+            return Err((ErrorReason::Full, reason));
+        }
+
+        // The request's ID, folded to 32 bits, tells this vote apart from an equal earlier one.
+        let bits = context.mid.unwrap_or_default().bits();
+        let id = (bits ^ (bits >> 64)) as u32;
+
+        context.check_annotation(self.message.room)?;
+        withdraw_imported_votes(context, self.message, &notes, id)?;
+        let vote = context.note_annotation(&MessageNote::Vote(self.choices, id));
+        context.annotate(self.message, vote)
     }
 }
 
@@ -162,8 +170,9 @@ impl FeatureHandler for ListVoters {
             return Ok(());
         }
 
-        // A vote may be from after a removal that this server lacks.
-        if matches!(&context.lookup, MessageLookup::Found(event) if !context.has_access_changes(&event.access_dependencies()))
+        // A vote may have been cast after the requester's removal, which this server may lack.
+        if let MessageLookup::Found(event) = &context.lookup
+            && !context.has_access_changes(&event.access_dependencies())
         {
             return Err((
                 ErrorReason::Busy,

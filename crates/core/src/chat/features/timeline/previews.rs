@@ -1,4 +1,7 @@
 //! Link previews. The server that accepts a message or an edit has its driver fetch the page, once.
+//!
+//! The core does no I/O itself: [`request`] queues a [`PreviewRequest`] for the driver, and
+//! [`store`] writes the result as an annotation of the message.
 
 pub use chatty_protocol::features::timeline::previews::RemovePreview;
 
@@ -27,16 +30,18 @@ const WAITING_MAX: usize = 256;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct PreviewRequest {
-    /// The message.
+    /// The message that contains the link.
     pub message: Identity,
-    /// The link, as it is there.
+    /// The link, exactly as the message has it.
     pub link: String,
     /// This chat's own URLs and names, which are not fetched.
     pub own_addresses: Vec<String>,
-    /// The ID of the message or the edit.
+    /// The ID of the message or the edit that added the link.
     cause: Mid,
 }
 
+/// The link to preview: the first one that doesn't lead to a message or a call, unless it is too
+/// long.
 fn first_link(text: &str) -> Option<String> {
     let link = |span| match span {
         // A link to a message is shown as a quotation.
@@ -49,25 +54,30 @@ fn first_link(text: &str) -> Option<String> {
         .filter(|link| link.len() <= LINK_BYTES_MAX)
 }
 
-fn are_on(node: &Node) -> bool {
+fn previews_enabled(node: &Node) -> bool {
     node.settings.stored.switch(LINK_PREVIEWS) == Some(true)
         && node.check_feature(registers::PLANS_USED).is_ok()
 }
 
 /// Asks for the preview of a text that a user has just written.
 pub(crate) fn request(chat: &mut Chat, node: &Node, message: Identity, text: &str, cause: Mid) {
-    let is_wanted =
-        are_on(node) && !message.account.is_bot() && chat.preview_requests.len() < WAITING_MAX;
-    if let Some(link) = is_wanted.then(|| first_link(text)).flatten() {
-        let servers =
-            node.members().all.iter().filter_map(|server| chat.listeners.web_address(&server.name));
-        let names = [PUBLIC_NAME, PREVIOUS_NAME].map(|setting| chat.state.cluster_setting(setting));
-        let own_addresses = servers.map(str::to_owned).chain(names.into_iter().flatten()).collect();
-        chat.preview_requests.push(PreviewRequest { message, link, own_addresses, cause });
+    let is_wanted = previews_enabled(node)
+        && !message.account.is_bot()
+        && chat.preview_requests.len() < WAITING_MAX;
+    if !is_wanted {
+        return;
     }
+    let Some(link) = first_link(text) else { return };
+
+    let servers =
+        node.members().all.iter().filter_map(|server| chat.listeners.web_address(&server.name));
+    let names = [PUBLIC_NAME, PREVIOUS_NAME].map(|setting| chat.state.cluster_setting(setting));
+    let own_addresses = servers.map(str::to_owned).chain(names.into_iter().flatten()).collect();
+    chat.preview_requests.push(PreviewRequest { message, link, own_addresses, cause });
 }
 
-/// Stores a preview. Its ID follows that of its cause, so that it loses to any later removal.
+/// Stores a fetched preview. Its ID directly follows that of the message or edit, so that it loses
+/// to any later removal.
 pub(crate) fn store(
     chat: &mut Chat,
     node: &mut Node,
@@ -75,8 +85,9 @@ pub(crate) fn store(
     request: &PreviewRequest,
     page: PagePreview,
 ) {
-    if are_on(node) && node.writable().is_ok() {
-        let actor = (request.message.account, Mid::new(request.cause.bits().saturating_add(1)));
+    if previews_enabled(node) && node.writable().is_ok() {
+        let mid = Mid::new(request.cause.bits().saturating_add(1));
+        let actor = (request.message.account, mid);
         let note = (request.message, MessageNote::Preview(Some(page)).to_annotation());
         _ = chat.append_annotation(node, now, Hlc::default(), actor, note, |_| Vec::new());
     }
@@ -89,21 +100,17 @@ pub(super) fn on_edit(
     before: &str,
     text: &str,
 ) -> Result<(), Refusal> {
-    let link = first_link(before);
+    let old_link = first_link(before);
     let mid = context.mid.unwrap_or_default();
-    if !context.state().was_ever_set(LINK_PREVIEWS) || link == first_link(text) {
+    if !context.state().was_ever_set(LINK_PREVIEWS) || old_link == first_link(text) {
         return Ok(());
     }
 
-    if link.is_some() && context.has_feature(registers::PLANS_USED) {
+    if old_link.is_some() && context.has_feature(registers::PLANS_USED) {
         // The edit's own ID would make a retry skip the edit.
         let earlier = Mid::new(mid.bits().saturating_sub(1));
-        context.annotate_as(
-            message.account,
-            earlier,
-            message,
-            MessageNote::Preview(None).to_annotation(),
-        )?;
+        let removal = MessageNote::Preview(None).to_annotation();
+        context.annotate_as(message.account, earlier, message, removal)?;
     }
     context.request_preview(message, text, mid);
     Ok(())
@@ -128,6 +135,7 @@ impl FeatureHandler for RemovePreview {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         match find(context, self.message)? {
             Some(_) => context.annotate(self.message, MessageNote::Preview(None).to_annotation()),
+            // The request runs again after a disk read.
             None => Ok(()),
         }
     }

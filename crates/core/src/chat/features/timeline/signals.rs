@@ -1,5 +1,6 @@
-//! Signals: what the clients of gateways send each other besides messages. Like typing indicators,
-//! they need the permission to post, are never stored, and are dropped for slow clients.
+//! Signals: what the clients of gateways send each other besides messages, such as IRC's tags and
+//! CTCP requests. Like typing indicators, signals need the permission to post, are never stored,
+//! and are dropped for slow clients.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,8 @@ use crate::types::id::EventId;
 use crate::wire::frame::RawEphemeral;
 use crate::wire::session::Request;
 
-/// The number of its ephemeral event, whose payload is the signal and the access changes that it depends on.
+/// The number of the ephemeral event that carries a signal to other servers. Its payload is the
+/// signal and the access changes, such as bans, that a server must have before it delivers it.
 pub(crate) const SIGNAL_EVENT: u16 = 26;
 
 impl FeatureHandler for SendSignal {
@@ -36,6 +38,7 @@ impl FeatureHandler for SendSignal {
         let room = permit.room();
         let to = permit.recipient();
         let Request::Feature(feature_request) = context.raw_request else { return Ok(()) };
+
         let nick = context.nick();
         let time_ms = context.clock_ms();
         let signal = self.signal.clone();
@@ -66,6 +69,7 @@ pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, event: &RawEphemeral) 
     }
 }
 
+/// Sends a signal to this server's gateway sessions in its conversation, except backlogged ones.
 pub(crate) fn deliver(chat: &mut Chat, node: &mut Node, received: &SignalReceived) {
     let audience: BTreeSet<_> = match received.to {
         Some(to) => [received.from, to]
@@ -74,7 +78,7 @@ pub(crate) fn deliver(chat: &mut Chat, node: &mut Node, received: &SignalReceive
             .collect(),
         None => chat.sessions_in(received.room),
     };
-    let takes = |id: &_| chat.sessions.is_live_gateway(*id) && !chat.is_backlogged(node, *id);
-    let sessions = audience.into_iter().filter(takes).collect();
+    let can_receive = |id: &_| chat.sessions.is_live_gateway(*id) && !chat.is_backlogged(node, *id);
+    let sessions = audience.into_iter().filter(can_receive).collect();
     chat.send_update(node, sessions, received);
 }
