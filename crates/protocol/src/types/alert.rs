@@ -1,4 +1,5 @@
-//! Alerts: the messages of a paging webhook.
+//! Alerts: the messages that a monitoring system posts through a paging webhook. An alert *pages* a
+//! user group: it notifies the members until someone acknowledges it or it is resolved.
 //!
 //! An alert's content is an [extension](super::extension). The webhook changes its state with an edit, so the state that
 //! was received last wins. An acknowledgement is a ✅ reaction, which no edit undoes.
@@ -43,7 +44,7 @@ pub struct Fallback {
 /// What a sender reports about an alert.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Report {
-    /// A hash of what tells it from the sender's other alerts.
+    /// A hash that distinguishes the alert from the sender's other alerts.
     pub fingerprint: u64,
     /// When it began, in Unix milliseconds. Without this, only an acknowledgement ends it.
     pub started_ms: Option<u64>,
@@ -52,9 +53,9 @@ pub struct Report {
     pub title: String,
     pub description: String,
     pub labels: Vec<Label>,
-    /// The web address of where it comes from, or empty.
+    /// The URL of the alert's source, or empty.
     pub source: String,
-    /// The web address of what to do about it, or empty.
+    /// The URL of the instructions for handling the alert, or empty.
     pub runbook: String,
 }
 
@@ -68,7 +69,8 @@ pub struct Label {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct AlertContent {
     pub report: Report,
-    /// When a server last learned that it has begun to fire, in Unix milliseconds. Its rounds count from then.
+    /// When a server last learned that the alert had begun to fire, in Unix milliseconds. The
+    /// rounds of paging are timed from then.
     pub fired_ms: u64,
     /// The user group that it pages.
     pub group: String,
@@ -97,20 +99,20 @@ impl State {
 
 /// Whether an alert can have this as a link.
 pub fn is_link(url: &str) -> bool {
-    let has_host = |scheme: &&str| url.strip_prefix(*scheme).is_some_and(|rest| !rest.is_empty());
-    ["https://", "http://"].iter().any(has_host)
+    let after_scheme = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"));
+    after_scheme.is_some_and(|rest| !rest.is_empty())
         && url.len() <= LINK_BYTES_MAX
         && url.bytes().all(|byte| byte.is_ascii_graphic() && !b"`<>()[]".contains(&byte))
 }
 
-/// A text as code on one line, in which nothing is markup or a mention.
+/// Formats a text as one line of inline code, so that nothing in it is markup or a mention.
 fn as_code(text: &str) -> String {
     let words: Vec<_> = text.split_whitespace().collect();
     format!("`{}`", words.join(" ").replace('`', "'"))
 }
 
 impl Label {
-    /// What it counts towards [`LABELS_BYTES_MAX`].
+    /// The label's size with its separators, as counted towards [`LABELS_BYTES_MAX`].
     pub const fn bytes(&self) -> usize {
         self.name.len() + self.value.len() + 3
     }
@@ -150,15 +152,20 @@ impl AlertContent {
             lines.push(as_code(description));
         }
         if !labels.is_empty() {
-            lines.push(as_code(&labels.iter().map(Label::to_string).collect::<Vec<_>>().join(" ")));
+            let labels: Vec<String> = labels.iter().map(Label::to_string).collect();
+            lines.push(as_code(&labels.join(" ")));
         }
 
-        let links = [("Source", source), ("Runbook", runbook)].into_iter();
-        let links = links.filter(|(_, url)| !url.is_empty());
-        let links: Vec<_> = links.map(|(name, url)| format!("[{name}]({url})")).collect();
+        let mut links = Vec::new();
+        for (name, url) in [("Source", source), ("Runbook", runbook)] {
+            if !url.is_empty() {
+                links.push(format!("[{name}]({url})"));
+            }
+        }
         if !links.is_empty() {
             lines.push(links.join(" · "));
         }
+
         if self.is_unpaged && !self.report.is_resolved() {
             lines.push("**Nobody could be paged when it fired.**".into());
         }
@@ -176,7 +183,7 @@ impl AlertContent {
     }
 }
 
-/// The title in an alert's text form, and whether that says that it is resolved.
+/// Reads the first line of an alert's text form. Returns the title and whether it is resolved.
 pub fn heading(text: &str) -> Option<(&str, bool)> {
     let line = text.lines().next()?;
     let title = line.strip_prefix(FIRING).or_else(|| line.strip_prefix(RESOLVED))?;
@@ -193,7 +200,10 @@ impl MessageDetails {
     /// The message's alert, if that is firing and nobody has acknowledged it.
     #[doc(hidden)]
     pub fn open_alert(&self) -> Option<AlertContent> {
-        let reactions = self.annotations.as_ref().map_or(&[][..], |state| &state.reactions);
+        let reactions: &[Reaction] = match &self.annotations {
+            Some(annotations) => &annotations.reactions,
+            None => &[],
+        };
         self.extensions.alert().filter(|alert| alert.state(reactions) == State::Firing)
     }
 }

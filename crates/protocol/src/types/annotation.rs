@@ -72,7 +72,7 @@ impl Annotation {
 }
 
 impl Event {
-    /// If it is an annotation: its message, the actor's name and its value.
+    /// Decodes an annotation event into the annotated message, the actor's name and the annotation.
     pub fn annotation(&self) -> Option<(Identity, String, Annotation)> {
         if self.kind != Change::KIND || Change::feature_of(&self.body) != ANNOTATION {
             return None;
@@ -86,34 +86,35 @@ impl Event {
     /// The updates that an annotation or a reply with this key causes. They have no annotations yet.
     #[doc(hidden)]
     pub fn updates(&self, key: Key) -> Vec<Arc<Self>> {
-        let of_root = |root: MessageRef, access: Vec<EventId>| {
-            let update = MessageUpdate::new(root.in_room(self.room), Annotations::default());
-            MessageUpdate { access, ..update }.to_event(SECOND_UPDATE, key)
-        };
         let Some((message, nick, Annotation { access, kind, .. })) = self.annotation() else {
-            let reply = self.details().reply;
-            return reply
-                .map(|reply| of_root(reply.root, self.trailing_fields().access))
-                .into_iter()
-                .collect();
+            let Some(reply) = self.details().reply else { return Vec::new() };
+            return vec![self.root_update(reply.root, self.trailing_fields().access, key)];
         };
 
         let (action, root) = match kind {
             AnnotationKind::Edit { .. } => (Some(MessageAction::Edited), None),
             AnnotationKind::Tombstone { root } => (Some(MessageAction::Deleted), root),
+            // Notes, such as votes, are stored as reactions but not reported as such.
             AnnotationKind::Reaction { emoji, .. } if MessageNote::is_name(&emoji) => (None, None),
             AnnotationKind::Reaction { emoji, added } => {
                 (Some(MessageAction::Reacted { emoji, added }), None)
             }
         };
 
-        let root = root.map(|root| of_root(root, access.clone()));
+        let root_update = root.map(|root| self.root_update(root, access.clone(), key));
+
         let account = self.actor;
         let mid = self.mid;
         let time_ms = self.wall_ms;
         let cause = action.map(|action| UpdateCause { account, nick, mid, time_ms, action });
         let update = MessageUpdate { message, annotations: Annotations::default(), cause, access };
-        root.into_iter().chain([update.to_event(UPDATE, key)]).collect()
+        root_update.into_iter().chain([update.to_event(UPDATE, key)]).collect()
+    }
+
+    /// The update for the first message of a thread, whose number of replies this event changes.
+    fn root_update(&self, root: MessageRef, access: Vec<EventId>, key: Key) -> Arc<Self> {
+        let update = MessageUpdate::new(root.in_room(self.room), Annotations::default());
+        MessageUpdate { access, ..update }.to_event(SECOND_UPDATE, key)
     }
 }
 
@@ -121,35 +122,44 @@ impl Event {
 /// so that emoji newer than this program work.
 ///
 /// # Errors
-/// What to use instead.
+/// The reaction is not one emoji. The error is a sentence for the user.
 pub fn check_emoji(emoji: &str) -> Result<(), String> {
     const JOINER: char = '\u{200d}';
-    const KEYCAP: char = '\u{20e3}';
-    let is_flag_letter = |c: char| matches!(c, '\u{1f1e6}'..='\u{1f1ff}');
-    let is_modifier =
-        |c: char| matches!(c, '\u{fe0f}' | '\u{1f3fb}'..='\u{1f3ff}' | '\u{e0020}'..='\u{e007f}');
-    let is_picture = |c: char| {
-        matches!(c,
-            '©' | '®' | '‼' | '⁉' | '™' | 'ℹ' | 'Ⓜ' | '⤴' | '⤵' | '〰' | '〽' | '㊗' | '㊙'
-            | '↔'..='↪' | '⌚'..='⏿' | '▪'..='➿' | '⬅'..='⭕' | '\u{1f000}'..='\u{1faff}')
-    };
-
-    let is_element = |element: &str| {
-        let mut chars = element.chars();
-        let first = chars.next();
-        let rest: Vec<char> = chars.filter(|c| !is_modifier(*c)).collect();
-        match (first, rest.as_slice()) {
-            (Some(first), []) => is_picture(first),
-            (Some('0'..='9' | '#' | '*'), [KEYCAP]) => true,
-            (Some(first), [second]) => is_flag_letter(first) && is_flag_letter(*second),
-            _ => false,
-        }
-    };
-
-    if emoji.len() <= EMOJI_BYTES_MAX && emoji.split(JOINER).all(is_element) {
+    if emoji.len() <= EMOJI_BYTES_MAX && emoji.split(JOINER).all(is_emoji_element) {
         return Ok(());
     }
     Err("a reaction must be one emoji, such as 👍".into())
+}
+
+/// Whether this part of an emoji is one picture, keycap or flag, with any modifiers.
+fn is_emoji_element(element: &str) -> bool {
+    const KEYCAP: char = '\u{20e3}';
+    let mut chars = element.chars();
+    let Some(first) = chars.next() else { return false };
+    let rest: Vec<char> = chars.filter(|c| !is_modifier(*c)).collect();
+
+    match rest.as_slice() {
+        [] => is_picture(first),
+        [KEYCAP] => matches!(first, '0'..='9' | '#' | '*'),
+        [second] => is_flag_letter(first) && is_flag_letter(*second),
+        _ => false,
+    }
+}
+
+/// Whether a character is a regional indicator. Two of them make a country's flag.
+const fn is_flag_letter(c: char) -> bool {
+    matches!(c, '\u{1f1e6}'..='\u{1f1ff}')
+}
+
+/// Whether a character is the emoji variation selector, a skin tone or a tag.
+const fn is_modifier(c: char) -> bool {
+    matches!(c, '\u{fe0f}' | '\u{1f3fb}'..='\u{1f3ff}' | '\u{e0020}'..='\u{e007f}')
+}
+
+const fn is_picture(c: char) -> bool {
+    matches!(c,
+        '©' | '®' | '‼' | '⁉' | '™' | 'ℹ' | 'Ⓜ' | '⤴' | '⤵' | '〰' | '〽' | '㊗' | '㊙'
+        | '↔'..='↪' | '⌚'..='⏿' | '▪'..='➿' | '⬅'..='⭕' | '\u{1f000}'..='\u{1faff}')
 }
 
 /// The maximum length of a custom emoji's name.
@@ -170,7 +180,7 @@ pub fn custom_emoji_name(text: &str) -> Option<&str> {
 /// Like [`check_emoji`], but also accepts the form of a custom emoji.
 ///
 /// # Errors
-/// What to use instead.
+/// The reaction is not one emoji. The error is a sentence for the user.
 pub fn check_reaction(reaction: &str) -> Result<(), String> {
     if custom_emoji_name(reaction).is_some() { Ok(()) } else { check_emoji(reaction) }
 }

@@ -1,7 +1,8 @@
 //! How a message asks for attention: whether it stays in its thread, mentions the whole room, or is urgent.
 //!
-//! This follows everything else in a message, after a byte that no UTF-8 text contains. Released programs take it for
-//! invalid tags or for bytes after the file, and ignore it.
+//! In an encoded message, the [`Attention`] comes after the file or the tags, behind a byte that no
+//! UTF-8 text contains. Older releases take it for invalid tags or for bytes after the file, and
+//! ignore it.
 
 use chatty_derive::{Fields, New};
 use serde::{Deserialize, Serialize};
@@ -51,12 +52,16 @@ impl Attention {
 
     /// Whether it waits for this user, given who has acknowledged it. One acknowledgement counts for a whole group.
     pub fn awaits(&self, account: AccountId, has_acknowledged: impl Fn(AccountId) -> bool) -> bool {
-        let mut groups =
+        if !self.is_urgent_for(account) || has_acknowledged(account) {
+            return false;
+        }
+
+        let mut own_groups =
             self.groups.iter().filter(|group| group.any_of.contains(&account)).peekable();
-        self.is_urgent_for(account)
-            && !has_acknowledged(account)
-            && (groups.peek().is_none()
-                || groups.any(|group| !group.any_of.iter().any(|user| has_acknowledged(*user))))
+        if own_groups.peek().is_none() {
+            return true;
+        }
+        own_groups.any(|group| !group.any_of.iter().any(|user| has_acknowledged(*user)))
     }
 }
 
@@ -95,27 +100,38 @@ impl RoomMention {
         ("here", Self::Here),
     ];
 
-    /// The widest such mention in a text, outside code, links and quotations. A user who has one of the names keeps it.
+    /// Finds the widest room mention in a text, outside code, links and quotations. If a user has
+    /// one of the [`Self::NAMES`], that name mentions the user instead of the room.
     pub fn find(text: &str, is_user: impl Fn(&str) -> bool) -> Option<Self> {
         if !text.contains('@') {
             return None;
         }
 
-        let unquoted = |line: &str| match line.trim_start().starts_with('>') {
-            true => line.replace('@', " "),
-            false => line.to_owned(),
-        };
-        let text: String = text.split_inclusive('\n').map(unquoted).collect();
+        let text: String = text.split_inclusive('\n').map(without_quoted_mentions).collect();
         let matcher = MentionMatcher::new("", [], Self::NAMES.map(|(name, _)| name));
-        let meaning = |span: Span| {
-            let Span::Name(word) = span else { return None };
-            let word = word.strip_prefix('@')?;
-            let (name, mention) =
-                Self::NAMES.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(word))?;
-            (!is_user(name)).then_some(mention)
-        };
-        spans(&text, &matcher).into_iter().filter_map(meaning).max()
+
+        let mut widest: Option<Self> = None;
+        for span in spans(&text, &matcher) {
+            if let Span::Name(word) = span
+                && let Some((name, mention)) = Self::named_by(&word)
+                && !is_user(name)
+            {
+                widest = widest.max(Some(mention));
+            }
+        }
+        widest
     }
+
+    /// The entry of [`Self::NAMES`] for a word such as `@Here`.
+    fn named_by(word: &str) -> Option<(&'static str, Self)> {
+        let typed = word.strip_prefix('@')?;
+        Self::NAMES.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(typed))
+    }
+}
+
+/// Blanks out every `@` in a line if the line is a quotation.
+fn without_quoted_mentions(line: &str) -> String {
+    if line.trim_start().starts_with('>') { line.replace('@', " ") } else { line.to_owned() }
 }
 
 #[cfg(test)]

@@ -4,6 +4,9 @@
 //! A server sends each message with its current text and [`Annotations`], so clients that know
 //! nothing of edits still read correct history. Later changes arrive as [`MessageUpdate`]s. Each
 //! carries the message's whole current state, so a client never has to merge changes.
+//!
+//! *Access changes* are the events that change who may read a room. Messages and annotations name
+//! those that they depend on, and a server withholds them until it has those events.
 
 mod encoding;
 
@@ -100,7 +103,8 @@ pub struct Extras {
     pub reply: Option<Reply>,
     /// Its file. The text must then be [`Attachment::text_with`] a caption.
     pub file: Option<Box<Attachment>>,
-    /// See [`MessageDetails::tags`]. Only gateways send this and the next, and they have no journal.
+    /// See [`MessageDetails::tags`]. Only gateways set this and `is_literal`. They have no journal,
+    /// so neither field is serialized.
     #[serde(skip)]
     #[doc(hidden)]
     pub tags: String,
@@ -141,7 +145,7 @@ pub struct PagedAlert {
 }
 
 impl Extras {
-    /// Creates them.
+    /// Creates extras that have at most a reply and a file.
     pub fn new(reply: Option<Reply>, file: Option<Attachment>) -> Self {
         Self { reply, file: file.map(Box::new), ..Self::default() }
     }
@@ -153,10 +157,13 @@ impl Extras {
         Self { kind: Some(kind), ..self }
     }
 
-    /// The mark that a message with these extras and this text needs.
+    /// The mark that a message with these extras and this text needs. See [`Kind::mark_for`].
     #[doc(hidden)]
     pub fn mark_for(&self, text: &str) -> Option<Kind> {
-        self.kind.filter(|_| self.file.is_none())?.mark_for(text)
+        if self.file.is_some() {
+            return None;
+        }
+        self.kind?.mark_for(text)
     }
 
     /// Whether the message is plain text, which every server accepts.
@@ -180,10 +187,10 @@ pub struct Edit {
     pub time_ms: u64,
     /// The new text. For a message with a file, this is only the caption.
     pub text: String,
-    /// Whom it names. It is encoded at the end of the message or the update.
+    /// The users whom the new text mentions. They are encoded at the end of the message or update.
     #[serde(skip)]
     pub mentioned: MentionedUsers,
-    /// The buttons that replace the message's. They follow whom it names.
+    /// The buttons that replace the message's. They are encoded after `mentioned`.
     #[serde(skip)]
     pub buttons: Vec<Button>,
     /// The extensions that replace the message's content.
@@ -302,10 +309,10 @@ pub struct MessageDetails {
     /// How it asks for attention. Unless it is the default, it follows the file or the tags.
     #[serde(skip)]
     pub attention: Attention,
-    /// Whom its current text names. If that is recorded, it follows the attention.
+    /// The users whom its current text mentions. If recorded, they are encoded after `attention`.
     #[serde(skip)]
     pub mentioned: MentionedUsers,
-    /// Its current buttons. If it has any, they follow whom it names.
+    /// Its current buttons. If it has any, they are encoded after `mentioned`.
     #[serde(skip)]
     pub buttons: Vec<Button>,
     /// Its current extensions.
@@ -419,13 +426,21 @@ impl MessageUpdate {
         Arc::new(Event { seq, hlc, wall_ms: 0, room, actor, mid, kind, body })
     }
 
+    /// Replaces the message's state, and drops the cause if the new state makes it outdated.
     fn set_annotations(&mut self, annotations: &Annotations) {
         self.annotations.clone_from(annotations);
-        self.cause.take_if(|cause| match cause.action {
-            MessageAction::Edited => annotations.edit.as_ref().is_none_or(|e| e.mid != cause.mid),
+
+        let Some(cause) = &self.cause else { return };
+        let is_outdated = match cause.action {
+            MessageAction::Edited => {
+                annotations.edit.as_ref().is_none_or(|latest| latest.mid != cause.mid)
+            }
             MessageAction::Deleted => false,
             MessageAction::Reacted { .. } => annotations.is_deleted,
-        });
+        };
+        if is_outdated {
+            self.cause = None;
+        }
     }
 }
 
@@ -436,8 +451,9 @@ impl Event {
     pub fn with_annotations(&self, annotations: &Annotations) -> Self {
         let mut annotations = annotations.clone();
         let held = self.details().annotations.unwrap_or_default();
-        let mid = |edit: &Option<Edit>| edit.as_ref().map(|edit| edit.mid);
-        if mid(&held.edit) > mid(&annotations.edit) {
+        let held_edit_id = held.edit.as_ref().map(|edit| edit.mid);
+        let new_edit_id = annotations.edit.as_ref().map(|edit| edit.mid);
+        if held_edit_id > new_edit_id {
             // The newer edit stays, and so do the access changes that withhold it.
             annotations.edit = held.edit;
             annotations.access = held.access;
@@ -455,6 +471,8 @@ impl Event {
         self.rewritten(edit.map(|_| WITHHELD_TEXT.to_owned()), None)
     }
 
+    /// The message with its annotations replaced, and also its text if `new_text` is given. Events
+    /// that are not messages are returned unchanged.
     fn rewritten(&self, new_text: Option<String>, annotations: Option<Annotations>) -> Self {
         let Some(mut body) = self.body() else { return self.clone() };
         let (Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. })) = &mut body else {
@@ -469,15 +487,17 @@ impl Event {
             }
             trailing_fields.manner = Manner::of(&new_text).0;
 
-            // They may repeat the old text.
+            // The tags may repeat the old text.
             details.tags.clear();
+
             let edit =
                 details.annotations.as_ref().and_then(|annotations| annotations.edit.as_ref());
-            (details.mentioned, details.buttons) =
-                edit.map(|edit| (edit.mentioned.clone(), edit.buttons.clone())).unwrap_or_default();
-            details
-                .extensions
-                .replace_content(edit.map_or(&Extensions::NONE, |edit| &edit.extensions));
+            details.mentioned = edit.map(|edit| edit.mentioned.clone()).unwrap_or_default();
+            details.buttons = edit.map(|edit| edit.buttons.clone()).unwrap_or_default();
+            match edit {
+                Some(edit) => details.extensions.replace_content(&edit.extensions),
+                None => details.extensions.replace_content(&Extensions::NONE),
+            }
             *text = new_text;
         }
         Self { body: details.encode_after(&body, &trailing_fields), ..*self }
@@ -491,10 +511,13 @@ impl Event {
 
     /// The update that it carries.
     pub fn update(&self) -> Option<MessageUpdate> {
-        self.is_update().then(|| postcard::from_bytes(&self.body).ok()).flatten()
+        if !self.is_update() {
+            return None;
+        }
+        postcard::from_bytes(&self.body).ok()
     }
 
-    /// The message that it is, or that it updates.
+    /// The identity of this message, or of the message that this event updates.
     #[doc(hidden)]
     pub fn subject(&self) -> Option<Identity> {
         let updated = Identity { room: self.room, account: self.actor, mid: self.mid };
@@ -514,9 +537,11 @@ impl Event {
     #[doc(hidden)]
     pub fn access_dependencies(&self) -> Vec<EventId> {
         let (annotations, mut access) = self.annotations_and_access();
-        access.extend(
-            annotations.and_then(|state| state.access).into_iter().flat_map(|(_, all)| all),
-        );
+        if let Some(annotations) = annotations
+            && let Some((_, annotations_access)) = annotations.access
+        {
+            access.extend(annotations_access);
+        }
         access
     }
 
@@ -526,14 +551,15 @@ impl Event {
             update.set_annotations(annotations);
             return update.to_event(self.kind, key);
         }
-        match self.identity().filter(|_| annotations.is_deleted) {
-            Some(message) => {
-                let update = MessageUpdate::new(message, Annotations::deleted());
-                MessageUpdate { access: self.trailing_fields().access, ..update }
-                    .to_event(UPDATE, key)
-            }
-            None => Arc::new(self.with_annotations(annotations)),
+
+        if annotations.is_deleted
+            && let Some(message) = self.identity()
+        {
+            let mut update = MessageUpdate::new(message, Annotations::deleted());
+            update.access = self.trailing_fields().access;
+            return update.to_event(UPDATE, key);
         }
+        Arc::new(self.with_annotations(annotations))
     }
 }
 

@@ -31,19 +31,22 @@ pub struct Poll<'a> {
 }
 
 impl<'a> Poll<'a> {
-    /// The poll that a message's text is.
+    /// Parses a message's text. Returns `None` if it doesn't have the form of a poll.
     pub fn parse(text: &'a str) -> Option<Self> {
         let mut lines = text.strip_prefix(QUESTION)?.lines().peekable();
         let question = lines.next()?;
         let is_multiple = lines.peek()?.starts_with(ANY_OF);
-        let options =
-            lines.map(|line| line.strip_prefix(if is_multiple { ANY_OF } else { ONE_OF }));
-        let options: Vec<_> = options.take(OPTIONS_MAX + 1).collect::<Option<_>>()?;
-        (2..=OPTIONS_MAX).contains(&options.len()).then_some(Self {
-            question,
-            options,
-            is_multiple,
-        })
+
+        let mark = if is_multiple { ANY_OF } else { ONE_OF };
+        let mut options = Vec::new();
+        // One option too many is enough to reject the text.
+        for line in lines.take(OPTIONS_MAX + 1) {
+            options.push(line.strip_prefix(mark)?);
+        }
+        if !(2..=OPTIONS_MAX).contains(&options.len()) {
+            return None;
+        }
+        Some(Self { question, options, is_multiple })
     }
 
     /// The text of a new poll. Empty options are left out.
@@ -51,14 +54,16 @@ impl<'a> Poll<'a> {
     /// # Errors
     /// It lacks a question, or has too few or too many different options.
     pub fn text(question: &str, options: &[String], is_multiple: bool) -> Result<String, Text> {
-        let one_line = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
         let options: Vec<_> = options
             .iter()
             .map(|option| one_line(option))
             .filter(|option| !option.is_empty())
             .collect();
-        let has_twins = (1..options.len()).any(|nth| options[..nth].contains(&options[nth]));
-        if question.trim().is_empty() || has_twins || !(2..=OPTIONS_MAX).contains(&options.len()) {
+        let has_duplicates = (1..options.len()).any(|nth| options[..nth].contains(&options[nth]));
+        if question.trim().is_empty()
+            || has_duplicates
+            || !(2..=OPTIONS_MAX).contains(&options.len())
+        {
             return Err(text!(
                 "poll-invalid",
                 "a poll needs a question and 2 to {max} different options",
@@ -67,24 +72,34 @@ impl<'a> Poll<'a> {
         }
 
         let mark = if is_multiple { ANY_OF } else { ONE_OF };
-        Ok(format!(
-            "{QUESTION}{}\n{mark}{}",
-            one_line(question),
-            options.join(&format!("\n{mark}"))
-        ))
+        let question = one_line(question);
+        let options = options.join(&format!("\n{mark}"));
+        Ok(format!("{QUESTION}{question}\n{mark}{options}"))
     }
 
-    /// The vote for the options with these numbers, which start at 1.
+    /// Converts option numbers, which start at 1, to the bits of a vote. Returns `None` if a number
+    /// is out of range.
     pub fn choices(numbers: &[u8]) -> Option<u16> {
-        numbers.iter().try_fold(0, |all, number| {
-            (1..=OPTIONS_MAX).contains(&usize::from(*number)).then(|| all | 1 << (number - 1))
-        })
+        let mut choices: u16 = 0;
+        for &number in numbers {
+            if !(1..=OPTIONS_MAX).contains(&usize::from(number)) {
+                return None;
+            }
+            choices |= 1 << (number - 1);
+        }
+        Some(choices)
     }
 
-    /// Whether a user can vote so. Each bit stands for an option, the lowest for the first.
+    /// Whether a vote is valid in this poll. Each bit is an option, and the lowest is the first.
     pub const fn allows(&self, choices: u16) -> bool {
-        choices >> self.options.len() == 0 && (self.is_multiple || choices.count_ones() <= 1)
+        let are_all_options = choices >> self.options.len() == 0;
+        are_all_options && (self.is_multiple || choices.count_ones() <= 1)
     }
+}
+
+/// Trims a text and replaces each run of whitespace in it with one space.
+fn one_line(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]
