@@ -1,9 +1,12 @@
 //! The gate: the one place that decides who is acting, and whether a request gets to its handler.
 //!
-//! - Every attach and file ticket passes [`check_credential`], and so does every session when its account changes.
-//! - Every request passes [`RequestContext::pass_gate`], with what its feature declares: see `declaration.rs`.
+//! - Every attach and file ticket passes [`check_credential`], and so does every session when its
+//!   account changes.
+//! - Every request passes [`RequestContext::pass_gate`], with what its feature declares: see
+//!   `declaration.rs`.
 //! - A handler that has to find its rooms first needs a permit for each: see `permit.rs`.
-//! - Pushes, webhooks and links have no session, and ask [`access::check_active`] about their account.
+//! - Pushes, webhooks and links have no session, and ask [`access::check_active`] about their
+//!   account.
 //!
 //! `tables.rs` describes all of this for `docs/reference/permissions.md`.
 
@@ -71,7 +74,8 @@ pub(crate) struct Actor {
 }
 
 impl Actor {
-    /// The role that counts with this credential.
+    /// The role that applies with this credential. It is at most `Member` if the scope is limited,
+    /// or if an administrator lacks a login that the chat requires.
     pub(crate) fn rank(self, state: &ReplicatedState) -> ChatRank {
         let rank = ChatRank::of(state, self.account);
         let lacks_login =
@@ -79,14 +83,17 @@ impl Actor {
         if lacks_login || !self.scope.is_full() { rank.min(ChatRank::Member) } else { rank }
     }
 
+    /// Checks that the actor has at least the `required` role. A refusal says what they lack.
     pub(crate) fn require(
         self,
         state: &ReplicatedState,
         required: ChatRank,
     ) -> Result<(), Refusal> {
-        let reason = if self.rank(state) >= required {
+        if self.rank(state) >= required {
             return Ok(());
-        } else if state.is_external(self.account) {
+        }
+
+        let reason = if state.is_external(self.account) {
             text!("external-forbidden", "external members can't do that; ask an administrator")
         } else if ChatRank::of(state, self.account) >= required && !self.scope.is_full() {
             access::limited_login()
@@ -137,7 +144,7 @@ pub(crate) fn check_credential(
 }
 
 impl RequestContext<'_> {
-    /// The requester's role in the chat, as far as their credential has it.
+    /// The requester's role in the chat, limited to what their credential allows.
     pub(crate) fn chat_rank(&self) -> ChatRank {
         self.actor().rank(self.state())
     }
@@ -157,21 +164,22 @@ impl RequestContext<'_> {
             self.require_ready_server()?;
         }
 
-        match (handler.authorize(self), is_retry) {
-            (Ok(()), false) => handler.execute(self),
-            (Ok(()), true) => handler.execute_retry(self),
-            (Err(refusal), false) => Err(refusal),
-            // The change may itself have ended the permission, as a transfer does. But any request can claim to be a
-            // retry, so nothing more is executed.
-            (Err(_), true) => {
-                self.done();
-                Ok(())
+        if let Err(refusal) = handler.authorize(self) {
+            if !is_retry {
+                return Err(refusal);
             }
+
+            // The change may itself have ended the permission, as a transfer does. But any request
+            // can claim to be a retry, so nothing more is executed.
+            self.done();
+            return Ok(());
         }
+
+        if is_retry { handler.execute_retry(self) } else { handler.execute(self) }
     }
 
-    /// Checks that the requester does not use an administrator's powers on the owner or another administrator.
-    /// A moderator of `room` does not need those powers.
+    /// Checks that the requester does not use an administrator's powers on the owner or another
+    /// administrator. A moderator of `room` does not need those powers.
     pub(crate) fn require_authority_over(
         &self,
         target: AccountId,
@@ -197,9 +205,14 @@ impl RequestContext<'_> {
     /// Checks that an account is active, and that its kind has an ability.
     pub(crate) fn require_able(&self, user: AccountId, ability: Ability) -> Result<(), Refusal> {
         let kind = self.state().account_kind(user);
+        if kind.can(ability) {
+            return self.require_present(user);
+        }
+        if ability == Ability::LogIn {
+            return Err(not_a_person());
+        }
+
         let reason = match kind {
-            _ if kind.can(ability) => return self.require_present(user),
-            _ if ability == Ability::LogIn => return Err(not_a_person()),
             AccountKind::External => {
                 text!("external-has-no-role", "an external member can't have a role or a voice")
             }
@@ -231,7 +244,8 @@ impl RequestContext<'_> {
         Err((ErrorReason::Forbidden, reason))
     }
 
-    /// Refuses to lift a restriction of an app that stays in force through its responsible user.
+    /// Refuses to lift an app's restriction while the user who is responsible for the app is
+    /// restricted, because the app would stay restricted through them.
     pub(crate) fn require_person_unrestricted(
         &self,
         app: AccountId,
@@ -253,13 +267,13 @@ impl RequestContext<'_> {
     /// Whether the requester can add or admit a user to a room, as far as that user is concerned.
     pub(crate) fn can_add(&self, user: AccountId) -> bool {
         let is_blocked = ignores(self.state(), user, self.account()) && !bug!(BlockerAdded);
-        !(is_blocked
-            || !self.state().account_kind(user).can(Ability::BeAddedToRoom)
-            || access::is_removed(self.state(), self.clock_ms(), user))
+        !is_blocked
+            && self.state().account_kind(user).can(Ability::BeAddedToRoom)
+            && !access::is_removed(self.state(), self.clock_ms(), user)
     }
 }
 
-/// The refusal for a credential whose scope a request does not have.
+/// The refusal for a credential whose `scope` is not among those `allowed` for a request.
 fn outside_scope(scope: Scope, device: DeviceScope, allowed: Scopes) -> Refusal {
     if allowed == Scopes::ANONYMOUS && scope != Scope::ApiToken {
         return (ErrorReason::Invalid, "send this before attaching, on a new connection".into());

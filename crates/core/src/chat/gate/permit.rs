@@ -1,4 +1,5 @@
-//! Proofs of authorisation. The functions that read a conversation or post in it take one instead of a room's ID.
+//! Proofs of authorisation. The functions that read a conversation or post in it take one instead
+//! of a room's ID.
 //!
 //! Only this file can create them, so code that leaves out the check doesn't compile.
 
@@ -45,7 +46,7 @@ impl Writable {
         Self { room: webhook.room, recipient: None }
     }
 
-    /// It exists only for a seeded bug.
+    /// Skips the check, for a seeded bug. Returns `None` unless that bug is switched on.
     pub(crate) fn unchecked(room: RoomId, recipient: Option<AccountId>) -> Option<Self> {
         bug!(ScheduledUnchecked).then_some(Self { room, recipient })
     }
@@ -61,7 +62,7 @@ impl Writable {
 }
 
 impl Chat {
-    /// The room need not exist yet.
+    /// Checks that a user can post in a room, which need not exist yet.
     pub(crate) fn permit_posting(
         &self,
         now_ms: u64,
@@ -87,7 +88,7 @@ impl Chat {
         Ok(Writable { room: RoomId::direct(author, recipient), recipient: Some(recipient) })
     }
 
-    /// The room need not exist yet.
+    /// Checks that a user can watch a room, which need not exist yet.
     pub(crate) fn permit_watching(
         &self,
         now_ms: u64,
@@ -98,7 +99,7 @@ impl Chat {
         Ok(Readable(room))
     }
 
-    /// The room need not exist yet.
+    /// Checks that a user can join a room, which need not exist yet.
     pub(crate) fn permit_joining(
         &self,
         now_ms: u64,
