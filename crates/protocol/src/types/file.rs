@@ -59,7 +59,10 @@ pub struct Thumbnail {
 impl Thumbnail {
     /// Describes this image. Returns `None` if it is too large.
     pub fn of(image: &[u8]) -> Option<Self> {
-        let size = u32::try_from(image.len()).ok().filter(|_| image.len() <= PIECE_BYTES)?;
+        if image.len() > PIECE_BYTES {
+            return None;
+        }
+        let size = u32::try_from(image.len()).ok()?;
         Some(Self { size, hash: blake3::hash(image).into() })
     }
 }
@@ -98,27 +101,24 @@ impl Attachment {
     /// Checks what a sender claims.
     ///
     /// # Errors
-    /// What is wrong.
+    /// A field is malformed or exceeds its limit. The error says which.
     pub fn validate(&self) -> Result<(), &'static str> {
-        let is_token = |byte: u8| byte.is_ascii_alphanumeric() || b"/+-.".contains(&byte);
         if self.name != safe_name(&self.name) {
-            Err("the file's name contains a path or unsafe characters, or is too long")
-        } else if self.size > FILE_BYTES_MAX {
-            Err("files can't be larger than 8 GiB")
-        } else if self.media_type.len() > MEDIA_TYPE_BYTES_MAX
-            || !self.media_type.bytes().all(is_token)
-        {
-            Err("the file's media type is malformed")
-        } else if self
-            .dimensions
-            .is_some_and(|dimensions| dimensions.width == 0 || dimensions.height == 0)
-        {
-            Err("the file's width and height must not be 0")
-        } else if self.thumbnail.is_some_and(|thumbnail| thumbnail.size as usize > PIECE_BYTES) {
-            Err("the thumbnail is larger than 512 KiB")
-        } else {
-            Ok(())
+            return Err("the file's name contains a path or unsafe characters, or is too long");
         }
+        if self.size > FILE_BYTES_MAX {
+            return Err("files can't be larger than 8 GiB");
+        }
+        if !is_well_formed_media_type(&self.media_type) {
+            return Err("the file's media type is malformed");
+        }
+        if self.dimensions.is_some_and(|size| size.width == 0 || size.height == 0) {
+            return Err("the file's width and height must not be 0");
+        }
+        if self.thumbnail.is_some_and(|thumbnail| thumbnail.size as usize > PIECE_BYTES) {
+            return Err("the thumbnail is larger than 512 KiB");
+        }
+        Ok(())
     }
 
     /// The number of pieces. An empty file has one empty piece.
@@ -137,10 +137,11 @@ impl Attachment {
         match part {
             Part::Hashes => Some(self.pieces() as usize * size_of::<Hash>()),
             Part::Thumbnail => self.thumbnail.map(|thumbnail| thumbnail.size as usize),
-            Part::Piece(index) => (index < self.pieces()).then(|| {
-                let rest = self.size - piece_offset(index);
-                usize::try_from(rest).map_or(PIECE_BYTES, |rest| rest.min(PIECE_BYTES))
-            }),
+            Part::Piece(index) if index >= self.pieces() => None,
+            Part::Piece(index) => {
+                let bytes_left = self.size - piece_offset(index);
+                Some(usize::try_from(bytes_left).unwrap_or(usize::MAX).min(PIECE_BYTES))
+            }
         }
     }
 
@@ -158,9 +159,15 @@ impl Attachment {
 
     /// The text of its message without the label.
     pub fn caption<'a>(&self, text: &'a str) -> &'a str {
-        let rest = text.strip_prefix(&self.text_with(""));
-        rest.map_or(text, |rest| rest.strip_prefix(' ').unwrap_or(rest))
+        let label = self.text_with("");
+        let Some(rest) = text.strip_prefix(&label) else { return text };
+        rest.strip_prefix(' ').unwrap_or(rest)
     }
+}
+
+fn is_well_formed_media_type(media_type: &str) -> bool {
+    media_type.len() <= MEDIA_TYPE_BYTES_MAX
+        && media_type.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"/+-.".contains(&byte))
 }
 
 /// The number of pieces of a file with this size.
@@ -177,8 +184,11 @@ pub const fn piece_offset(index: u32) -> u64 {
 pub fn format_size(bytes: u64) -> String {
     let mut unit: u64 = 1;
     for name in ["B", "kB", "MB", "GB", "TB"] {
+        // Adding half a unit rounds to the nearest value.
         let tenths = (bytes.saturating_mul(10).saturating_add(unit / 2)) / unit;
         let whole = bytes.saturating_add(unit / 2) / unit;
+
+        // Only numbers below 10 get a decimal place.
         if tenths < 100 && !tenths.is_multiple_of(10) {
             return format!("{}.{} {name}", tenths / 10, tenths % 10);
         }
@@ -199,7 +209,9 @@ impl FileKey {
     /// The key of this message's file: the 48-bit time of its ID, and a hash of its identity.
     pub fn of(message: &Identity) -> Self {
         let hash = super::first_sixteen(&blake3::hash(&super::to_bytes(message)));
-        Self((u128::from(message.mid.unix_ms()) << 80 | hash >> 48).to_be_bytes())
+        let time_bits = u128::from(message.mid.unix_ms()) << 80;
+        let hash_bits = hash >> 48;
+        Self((time_bits | hash_bits).to_be_bytes())
     }
 }
 

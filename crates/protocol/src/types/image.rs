@@ -1,7 +1,8 @@
 //! Profile photos and custom emoji: images that are small enough to travel in an event.
 //!
-//! The bytes stay in that event, on disk. Its register holds only a header, so an image is replicated, repaired and
-//! erased like any other write without taking memory.
+//! The bytes stay in that event, on disk. The event's register (the replicated value that servers
+//! keep in memory) holds only a header. So an image is replicated, repaired and erased like any
+//! other write, without taking memory.
 
 use std::fmt;
 use std::str::FromStr;
@@ -97,8 +98,10 @@ impl<'a> ImageChange<'a> {
     /// Decodes a change's value, if its feature stores images.
     #[doc(hidden)]
     pub fn decode(feature: u16, value: &'a [u8]) -> Option<Self> {
-        matches!(feature, PHOTO | CUSTOM_EMOJI)
-            .then(|| postcard::from_bytes(value).unwrap_or_default())
+        if !matches!(feature, PHOTO | CUSTOM_EMOJI) {
+            return None;
+        }
+        Some(postcard::from_bytes(value).unwrap_or_default())
     }
 }
 
@@ -114,7 +117,7 @@ impl Event {
 /// Checks an image's size, format, dimensions and ending, without decoding it.
 ///
 /// # Errors
-/// What to send instead.
+/// The image fails one of these checks. The error tells the user what to send instead.
 pub fn check_image(image: &[u8]) -> Result<(), Text> {
     if image.len() > IMAGE_BYTES_MAX {
         return Err(text!(
@@ -124,6 +127,7 @@ pub fn check_image(image: &[u8]) -> Result<(), Text> {
         ));
     }
 
+    // PNG, JPEG and GIF have an end marker. WebP's 8-byte header gives the length of the rest.
     let is_complete = match sniff(image) {
         Some("image/png") => image.ends_with(b"IEND\xae\x42\x60\x82"),
         Some("image/jpeg") => image.ends_with(&[0xff, 0xd9]),

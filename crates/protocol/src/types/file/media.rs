@@ -17,6 +17,7 @@ pub fn sniff(head: &[u8]) -> Option<&'static str> {
         _ if has(0, b"GIF87a") || has(0, b"GIF89a") => "image/gif",
         _ if has(0, b"RIFF") && has(8, b"WEBP") => "image/webp",
         _ if has(0, b"RIFF") && has(8, b"WAVE") => "audio/wav",
+        // An MP4 container. The brand that follows says what it holds.
         _ if has(4, b"ftyp") => match head.get(8..11)? {
             b"M4A" | b"M4B" => "audio/mp4",
             // Browsers play QuickTime files from phones as MP4.
@@ -28,6 +29,7 @@ pub fn sniff(head: &[u8]) -> Option<&'static str> {
         }
         _ if has(0, b"OggS\0") => "audio/ogg",
         _ if has(0, b"fLaC") => "audio/flac",
+        // MP3 starts with an ID3v2 tag, or directly with a frame.
         [b'I', b'D', b'3', 2..=4, 0, ..] | [0xff, 0xe2 | 0xe3 | 0xf2 | 0xf3 | 0xfa | 0xfb, ..] => {
             "audio/mpeg"
         }

@@ -11,13 +11,9 @@ const EXTENSION_BYTES_MAX: usize = 16;
 /// taken for an option or a hidden file, or be refused by Windows. A safe name is returned unchanged.
 pub fn safe_name(path: &str) -> String {
     let base = path.rsplit(['/', '\\']).find(|part| !part.is_empty()).unwrap_or_default();
-    let replace = |c: char| match c {
-        '<' | '>' | ':' | '"' | '|' | '?' | '*' => Some('_'),
-        c if c.is_whitespace() => Some(' '),
-        c if c.is_control() || is_layout_control(c) => None,
-        c => Some(c),
-    };
-    let name: String = base.chars().filter_map(replace).collect();
+    let name: String = base.chars().filter_map(safe_char).collect();
+
+    // Shortening can leave a dot or a space at the end, so the name is trimmed again afterwards.
     let name = shortened(trimmed(&name));
     match trimmed(&name) {
         "" => "file".to_owned(),
@@ -26,11 +22,24 @@ pub fn safe_name(path: &str) -> String {
     }
 }
 
+/// What stands for a character in a safe name, or `None` if the character is left out.
+fn safe_char(c: char) -> Option<char> {
+    match c {
+        '<' | '>' | ':' | '"' | '|' | '?' | '*' => Some('_'),
+        c if c.is_whitespace() => Some(' '),
+        c if c.is_control() || is_layout_control(c) => None,
+        c => Some(c),
+    }
+}
+
+/// Removes a start that would make the name a hidden file or an option, and the dots and spaces at
+/// the end, which Windows doesn't allow.
 fn trimmed(name: &str) -> &str {
     name.trim_start_matches(|c| matches!(c, '.' | '-') || is_invisible(c))
         .trim_end_matches(['.', ' '])
 }
 
+/// Cuts a name to [`NAME_BYTES_MAX`], keeping its extension.
 fn shortened(name: &str) -> String {
     if name.len() <= NAME_BYTES_MAX {
         return name.to_owned();
