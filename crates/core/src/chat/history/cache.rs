@@ -56,13 +56,15 @@ pub(crate) struct HistoryCache {
     held: BTreeMap<RoomId, RoomHistory>,
     /// The cached rooms by last use.
     order: BTreeSet<(u64, RoomId)>,
-    /// A counter of uses, which orders them.
+    /// Counts the uses of all rooms. Its value at a room's last use is that room's key in `order`.
     needs: u64,
+    /// Rooms that are being loaded from disk.
     reading: BTreeMap<RoomId, RoomLoad>,
     /// Rooms waiting to be loaded, without duplicates.
     queue: VecDeque<RoomId>,
+    /// The same rooms as in `queue`, for fast lookup.
     queued: BTreeSet<RoomId>,
-    /// Rooms of which [`DEEP_MESSAGES_MAX`] lines are held.
+    /// Rooms for which up to [`DEEP_MESSAGES_MAX`] messages are cached.
     deep: BTreeSet<RoomId>,
     /// Every highlight word that any user has ever set. Their number is bounded by the stored
     /// settings.
@@ -77,7 +79,8 @@ struct RoomLoad {
     changes: Vec<HistoryChange>,
     /// Whether the result must be discarded.
     is_stale: bool,
-    /// The number of the last highlight word that is searched for in all of it.
+    /// The number of the newest highlight word when the load started. All of the room's messages
+    /// are searched for the words up to this one.
     words: usize,
 }
 
@@ -86,10 +89,8 @@ impl HistoryCache {
     pub(crate) fn load(loaded: &LoadedState) -> Self {
         let mut cache = Self::default();
         for (key, value) in &loaded.registers {
-            if let (
-                RegisterKey::Feature(registers::SETTINGS, _, about),
-                Register::Feature { value, by, .. },
-            ) = (key, value)
+            if let RegisterKey::Feature(registers::SETTINGS, _, about) = key
+                && let Register::Feature { value, by, .. } = value
                 && let Some((setting, _)) = registers::setting(*by, *about).decode(value)
             {
                 cache.learn_highlight(&setting);
@@ -115,7 +116,8 @@ impl HistoryCache {
         self.held.get(&room)
     }
 
-    /// Whether a room with this many messages is cached. If not, it is queued for loading.
+    /// Returns whether a room is cached, and queues it for loading if not. `messages` is the room's
+    /// number of messages: an empty room is cached at once, without a disk read.
     pub(crate) fn want(&mut self, room: RoomId, messages: u64) -> bool {
         if self.touch(room) {
             return true;
@@ -151,16 +153,17 @@ impl HistoryCache {
 
     /// Marks a room as used, and returns whether it is cached.
     fn touch(&mut self, room: RoomId) -> bool {
-        let Some(tail) = self.held.get_mut(&room) else { return false };
-        self.order.remove(&(tail.needed, room));
+        let Some(history) = self.held.get_mut(&room) else { return false };
+        self.order.remove(&(history.needed, room));
         self.needs += 1;
-        tail.needed = self.needs;
+        history.needed = self.needs;
         self.order.insert((self.needs, room));
         true
     }
 
-    fn hold(&mut self, room: RoomId, tail: RoomHistory) {
-        self.held.insert(room, tail);
+    /// Caches a room's history. If the cache is full, this evicts the least recently used room.
+    fn hold(&mut self, room: RoomId, history: RoomHistory) {
+        self.held.insert(room, history);
         self.touch(room);
         if self.held.len() > ROOMS_MAX
             && let Some((_, oldest)) = self.order.first().copied()
@@ -170,8 +173,8 @@ impl HistoryCache {
     }
 
     fn forget(&mut self, room: RoomId) {
-        if let Some(tail) = self.held.remove(&room) {
-            self.order.remove(&(tail.needed, room));
+        if let Some(history) = self.held.remove(&room) {
+            self.order.remove(&(history.needed, room));
         }
     }
 
@@ -183,24 +186,28 @@ impl HistoryCache {
         }
 
         let timeline_entry = Line { origin: entry.log.origin, event: entry.event.clone() };
-        let read = || summarize(&timeline_entry, &self.words);
-        let summary =
-            |from| read().map(|(summary, newest)| HistoryChange::Message(from, summary, newest));
-        let news = match outcome {
-            Outcome::New => summary(None),
-            Outcome::Moved { from } => summary(Some(from)),
+        let message_change = |from| {
+            let (summary, preview) = summarize(&timeline_entry, &self.words)?;
+            Some(HistoryChange::Message(from, summary, preview))
+        };
+        let change = match outcome {
+            Outcome::New => message_change(None),
+            Outcome::Moved { from } => message_change(Some(from)),
             Outcome::Alias { of } => Some(HistoryChange::Alias(of, timeline_entry.key())),
             Outcome::Expired | Outcome::Deleted | Outcome::NoMessage => None,
         };
 
-        let Some(news) = news else { return };
+        let Some(change) = change else { return };
         if let Some(reading) = self.reading.get_mut(&room) {
             if reading.changes.len() < PENDING_CHANGES_MAX {
-                reading.changes.push(news);
+                reading.changes.push(change);
             } else {
                 reading.is_stale = true;
             }
-        } else if self.held.get_mut(&room).is_some_and(|tail| !tail.apply(news)) {
+        } else if let Some(history) = self.held.get_mut(&room)
+            && !history.apply(change)
+        {
+            // The room's latest messages have become uncertain.
             self.forget(room);
         }
     }
@@ -211,7 +218,7 @@ impl HistoryCache {
             reading.is_stale = true;
         }
         let is_gone = |summary: &MessageSummary| is_before_cutoff(summary.mid, cutoff_ms);
-        if self.get(room).is_some_and(|tail| tail.messages.iter().any(is_gone)) {
+        if self.get(room).is_some_and(|history| history.messages.iter().any(is_gone)) {
             self.forget(room);
         }
     }
@@ -226,7 +233,8 @@ impl HistoryCache {
 
     /// Evicts a room if it may hold this message, which was edited or deleted.
     pub(crate) fn invalidate_message(&mut self, message: &Identity) {
-        let holds = |tail: &RoomHistory| tail.messages.iter().any(|held| held.mid == message.mid);
+        let holds =
+            |history: &RoomHistory| history.messages.iter().any(|held| held.mid == message.mid);
         if self.get(message.room).is_none_or(holds) {
             self.invalidate(message.room);
         }
@@ -253,22 +261,21 @@ impl HistoryCache {
     }
 
     fn room_of(&self, token: ReadToken) -> Option<RoomId> {
-        let mut reading = self.reading.iter();
-        reading.find(|(_, reading)| reading.token == token).map(|(room, _)| *room)
+        let (room, _) = self.reading.iter().find(|(_, load)| load.token == token)?;
+        Some(*room)
     }
 
     /// Completes a room's load. Returns false if it must be loaded again.
-    fn finish_load(&mut self, room: RoomId, mut tail: RoomHistory) -> bool {
-        let Some(RoomLoad { changes: news, is_stale, words, .. }) = self.reading.remove(&room)
-        else {
+    fn finish_load(&mut self, room: RoomId, mut history: RoomHistory) -> bool {
+        let Some(RoomLoad { changes, is_stale, words, .. }) = self.reading.remove(&room) else {
             return false;
         };
 
-        tail.words = words;
-        tail.capacity = self.depth(room);
-        let is_consistent = !is_stale && news.into_iter().all(|news| tail.apply(news));
+        history.words = words;
+        history.capacity = self.depth(room);
+        let is_consistent = !is_stale && changes.into_iter().all(|change| history.apply(change));
         if is_consistent {
-            self.hold(room, tail);
+            self.hold(room, history);
         } else {
             self.enqueue(room);
         }
@@ -282,11 +289,11 @@ impl HistoryCache {
         assert_eq!(self.order.len(), self.held.len(), "each room held has its turn to go");
         assert_eq!(self.queue.len(), self.queued.len(), "each room is queued once");
 
-        for tail in self.held.values() {
-            let max = MESSAGES_MAX.max(tail.capacity);
-            assert!(tail.messages.len() <= max, "lines of a room over their bound");
+        for history in self.held.values() {
+            let max = MESSAGES_MAX.max(history.capacity);
+            assert!(history.messages.len() <= max, "lines of a room over their bound");
             assert!(
-                tail.messages.iter().is_sorted_by_key(|summary| summary.key),
+                history.messages.iter().is_sorted_by_key(|summary| summary.key),
                 "lines stand by key"
             );
         }
@@ -301,6 +308,7 @@ impl Chat {
             let words = self.tails.words.last();
             let reading = RoomLoad { token, changes: Vec::new(), is_stale: false, words };
             self.tails.reading.insert(room, reading);
+
             let within = node.broadcast.durable().clone();
             let limit = u32::try_from(self.tails.depth(room)).unwrap_or(u32::MAX);
             let selection = Selection::RoomBefore { key: Key::MAX, limit };
@@ -318,7 +326,7 @@ impl Chat {
         rows: Rows,
     ) {
         let Some(room) = self.tails.room_of(token) else { return };
-        let tail = match rows {
+        let history = match rows {
             Rows::Page(entries, has_older) => {
                 let entries = self.withheld.filter_visible(node, entries);
                 RoomHistory::of(&entries, has_older, &self.tails.words)
@@ -332,7 +340,7 @@ impl Chat {
             _ => RoomHistory::default(),
         };
 
-        if self.tails.finish_load(room, tail) {
+        if self.tails.finish_load(room, history) {
             self.resolve_marks(node, now, room);
             self.on_history_loaded(node, now, room);
         }

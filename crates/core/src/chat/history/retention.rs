@@ -1,14 +1,19 @@
 //! Message retention: sets each room's cutoff from its policy, and erases what is older.
 //!
-//! A cutoff is a time. Messages whose *IDs* predate it are gone, whatever their timestamps, so that
-//! all aliases of a message cross it together. It is an ordinary event, so all servers converge on
-//! it without agreeing on clocks. One server at a time sets it: the first by rendezvous hash
-//! (Thaler and Ravishankar, 1998) among the linked ones, if its clock is right and it has caught up
-//! with a majority. Older messages are hidden from then on. They are erased once the cutoff is on a
-//! majority of disks; any earlier, its disk could be lost, leaving a message erased here but shown
-//! elsewhere. Superseded register writes are compacted at the same interval (`store/compaction.rs`),
-//! and as soon as a deletion is replicated. A deleted room's topic, key and section, and an expired
-//! status, are replaced by empty ones, so that they are compacted too.
+//! A *cutoff* (or floor) is a time. Messages whose *IDs* predate it are gone, whatever their
+//! timestamps, so that all copies of a message that was accepted twice expire together. A cutoff is
+//! an ordinary event, so all servers converge on it without agreeing on clocks.
+//!
+//! 1. One server at a time sets a room's cutoff: the first by rendezvous hash (Thaler and
+//!    Ravishankar, 1998) among the linked ones, if its clock is right and it has caught up with a
+//!    majority. Older messages are hidden from then on.
+//! 2. Once the cutoff is on a majority of disks, a *sweep* erases those messages. Any earlier, the
+//!    cutoff could be lost with its disk, leaving a message erased here but shown elsewhere.
+//!
+//! A *compaction* erases superseded register writes (`store/compaction.rs`). It runs with each
+//! periodic check of the rooms, and as soon as a deletion is replicated. A deleted room's topic,
+//! key and section, and an expired status, are replaced by empty ones, so that they are compacted
+//! too.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -40,6 +45,12 @@ const REPLICATION_CHECK: Duration = Duration::from_secs(1);
 /// How often to check whether this server has caught up.
 const CATCH_UP_CHECK: Duration = Duration::from_millis(250);
 
+/// A cutoff by age only advances in steps of the age divided by this, and not for every message.
+const STEPS_PER_AGE: u64 = 64;
+
+/// A room may exceed its message limit by the limit divided by this, before it is trimmed.
+const SLACK_DIVISOR: u64 = 16;
+
 /// The progress of retention work.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct RetentionState {
@@ -53,12 +64,13 @@ pub(crate) struct RetentionState {
     awaited: BTreeMap<ServerName, Vector>,
     /// Rooms still to be checked.
     rooms: VecDeque<RoomId>,
+    /// The pending disk query that counts a room's messages, to find the cutoff for its limit.
     reading: Option<(ReadToken, RoomId)>,
     /// Whether a message changed position since a count began, so that it may be counted twice.
     pub(crate) moved: bool,
     /// Cutoffs that are on a majority of disks.
     cutoffs: RetentionCutoffs,
-    /// Whether messages before them are being erased.
+    /// Whether messages before those cutoffs are being erased.
     sweeping: bool,
     /// Whether superseded register writes are being erased.
     compacting: bool,
@@ -104,18 +116,21 @@ impl RetentionState {
     }
 
     /// Postpones the check while this server could set cutoffs by outdated policies, and returns
-    /// whether it did. A busy server always lacks the newest events, so those of the last attempt
-    /// are enough.
+    /// whether it did. A busy server always lacks its peers' newest events, so it is enough to have
+    /// the events that they held at the previous attempt.
     fn postpone(&mut self, node: &Node, now: Now) -> bool {
         let broadcast = &node.broadcast;
-        let announced = node.links.iter().filter(|(link, _)| broadcast.has_announced(**link));
-        let held = announced.map(|(link, peer)| {
-            let events: Vector =
-                broadcast.held_by(*link).filter(|(log, _)| !broadcast.is_forked(*log)).collect();
-            (peer.slot.clone(), events.without_imports())
-        });
+        let mut held: BTreeMap<ServerName, Vector> = BTreeMap::new();
+        for (link, peer) in node.links.iter() {
+            if broadcast.has_announced(*link) {
+                let events: Vector = broadcast
+                    .held_by(*link)
+                    .filter(|(log, _)| !broadcast.is_forked(*log))
+                    .collect();
+                held.insert(peer.slot.clone(), events.without_imports());
+            }
+        }
 
-        let held: BTreeMap<_, _> = held.collect();
         let awaited = std::mem::take(&mut self.awaited);
         let is_caught_up = node.members().is_quorum(|server| {
             let mut targets = held.get(server).into_iter().chain(awaited.get(server));
@@ -141,27 +156,35 @@ impl RetentionState {
 }
 
 impl Chat {
+    /// Does the retention work that is due.
     pub(crate) fn retention_timeout(&mut self, node: &mut Node, now: Now) {
         if self.retention.replication_check_at.is_some_and(|at| at <= now.time) {
             self.adopt_replicated_cutoffs(node, now);
         }
         if self.retention.check_at <= now.time && !self.retention.postpone(node, now) {
-            self.retention.check_at = now.time + node.config.timing.floor_period;
-            self.retention.rooms = self.state.sums().map(|(room, _)| room).collect();
-            self.check_rooms(node, now);
-            if let Some(cutoff_ms) = audit::due_cutoff_ms(&self.state, node, now)
-                && self.is_cutoff_setter(node, now, AUDIT_ROOM)
-            {
-                self.set_cutoff(node, now, AUDIT_ROOM, cutoff_ms, 0);
-            }
+            self.run_periodic_check(node, now);
+        }
+    }
 
-            self.free_names(node, now);
-            clear_deleted_rooms(self, node, now);
-            clear_expired_statuses(self, node, now);
-            reports::close_expired(self, node, now);
-            if !std::mem::replace(&mut self.retention.compacting, true) {
-                node.broadcast.compact(None);
-            }
+    /// Advances the cutoffs, clears what else has expired, and starts a compaction.
+    fn run_periodic_check(&mut self, node: &mut Node, now: Now) {
+        self.retention.check_at = now.time + node.config.timing.floor_period;
+        self.retention.rooms = self.state.sums().map(|(room, _)| room).collect();
+        self.check_rooms(node, now);
+        if let Some(cutoff_ms) = audit::due_cutoff_ms(&self.state, node, now)
+            && self.is_cutoff_setter(node, now, AUDIT_ROOM)
+        {
+            self.set_cutoff(node, now, AUDIT_ROOM, cutoff_ms, 0);
+        }
+
+        self.free_names(node, now);
+        clear_deleted_rooms(self, node, now);
+        clear_expired_statuses(self, node, now);
+        reports::close_expired(self, node, now);
+
+        if !self.retention.compacting {
+            self.retention.compacting = true;
+            node.broadcast.compact(None);
         }
     }
 
@@ -186,9 +209,10 @@ impl Chat {
     /// Starts a compaction if a deletion has reached a majority.
     fn erase_deleted(&mut self, node: &mut Node) {
         let RetentionState { deletions, compacting, .. } = &mut self.retention;
-        let waits = |(log, seq): &(_, u64)| node.broadcast.replicated_upto(*log) < *seq;
-        let waiting: Vector = deletions.iter().filter(waits).collect();
-        if waiting != *deletions && !std::mem::replace(compacting, true) {
+        let is_unreplicated = |(log, seq): &(_, u64)| node.broadcast.replicated_upto(*log) < *seq;
+        let waiting: Vector = deletions.iter().filter(is_unreplicated).collect();
+        if waiting != *deletions && !*compacting {
+            *compacting = true;
             *deletions = waiting;
             node.broadcast.compact(None);
         }
@@ -233,8 +257,8 @@ impl Chat {
     }
 
     /// Handles a completed compaction step.
-    pub(crate) fn on_compacted(&mut self, node: &mut Node, tidied: Compacted) {
-        match tidied {
+    pub(crate) fn on_compacted(&mut self, node: &mut Node, compacted: Compacted) {
+        match compacted {
             Compacted::Upto(last) => node.broadcast.compact(Some(last)),
             Compacted::All if self.retention.compact_again => {
                 self.retention.compact_again = false;
@@ -250,12 +274,12 @@ impl Chat {
             return;
         }
         while let Some(room) = self.retention.rooms.pop_front() {
-            let keep = self.retention_of(node, room);
-            if keep.is_for_ever() || !self.is_cutoff_setter(node, now, room) {
+            let policy = self.retention_of(node, room);
+            if policy.is_for_ever() || !self.is_cutoff_setter(node, now, room) {
                 continue;
             }
 
-            let Retention { age_ms, messages } = keep;
+            let Retention { age_ms, messages } = policy;
             if age_ms > 0 {
                 let now_ms = node.clock.client_time_ms(now);
                 let cutoff = if self.state.is_deleted(room) {
@@ -263,14 +287,11 @@ impl Chat {
                 } else {
                     spare_backdated(node.expired_upto_ms(now.time, now_ms, age_ms), age_ms)
                 };
-                // Advance the cutoff in steps of a fraction of the age, not for every message.
-                self.set_cutoff(node, now, room, cutoff, age_ms / 64);
+                self.set_cutoff(node, now, room, cutoff, age_ms / STEPS_PER_AGE);
             }
 
-            // Allow some slack above the message limit.
-            if messages > 0
-                && self.state.sum(room).messages > messages.saturating_add(messages / 16)
-            {
+            let limit_with_slack = messages.saturating_add(messages / SLACK_DIVISOR);
+            if messages > 0 && self.state.sum(room).messages > limit_with_slack {
                 self.retention.moved = false;
                 let ahead_ms = node.config.timing.max_skew_ms;
                 return self.count(node, room, RetentionCount::new(messages, ahead_ms));
@@ -278,6 +299,7 @@ impl Chat {
         }
     }
 
+    /// The retention policy that applies to a room. A deleted room retains nothing.
     pub(crate) fn retention_of(&self, node: &Node, room: RoomId) -> Retention {
         if self.state.is_deleted(room) {
             // Messages that arrived after the deletion are from users who did not know of it.
@@ -323,7 +345,7 @@ impl Chat {
     pub(crate) fn is_cutoff_setter(&self, node: &Node, now: Now, room: RoomId) -> bool {
         let members = node.members();
         let me = &members.me;
-        let here = members.voters().filter(|server_name| node.is_reachable(server_name));
+        let reachable = members.voters().filter(|server_name| node.is_reachable(server_name));
         let score = |server_name: &ServerName| {
             let mut hasher = blake3::Hasher::new();
             hasher.update(&room.to_bytes());
@@ -337,7 +359,7 @@ impl Chat {
             && !node.is_expiry_suspended(now.time)
             && node.refuses_writes().is_none()
             && !node.broadcast.is_own_log_forked()
-            && here.max_by_key(|server_name| score(server_name)) == Some(me)
+            && reachable.max_by_key(|server_name| score(server_name)) == Some(me)
     }
 
     /// Sets a room's cutoff, unless it would advance by no more than `step_ms`.
@@ -368,9 +390,10 @@ const fn spare_backdated(cutoff_ms: u64, age_ms: u64) -> u64 {
 
 /// Starts a sweep and a compaction for everything that is replicated now.
 pub(crate) fn erase_now(chat: &mut Chat, node: &mut Node, now: Now) {
-    if std::mem::replace(&mut chat.retention.compacting, true) {
+    if chat.retention.compacting {
         chat.retention.compact_again = true;
     } else {
+        chat.retention.compacting = true;
         node.broadcast.compact(None);
     }
     chat.adopt_replicated_cutoffs(node, now);
@@ -397,7 +420,8 @@ fn has_section(state: &ReplicatedState, room: RoomId) -> bool {
     state.get(registers::section(room)).is_some_and(|name| !name.is_empty())
 }
 
-/// Replaces expired statuses by empty ones. Not while a server is unreachable, where a newer status would lose.
+/// Replaces expired statuses by empty ones. This waits while a server is unreachable, because a
+/// newer status that was set there would lose to the empty one.
 fn clear_expired_statuses(chat: &mut Chat, node: &mut Node, now: Now) {
     if !node.unreachable().is_empty() || bug!(StatusOutlastsPurge) {
         return;
@@ -405,16 +429,16 @@ fn clear_expired_statuses(chat: &mut Chat, node: &mut Node, now: Now) {
 
     let now_ms = node.clock.client_time_ms(now);
     let is_expired = |(room, about, value, by): &(RoomId, u128, &[u8], AccountId)| {
-        *about == u128::from(STATUS_FIELD)
-            && registers::status(*by)
-                .decode(value)
-                .and_then(|status| status.expires_ms)
-                .is_some_and(|ms| ms <= now_ms)
-            && chat.is_cutoff_setter(node, now, *room)
+        if *about != u128::from(STATUS_FIELD) {
+            return false;
+        }
+        let expires_ms = registers::status(*by).decode(value).and_then(|status| status.expires_ms);
+        expires_ms.is_some_and(|ms| ms <= now_ms) && chat.is_cutoff_setter(node, now, *room)
     };
 
     let expired = chat.state.features_everywhere(registers::PROFILE).filter(is_expired);
-    for user in expired.map(|(.., by)| by).collect::<Vec<_>>() {
+    let users: Vec<_> = expired.map(|(.., by)| by).collect();
+    for user in users {
         let by = Author::without_session(user);
         let status = registers::status(user);
         // After a failure, the next check tries again.
@@ -429,33 +453,38 @@ fn clear_deleted_rooms(chat: &mut Chat, node: &mut Node, now: Now) {
         .filter(|room| needs_clearing(&chat.state, *room))
         .filter(|room| chat.is_cutoff_setter(node, now, *room))
         .collect();
+    for room in rooms {
+        clear_deleted_room(chat, node, now, room);
+    }
+}
+
+fn clear_deleted_room(chat: &mut Chat, node: &mut Node, now: Now, room: RoomId) {
     let nobody = AccountId::new(0);
     let by = Author::without_session(nobody);
-    for room in rooms {
-        let had_topic = has_topic(&chat.state, room);
-        let mut changes = Vec::new();
-        if !chat.state.imported_topic(room).is_empty() {
-            changes.push(chat.write_change(node, now, by, registers::imported_topic(room), &""));
-        }
-        if modes::key(&chat.state, room).is_some() {
-            changes.push(chat.write_change(node, now, by, registers::room_key(room), &None));
-        }
-        if has_section(&chat.state, room) {
-            changes.push(chat.write_change(node, now, by, registers::section(room), &""));
-        }
+    let had_topic = has_topic(&chat.state, room);
 
-        let mut writes: Vec<_> =
-            changes.into_iter().map(|change| change.map_err(|(_, reason)| reason)).collect();
-        if had_topic && let Some(old) = chat.state.written_by(&RegisterKey::Topic(room)) {
-            let empty = Body::Topic(Topic { nick: String::new(), text: String::new() });
-            writes.push(node.append(now, old.hlc, (room, nobody, Mid::new(0)), &empty));
-        }
+    let mut changes = Vec::new();
+    if !chat.state.imported_topic(room).is_empty() {
+        changes.push(chat.write_change(node, now, by, registers::imported_topic(room), &""));
+    }
+    if modes::key(&chat.state, room).is_some() {
+        changes.push(chat.write_change(node, now, by, registers::room_key(room), &None));
+    }
+    if has_section(&chat.state, room) {
+        changes.push(chat.write_change(node, now, by, registers::section(room), &""));
+    }
 
-        for write in writes {
-            match write {
-                Ok(key) => chat.erase_when_replicated(now, key.event()),
-                Err(reason) => node.log(Severity::Error, reason.into()),
-            }
+    let mut writes: Vec<_> =
+        changes.into_iter().map(|change| change.map_err(|(_, reason)| reason)).collect();
+    if had_topic && let Some(old) = chat.state.written_by(&RegisterKey::Topic(room)) {
+        let empty = Body::Topic(Topic { nick: String::new(), text: String::new() });
+        writes.push(node.append(now, old.hlc, (room, nobody, Mid::new(0)), &empty));
+    }
+
+    for write in writes {
+        match write {
+            Ok(key) => chat.erase_when_replicated(now, key.event()),
+            Err(reason) => node.log(Severity::Error, reason.into()),
         }
     }
 }

@@ -1,4 +1,7 @@
 //! One room's recent messages, and how many of them are unread for a user.
+//!
+//! A message's *key* is its position in the timeline. A message that servers accepted more than
+//! once has several keys. It is listed under one of them, and the others are its *aliases*.
 
 use std::collections::VecDeque;
 
@@ -25,7 +28,7 @@ const ALIASES_MAX: usize = 4;
 /// A change to a room's recent history.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum HistoryChange {
-    /// A message arrived, or moved from this key.
+    /// A message arrived or moved: its previous key if it moved, its summary and its preview.
     Message(Option<Key>, MessageSummary, LastMessage),
     /// The message with the first key also has the second.
     Alias(Key, Key),
@@ -38,12 +41,13 @@ pub(crate) struct RoomHistory {
     pub(super) messages: VecDeque<MessageSummary>,
     /// The preview of the last message.
     pub(super) newest: Option<LastMessage>,
-    /// Whether the room has older ones.
+    /// Whether the room has messages before the cached ones.
     pub(super) has_older: bool,
-    /// The number of the last highlight word that was searched for in all of them.
+    /// The number of the last highlight word that was searched for in all cached messages.
     pub(super) words: usize,
     /// The capacity, if it is larger than for other rooms.
     pub(super) capacity: usize,
+    /// The cache's use counter when this room was last used. The lowest is evicted first.
     pub(super) needed: u64,
 }
 
@@ -69,7 +73,7 @@ pub(crate) struct Unread {
     pub(crate) mentions: u8,
     /// How many of those only contain a highlight word.
     pub(crate) highlights: u8,
-    /// The first of them.
+    /// The key of the first unread message.
     pub(crate) first: Option<Key>,
     /// Whether there may be more unread messages before the cached ones.
     pub(crate) has_more: bool,
@@ -84,6 +88,7 @@ impl MessageSummary {
         }
     }
 
+    /// Whether the message was seen under any of its keys.
     fn is_covered(&self, seen: &Vector) -> bool {
         seen.covers(self.key.event()) || self.aliases.iter().any(|key| seen.covers(key.event()))
     }
@@ -130,14 +135,14 @@ pub(super) fn summarize(
 }
 
 impl RoomHistory {
-    /// Builds it from entries read from disk, oldest first.
+    /// Builds a history from entries read from disk, oldest first.
     pub(super) fn of(entries: &[Line], has_older: bool, words: &HighlightIndex) -> Self {
-        let mut tail = Self { has_older, ..Self::default() };
+        let mut history = Self { has_older, ..Self::default() };
         for (summary, newest) in entries.iter().filter_map(|entry| summarize(entry, words)) {
-            tail.messages.push_back(summary);
-            tail.newest = Some(newest);
+            history.messages.push_back(summary);
+            history.newest = Some(newest);
         }
-        tail
+        history
     }
 
     /// The preview of the last message.
@@ -162,12 +167,14 @@ impl RoomHistory {
 
         for summary in self.messages.iter().filter(counts).filter(|summary| !is_read(summary)) {
             unread.messages = UNREAD_COUNT_MAX.min(unread.messages + 1);
-            let is_named = summary.mentions.contains(&reader.account);
-            let mentions = u8::from(is_named || reader.is_highlighted_by(&summary.words, room));
-            unread.mentions = UNREAD_COUNT_MAX.min(unread.mentions + mentions);
-            unread.highlights =
-                UNREAD_COUNT_MAX.min(unread.highlights + mentions * u8::from(!is_named));
             unread.first = unread.first.or(Some(summary.key));
+
+            if summary.mentions.contains(&reader.account) {
+                unread.mentions = UNREAD_COUNT_MAX.min(unread.mentions + 1);
+            } else if reader.is_highlighted_by(&summary.words, room) {
+                unread.mentions = UNREAD_COUNT_MAX.min(unread.mentions + 1);
+                unread.highlights = UNREAD_COUNT_MAX.min(unread.highlights + 1);
+            }
         }
 
         let may_have_more = self.has_older && !self.messages.iter().any(is_read);
@@ -178,12 +185,12 @@ impl RoomHistory {
 
     /// Whether a change of settings may change the user's counts in this room.
     pub(crate) fn differs(&self, room: RoomId, before: &Reader, now: &Reader) -> bool {
-        let is_called = |reader: &Reader, summary: &MessageSummary| {
+        let is_highlighted = |reader: &Reader, summary: &MessageSummary| {
             reader.is_highlighted_by(&summary.words, room)
         };
         self.messages.iter().any(|summary| {
             before.counts_messages_from(summary.by) != now.counts_messages_from(summary.by)
-                || is_called(before, summary) != is_called(now, summary)
+                || is_highlighted(before, summary) != is_highlighted(now, summary)
         })
     }
 
@@ -194,7 +201,7 @@ impl RoomHistory {
 
     /// The read state of a user who has read everything up to this key. A message that arrives
     /// later is unread wherever it sorts, unless it precedes all cached messages, where nothing is
-    /// counted, or precedes very old ones.
+    /// counted, or precedes a read message from before `long_ago`.
     pub(crate) fn upto(&self, last: Key, long_ago: Hlc) -> ReadState {
         let mut read = ReadState::default();
         let keys = self.messages.iter().map(|summary| summary.key).take_while(|key| *key <= last);
@@ -213,8 +220,8 @@ impl RoomHistory {
 
     /// Applies a change idempotently. Returns false if the cache no longer holds the latest
     /// messages.
-    pub(super) fn apply(&mut self, news: HistoryChange) -> bool {
-        match news {
+    pub(super) fn apply(&mut self, change: HistoryChange) -> bool {
+        match change {
             HistoryChange::Message(from, summary, newest) => self.insert(from, summary, newest),
             HistoryChange::Alias(of, key) => {
                 let index = self.position(of).ok();
@@ -226,6 +233,8 @@ impl RoomHistory {
         }
     }
 
+    /// Adds a message, or moves it if `from` is its previous key. Returns false if the cache no
+    /// longer holds the latest messages.
     fn insert(
         &mut self,
         from: Option<Key>,
@@ -241,6 +250,7 @@ impl RoomHistory {
         }
 
         match self.position(summary.key) {
+            // The message is already cached.
             Ok(_) => {}
             // Uncached messages may lie between it and these.
             Err(0) if self.has_older && !self.messages.is_empty() => return !was_here,
@@ -256,8 +266,10 @@ impl RoomHistory {
             }
         }
 
-        // The preview of the previous message is not cached.
-        self.newest.as_ref().map(|newest| newest.key)
-            == self.messages.back().map(|summary| summary.key)
+        // Only one preview is cached. If its message is no longer the last, the room must be
+        // reloaded.
+        let preview_key = self.newest.as_ref().map(|newest| newest.key);
+        let last_key = self.messages.back().map(|summary| summary.key);
+        preview_key == last_key
     }
 }
