@@ -1,4 +1,5 @@
-//! The types of settings, and how their values are written.
+//! The types of settings. Values are parsed in the various ways that people write them, and
+//! normalized to one form that is stored and shown.
 
 use super::file::format_size;
 use super::push::Authority;
@@ -7,8 +8,12 @@ use crate::types::translatable::Text;
 
 /// The longest value, in bytes.
 const VALUE_BYTES_MAX: usize = 1024;
-/// The same for a secret or certificates, in their stored form.
+/// The longest secret or list of certificates in its stored form, in bytes.
 const ENCODED_BYTES_MAX: usize = 4096;
+/// The longest DNS name, in bytes.
+const DNS_NAME_BYTES_MAX: usize = 253;
+/// A size without a unit causes a warning if it is below this many bytes.
+const PLAUSIBLE_BYTES_MIN: u64 = 100_000;
 
 /// The type of a setting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,7 +21,7 @@ const ENCODED_BYTES_MAX: usize = 4096;
 pub enum Kind {
     /// `yes` or `no`.
     Switch,
-    /// A whole number from the first to the second.
+    /// A whole number between a minimum and a maximum, inclusive.
     Number(u64, u64),
     /// A size of at most this many bytes.
     Size(u64),
@@ -41,26 +46,20 @@ impl Kind {
     pub fn normalize(self, text: &str) -> Option<String> {
         let is_encoded = matches!(self, Self::Secret | Self::Certificates);
         let bytes_max = if is_encoded { ENCODED_BYTES_MAX } else { VALUE_BYTES_MAX };
-        let text = Some(if is_encoded { text.trim() } else { unquote(text) })
-            .filter(|text| text.len() <= bytes_max && !text.contains(char::is_control))?;
+        let text = if is_encoded { text.trim() } else { unquote(text) };
+        if text.len() > bytes_max || text.contains(char::is_control) {
+            return None;
+        }
+
         match self {
             Self::Switch => parse_switch(text).map(switch_text),
-            Self::Number(min, max) => text
-                .parse()
-                .ok()
-                .filter(|number| (min..=max).contains(number))
-                .map(|number: u64| number.to_string()),
+            Self::Number(min, max) => {
+                let number: u64 = text.parse().ok()?;
+                (min..=max).contains(&number).then(|| number.to_string())
+            }
             Self::Size(max) => parse_size(text).filter(|bytes| *bytes <= max).map(size_text),
             Self::Contact => contact_url(text),
-            Self::Hosts => {
-                let hosts = text.split([',', ' ']).filter(|host| !host.is_empty());
-                Some(
-                    hosts
-                        .map(|host| Some(Authority::parse(host)?.to_string()))
-                        .collect::<Option<Vec<_>>>()?
-                        .join(","),
-                )
-            }
+            Self::Hosts => normalize_hosts(text),
             Self::Name => public_name(text).ok(),
             Self::Text | Self::Secret | Self::Certificates => {
                 (!text.is_empty()).then(|| text.to_owned())
@@ -93,6 +92,15 @@ impl Kind {
     }
 }
 
+/// Rewrites a list of hosts with only commas between them. Returns `None` if any host is invalid.
+fn normalize_hosts(text: &str) -> Option<String> {
+    let mut hosts = Vec::new();
+    for host in text.split([',', ' ']).filter(|host| !host.is_empty()) {
+        hosts.push(Authority::parse(host)?.to_string());
+    }
+    Some(hosts.join(","))
+}
+
 /// Removes the spaces and the pair of quotes around a value, which some programs pass on from a `.env` file.
 pub fn unquote(text: &str) -> &str {
     let text = text.trim();
@@ -101,16 +109,10 @@ pub fn unquote(text: &str) -> &str {
     inner.map_or(text, str::trim)
 }
 
-/// Parses the whole number of a setting. If its key ends in a unit of time, the number can have a unit too, as in `90d`.
+/// Parses the whole number of a setting. If its key ends in a unit of time, the number can have a
+/// unit too, as in `90d`. It is then converted to the key's unit, and is invalid if that leaves a
+/// remainder.
 pub fn parse_number(key: &str, text: &str) -> Option<u64> {
-    let seconds_of = |unit: &str| match unit {
-        "s" | "second" | "seconds" => Some(1),
-        "min" | "minute" | "minutes" => Some(60),
-        "h" | "hour" | "hours" => Some(3600),
-        "d" | "day" | "days" => Some(86_400),
-        "w" | "week" | "weeks" => Some(7 * 86_400),
-        _ => None,
-    };
     let text = unquote(text).to_ascii_lowercase();
     let digits = text.trim_end_matches(|character: char| character.is_ascii_alphabetic());
     let number: u64 = digits.trim_end().parse().ok()?;
@@ -118,9 +120,22 @@ pub fn parse_number(key: &str, text: &str) -> Option<u64> {
         return Some(number);
     };
 
-    let seconds = number.checked_mul(seconds_of(unit)?)?;
-    let own = seconds_of(key.rsplit(['.', '_']).next()?)?;
-    seconds.is_multiple_of(own).then_some(seconds / own)
+    let seconds = number.checked_mul(seconds_per(unit)?)?;
+    let key_unit = key.rsplit(['.', '_']).next()?;
+    let key_unit_seconds = seconds_per(key_unit)?;
+    seconds.is_multiple_of(key_unit_seconds).then_some(seconds / key_unit_seconds)
+}
+
+/// The number of seconds in a unit of time, or `None` if the word is not such a unit.
+fn seconds_per(unit: &str) -> Option<u64> {
+    match unit {
+        "s" | "second" | "seconds" => Some(1),
+        "min" | "minute" | "minutes" => Some(60),
+        "h" | "hour" | "hours" => Some(3600),
+        "d" | "day" | "days" => Some(86_400),
+        "w" | "week" | "weeks" => Some(7 * 86_400),
+        _ => None,
+    }
 }
 
 /// Parses `yes`, `no` and their usual synonyms.
@@ -139,9 +154,10 @@ pub fn switch_text(is_on: bool) -> String {
 
 /// Writes a size without rounding it.
 pub fn size_text(bytes: u64) -> String {
-    let texts =
+    // The first spelling that parses back to exactly this size is used.
+    let spellings =
         [format_size(bytes), format!("{} GiB", bytes >> 30), format!("{} MiB", bytes >> 20)];
-    texts
+    spellings
         .into_iter()
         .find(|text| parse_size(text) == Some(bytes))
         .unwrap_or_else(|| format!("{bytes} B"))
@@ -164,6 +180,7 @@ pub fn parse_size(text: &str) -> Option<u64> {
         _ => return None,
     };
 
+    // To stay with integers, 1.5 is computed as 15 / 10.
     let number = number.trim_end();
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
     let digits: u128 = format!("{whole}{fraction}").parse().ok()?;
@@ -173,7 +190,10 @@ pub fn parse_size(text: &str) -> Option<u64> {
 
 /// The warning for a size without a unit that is too small to be meant.
 pub fn size_warning(key: &str, text: &str) -> Option<String> {
-    let bytes = unquote(text).parse::<u64>().ok().filter(|bytes| (1..100_000).contains(bytes))?;
+    let bytes: u64 = unquote(text).parse().ok()?;
+    if !(1..PLAUSIBLE_BYTES_MIN).contains(&bytes) {
+        return None;
+    }
     Some(format!("{key} is {bytes} bytes, because it has no unit; for megabytes, write {bytes}MB"))
 }
 
@@ -194,14 +214,15 @@ pub fn contact_url(text: &str) -> Option<String> {
 /// Parses a cluster's public name.
 ///
 /// # Errors
-/// What to write instead.
+/// The text is not a DNS name. The error says what to write instead.
 pub fn public_name(text: &str) -> Result<String, &'static str> {
     let name = text.trim().trim_end_matches('.').to_ascii_lowercase();
-    let is_label = |label: &str| {
-        !label.is_empty() && label.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'-')
-    };
-    let is_name = name.len() <= 253 && name.split('.').all(is_label);
-    is_name.then_some(name).ok_or("use a DNS name alone, as in chat.example.org")
+    let is_name = name.len() <= DNS_NAME_BYTES_MAX && name.split('.').all(is_dns_label);
+    if is_name { Ok(name) } else { Err("use a DNS name alone, as in chat.example.org") }
+}
+
+fn is_dns_label(label: &str) -> bool {
+    !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
 }
 
 #[cfg(test)]

@@ -21,7 +21,7 @@ pub struct Setting {
     pub key: &'static str,
     /// Its type.
     pub kind: Kind,
-    /// The defaults of limits are in the server's `Limits`.
+    /// The default value. It is empty for most limits, whose defaults are in the server's `Limits`.
     #[doc(hidden)]
     pub default: &'static str,
     /// Its title on the owner's settings page. Without one, only an operator can see and set it.
@@ -41,6 +41,8 @@ pub fn release_of(minor: u16) -> String {
 /// The highest value of [`FILES`].
 pub const FILES_LIMIT_MAX: u64 = 10_000_000;
 
+/// Defines a constant for each setting, and [`ALL`]. Each row has the form
+/// `NAME = "key" since MINOR_VERSION, kind, "default", label, "description";`.
 macro_rules! settings {
     ($($name:ident = $key:literal since $since:literal, $kind:expr, $default:literal, $label:expr, $description:literal;)*) => {
         $(
@@ -173,20 +175,19 @@ impl Setting {
     /// Finds a setting by its key.
     ///
     /// # Errors
-    /// There is none.
+    /// No setting has this key. The error suggests a similar key, if there is one.
     pub fn named(key: &str) -> Result<Self, String> {
-        ALL.iter().copied().find(|setting| setting.key == key).ok_or_else(|| {
-            let keys = || ALL.iter().map(|setting| setting.key);
-            let in_section = keys().find(|full_key| {
-                full_key.split_once('.').is_some_and(|(_, last_part)| last_part == key)
-            });
-            let advice = in_section.or_else(|| nearest(key, keys()));
-            let advice =
-                advice.map(|suggestion| format!("did you mean {suggestion}? ")).unwrap_or_default();
-            format!(
-                "{key:?} is not a cluster setting; {advice}`chatty-server config list` shows them"
-            )
-        })
+        if let Some(setting) = ALL.iter().find(|setting| setting.key == key) {
+            return Ok(*setting);
+        }
+
+        let advice = match similar_key(key) {
+            Some(suggestion) => format!("did you mean {suggestion}? "),
+            None => String::new(),
+        };
+        Err(format!(
+            "{key:?} is not a cluster setting; {advice}`chatty-server config list` shows them"
+        ))
     }
 
     /// Whether administrators are barred from changing the setting with this key.
@@ -202,7 +203,7 @@ impl Setting {
         Text::new(&Self::text_code(key), label, &[])
     }
 
-    /// Its description, likewise.
+    /// The description of the setting with this key, under the code of its translations.
     pub fn description_text(key: &str, description: &str) -> Text {
         Text::new(&format!("{}-description", Self::text_code(key)), description, &[])
     }
@@ -213,7 +214,8 @@ impl Setting {
 
     /// The stored form of a [`Kind::Secret`].
     pub fn encrypt(self, key: &TokenKey, secret: &Secret) -> String {
-        Secret::of(&key.encrypt(&self.purpose(), secret.reveal().as_bytes())).reveal().to_owned()
+        let encrypted = key.encrypt(&self.purpose(), secret.reveal().as_bytes());
+        Secret::of(&encrypted).reveal().to_owned()
     }
 
     /// The secret in a stored value, unless the cluster has had new keys since.
@@ -229,7 +231,7 @@ impl Setting {
     /// Checks a value, and returns it as it is stored.
     ///
     /// # Errors
-    /// What to write instead.
+    /// The value is not valid for this setting. The error says what to write instead.
     pub fn parse(self, text: &str) -> Result<String, String> {
         if self == EMAIL_SECURITY {
             let known = ["starttls", "tls", "none"]
@@ -240,11 +242,29 @@ impl Setting {
             });
         }
 
-        let number = parse_number(self.key, text).filter(|_| matches!(self.kind, Number(..)));
-        self.kind
-            .normalize(&number.map_or_else(|| text.to_owned(), |number| number.to_string()))
-            .ok_or_else(|| {
-                format!("{}: {text:?} is not valid; use {}", self.key, self.kind.expected())
-            })
+        // A number can have a unit of time, as in `90d`, which `normalize` doesn't accept.
+        let normalized = if matches!(self.kind, Number(..))
+            && let Some(number) = parse_number(self.key, text)
+        {
+            self.kind.normalize(&number.to_string())
+        } else {
+            self.kind.normalize(text)
+        };
+        normalized.ok_or_else(|| {
+            format!("{}: {text:?} is not valid; use {}", self.key, self.kind.expected())
+        })
     }
+}
+
+/// The key that was probably meant: the typed one with its section added, or else the one with the
+/// nearest spelling.
+fn similar_key(typed: &str) -> Option<&'static str> {
+    for setting in ALL {
+        if let Some((_section, name)) = setting.key.split_once('.')
+            && name == typed
+        {
+            return Some(setting.key);
+        }
+    }
+    nearest(typed, ALL.iter().map(|setting| setting.key))
 }
