@@ -17,6 +17,8 @@ use crate::types::translatable::Text;
 pub const ENDPOINT_BYTES_MAX: usize = 2048;
 /// The length of an uncompressed P-256 public key.
 const PUBLIC_KEY_BYTES: usize = 65;
+/// The first byte of an uncompressed point (SEC 1).
+const UNCOMPRESSED_POINT: u8 = 4;
 /// The length of the authentication secret (RFC 8291, section 3.2).
 const AUTH_BYTES: usize = 16;
 const HTTPS_PORT: u16 = 443;
@@ -46,7 +48,7 @@ pub struct Subscription {
     pub auth: Vec<u8>,
 }
 
-/// Where and how a user's pages are published to ntfy.
+/// Where and how a user is paged through ntfy, a notification service with its own phone apps.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, New)]
 #[non_exhaustive]
 pub struct Ntfy {
@@ -61,7 +63,7 @@ pub struct Ntfy {
 }
 
 impl Ntfy {
-    /// From what a user has pasted.
+    /// Creates the settings from what a user has pasted, without stray spaces or a final slash.
     pub fn pasted(url: &str, token: &str, shows_text: bool, language: String) -> Self {
         let url = url.trim().trim_end_matches('/');
         Self::new(Secret::new(url), Secret::new(token.trim()), shows_text, language)
@@ -69,12 +71,13 @@ impl Ntfy {
 }
 
 impl Subscription {
-    /// Creates it.
+    /// Creates a browser's subscription.
     pub const fn new(endpoint: String, p256dh: Vec<u8>, auth: Vec<u8>) -> Self {
         Self { endpoint, p256dh, auth }
     }
 
-    /// An ntfy subscription has no keys. It has this in place of the public one, and its options in place of the secret.
+    /// An ntfy subscription has no keys. Its `p256dh` holds this marker, and its `auth` holds its
+    /// encoded options.
     const NTFY: &[u8] = b"ntfy";
 
     #[doc(hidden)]
@@ -90,8 +93,10 @@ impl Subscription {
 
     /// Its topic and options, if it is an ntfy subscription.
     pub fn ntfy(&self) -> Option<Ntfy> {
-        let (token, shows_text, language) =
-            postcard::from_bytes(&self.auth).ok().filter(|_| self.is_ntfy())?;
+        if !self.is_ntfy() {
+            return None;
+        }
+        let (token, shows_text, language) = postcard::from_bytes(&self.auth).ok()?;
         Some(Ntfy::new(Secret::new(&self.endpoint), token, shows_text, language))
     }
 
@@ -111,7 +116,7 @@ impl Subscription {
     #[doc(hidden)]
     pub fn has_valid_keys(&self) -> bool {
         self.p256dh.len() == PUBLIC_KEY_BYTES
-            && self.p256dh.starts_with(&[4])
+            && self.p256dh.starts_with(&[UNCOMPRESSED_POINT])
             && self.auth.len() == AUTH_BYTES
     }
 }
@@ -216,7 +221,7 @@ pub struct PushSettings {
 }
 
 impl PushSettings {
-    /// Creates them.
+    /// Creates the settings.
     pub const fn new(public_key: Vec<u8>, extra_hosts: Vec<Authority>) -> Self {
         Self { public_key, extra_hosts }
     }
@@ -243,20 +248,27 @@ impl Authority {
             Some(_) => return None,
             None => (text, HTTPS_PORT),
         };
-        let is_label = |label: &str| {
-            !label.is_empty()
-                && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
-        };
-        host.split('.').all(is_label).then(|| Self { host: host.to_ascii_lowercase(), port })
+        if !host.split('.').all(is_dns_label) {
+            return None;
+        }
+        Some(Self { host: host.to_ascii_lowercase(), port })
     }
 
     fn is_browser_service(&self) -> bool {
-        let matches = |service: &&str| match service.strip_prefix('*') {
-            Some(suffix) => self.host.ends_with(suffix),
-            None => self.host == *service,
-        };
-        self.port == HTTPS_PORT && BROWSER_SERVICES.iter().any(matches)
+        self.port == HTTPS_PORT && BROWSER_SERVICES.iter().any(|service| self.host_matches(service))
     }
+
+    /// Whether the host matches an entry of [`BROWSER_SERVICES`].
+    fn host_matches(&self, service: &str) -> bool {
+        match service.strip_prefix('*') {
+            Some(suffix) => self.host.ends_with(suffix),
+            None => self.host == service,
+        }
+    }
+}
+
+fn is_dns_label(label: &str) -> bool {
+    !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
 }
 
 impl std::fmt::Display for Authority {
@@ -284,12 +296,13 @@ impl Endpoint {
     /// Parses an endpoint and checks that it is allowed.
     ///
     /// # Errors
-    /// Why it is not, for the user.
+    /// The URL is malformed or its host is not allowed. The error is a sentence for the user.
     pub fn parse(url: &str, extra_hosts: &[Authority]) -> Result<Self, String> {
         let invalid =
             || "a push endpoint must be an https:// URL with a host and a path".to_owned();
         let rest = url.strip_prefix("https://").ok_or_else(invalid)?;
-        let (authority, path) = rest.split_at(rest.find('/').ok_or_else(invalid)?);
+        let path_start = rest.find('/').ok_or_else(invalid)?;
+        let (authority, path) = rest.split_at(path_start);
         let authority = Authority::parse(authority).ok_or_else(invalid)?;
         if !path.bytes().all(|byte| byte.is_ascii_graphic() && !b"#<>`\\\"".contains(&byte)) {
             return Err(invalid());

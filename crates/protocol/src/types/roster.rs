@@ -1,4 +1,8 @@
 //! The roster: the versioned list of a cluster's servers. See `docs/internals/membership.md`.
+//!
+//! Some of the members are *voters*, which decide each new roster with Paxos. A member is
+//! identified by its *disk*: the ID of its data directory. This file also has the join links that
+//! admit new servers, and the key that signs rosters and links.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -22,7 +26,7 @@ pub const VOTERS_MAX: usize = 7;
 /// starts a new era.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Era {
-    /// Each recovery adds one, and a restore takes it from the time.
+    /// Orders the eras. A recovery adds one, and a restore from a backup derives it from the time.
     pub counter: u32,
     /// Random, to tell independent recoveries apart. 0 in the first era.
     pub id: u64,
@@ -45,8 +49,10 @@ impl Era {
 
     /// When the cluster was last restored, in Unix milliseconds, or a few seconds later.
     pub fn restored_ms(self) -> Option<u64> {
-        (self.counter >= Self::RESTORED_FROM)
-            .then(|| Self::EPOCH_MS + u64::from(self.counter) * 1000)
+        if self.counter < Self::RESTORED_FROM {
+            return None;
+        }
+        Some(Self::EPOCH_MS + u64::from(self.counter) * 1000)
     }
 
     /// Each era has its own range of generations, above all those of earlier eras.
@@ -70,7 +76,8 @@ impl RosterId {
         (self.era.counter, self.number) > (other.era.counter, other.number)
     }
 
-    /// Whether no voters decided it: a site that was restored from a backup has it until the cluster admits its new disk.
+    /// Whether the roster was not decided by voters. A site that was restored from a backup has
+    /// such a roster until the cluster admits its new disk.
     pub const fn is_provisional(self) -> bool {
         self.number == 0
     }
@@ -163,8 +170,11 @@ impl Roster {
     pub fn contradicts(&self, other: &Self) -> bool {
         let era = self.id.era;
         let other_era = other.id.era;
-        (era.counter == other_era.counter && era != other_era)
-            || (self.id == other.id && self != other && !self.id.is_provisional())
+        let has_rival_era = era.counter == other_era.counter && era != other_era;
+        if has_rival_era {
+            return true;
+        }
+        self.id == other.id && self != other && !self.id.is_provisional()
     }
 
     /// The member with this name.
@@ -177,7 +187,7 @@ impl Roster {
         self.member(disk).is_some_and(|member| self.voters.contains(&member.name))
     }
 
-    /// Whether more than half of `voters` have a disk that `counts`.
+    /// Whether `counts` is true for the disks of more than half of `voters`.
     pub fn has_majority(
         &self,
         voters: &BTreeSet<ServerName>,
@@ -197,7 +207,8 @@ pub struct Address {
     pub addr: String,
 }
 
-/// The key in [`ClusterView::addresses`] of a disk's address for clients, and the reverse. Servers before 0.4.0 drop the entry.
+/// The key under which [`ClusterView::addresses`] holds a disk's address for clients. Applied to
+/// such a key, this returns the disk. Servers before 0.4.0 drop the entry.
 #[doc(hidden)]
 pub const fn client_key(disk: ServerId) -> ServerId {
     ServerId::new(disk.bits() ^ u64::MAX as u128)
@@ -225,9 +236,10 @@ impl ClusterView {
 
     /// Where clients reach a member: its own address, unless it has another one for them.
     pub fn client_address<'a>(&'a self, member: &'a Member) -> &'a str {
-        let own =
-            self.addresses.get(&client_key(member.disk)).filter(|entry| !entry.addr.is_empty());
-        own.map_or_else(|| self.address(member), |address| &address.addr)
+        match self.addresses.get(&client_key(member.disk)) {
+            Some(for_clients) if !for_clients.addr.is_empty() => &for_clients.addr,
+            _ => self.address(member),
+        }
     }
 
     /// Takes whatever is newer in another view: its roster, and each address.
@@ -265,7 +277,7 @@ impl RosterKey {
         Self(blake3::derive_key("chatty 4 roster", authority_key))
     }
 
-    /// `blake3::Hash` compares in constant time.
+    /// Signs a value. The result is a `blake3::Hash`, because those compare in constant time.
     fn mac(&self, purpose: &str, value: &impl Serialize) -> blake3::Hash {
         blake3::keyed_hash(&self.0, &to_bytes(&(purpose, value)))
     }
@@ -317,7 +329,7 @@ impl JoinTicket {
     /// Checks that the link still admits a server at this cluster time.
     ///
     /// # Errors
-    /// Why not, and what to do.
+    /// The link was revoked, has expired or is used up. The error says how to get a new one.
     pub fn check(&self, roster: &Roster, now_ms: u64) -> Result<(), String> {
         let uses = roster.link_uses.iter().filter(|used| used.id == self.id).count();
         let reason = if self.epoch != roster.link_epoch {
@@ -344,7 +356,7 @@ impl JoinTicket {
     }
 }
 
-/// A Paxos ballot. The proposer is a run, so a restarted server never reuses one.
+/// A Paxos ballot. It names one run of a server, so a restarted server never reuses a ballot.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -389,6 +401,7 @@ impl StoredRoster {
     pub fn merged(&self, other: &ClusterView) -> Self {
         let mut state = self.clone();
         if other.roster.id.is_after(self.view.roster.id) {
+            // The vote was on the successor of the old roster, so it no longer applies.
             state.vote = Vote::default();
         }
         state.view.merge(other);

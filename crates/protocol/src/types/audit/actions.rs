@@ -1,4 +1,4 @@
-//! What the audit log records.
+//! The table of actions that the audit log records, and the categories that they are filtered by.
 
 use serde::{Deserialize, Serialize};
 
@@ -61,6 +61,7 @@ impl AuditCategory {
     }
 }
 
+/// Defines [`AuditAction`] from rows of the form `Variant = "code", Category, "English template";`.
 macro_rules! actions {
     ($($name:ident = $code:literal, $category:ident, $template:literal;)*) => {
         /// An action that is recorded.
@@ -74,7 +75,7 @@ macro_rules! actions {
             /// Every action.
             pub const ALL: &[Self] = &[$(Self::$name),*];
 
-            /// Its name on disk and in JSON. Its Fluent message is `audit-` and this.
+            /// The action's name on disk and in JSON. Its Fluent message is `audit-<code>`.
             pub const fn code(self) -> &'static str {
                 match self { $(Self::$name => $code,)* }
             }
