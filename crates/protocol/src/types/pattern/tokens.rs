@@ -21,8 +21,9 @@ pub struct Tokens {
 /// One token.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Span {
+    /// The token's bytes in [`Tokens::folded`].
     folded: Range<usize>,
-    /// Its bytes in the original text.
+    /// The token's bytes in the original text.
     pub(super) source: Range<usize>,
     /// Whether it is one character of a script without spaces, or an emoji.
     pub(super) is_unspaced: bool,
@@ -37,9 +38,12 @@ impl Tokens {
         let mut chars = text.char_indices().peekable();
         let mut is_in_token = false;
         while let Some((start, first)) = chars.next() {
+            // A character is folded together with the marks that follow it.
             while chars.next_if(|(_, next)| extends_character(*next)).is_some() {}
             let source = start..chars.peek().map_or(text.len(), |(end, _)| *end);
-            if source.len() == 1 {
+
+            let is_plain_ascii = source.len() == 1;
+            if is_plain_ascii {
                 is_in_token = tokens.push(first.to_ascii_lowercase(), &source, is_in_token);
                 continue;
             }
@@ -51,12 +55,12 @@ impl Tokens {
         tokens
     }
 
-    /// Adds a folded character, and returns whether it is part of a token. `is_in_token` is that
-    /// result for the previous character.
-    fn push(&mut self, c: char, source: &Range<usize>, is_in_token: bool) -> bool {
+    /// Adds a folded character, and returns whether it is part of a token. `follows_token` says
+    /// whether the previous character was.
+    fn push(&mut self, c: char, source: &Range<usize>, follows_token: bool) -> bool {
         let is_mark = !c.is_ascii() && is_combining_mark(c);
         let is_unspaced = is_emoji(c) || (is_unspaced_script(c) && c.is_alphabetic());
-        let is_retained = if is_mark { is_in_token } else { is_unspaced || c.is_alphanumeric() };
+        let is_retained = if is_mark { follows_token } else { is_unspaced || c.is_alphanumeric() };
         if !is_retained {
             return false;
         }
@@ -64,13 +68,16 @@ impl Tokens {
         let start = self.folded.len();
         self.folded.push(c);
         let end = self.folded.len();
-        match self.spans.last_mut().filter(|_| is_in_token) {
-            Some(last) if is_mark || !(is_unspaced || last.is_unspaced) => {
-                last.folded.end = end;
-                last.source.end = source.end;
+
+        let adjacent = if follows_token { self.spans.last_mut() } else { None };
+        match adjacent {
+            // A mark extends any token, but a letter or digit only extends a word.
+            Some(token) if is_mark || (!is_unspaced && !token.is_unspaced) => {
+                token.folded.end = end;
+                token.source.end = source.end;
             }
-            last => {
-                let continues_run = is_unspaced && last.is_some_and(|last| last.is_unspaced);
+            adjacent => {
+                let continues_run = is_unspaced && adjacent.is_some_and(|token| token.is_unspaced);
                 let folded = start..end;
                 let source = source.clone();
                 self.spans.push(Span { folded, source, is_unspaced, continues_run });
@@ -97,13 +104,15 @@ impl Tokens {
 /// Folds one character with its marks.
 fn fold(character: &str) -> Vec<char> {
     let mut folded = String::new();
-    let mut drops_accents = false;
+    let mut is_base_latin_or_greek = false;
     for c in character.nfkd().flat_map(char::to_lowercase).filter(|c| !is_ignorable(*c)) {
-        if !matches!(c, '\u{300}'..='\u{36f}') {
-            drops_accents = matches!(c, 'a'..='z' | 'ß'..='ʯ' | 'α'..='ω');
-        } else if drops_accents {
+        let is_accent = matches!(c, '\u{300}'..='\u{36f}');
+        if !is_accent {
+            is_base_latin_or_greek = matches!(c, 'a'..='z' | 'ß'..='ʯ' | 'α'..='ω');
+        } else if is_base_latin_or_greek {
             continue;
         }
+
         // These letters have no decomposition.
         match c {
             'ß' => folded.push_str("ss"),

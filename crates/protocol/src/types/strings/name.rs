@@ -37,6 +37,10 @@ const fn is_rtl(c: char) -> bool {
             | '\u{10800}'..='\u{10fff}' | '\u{1e800}'..='\u{1efff}')
 }
 
+fn is_rtl_letter(c: char) -> bool {
+    c.is_alphabetic() && is_rtl(c)
+}
+
 /// Checks that a new name has a single direction. Otherwise its parts could be reordered with the
 /// surrounding text and two names could look the same. This is the Bidi Rule of RFC 5893, as used
 /// by RFC 8265. Existing names are not affected.
@@ -44,19 +48,20 @@ const fn is_rtl(c: char) -> bool {
 /// # Errors
 /// What is wrong with the name and how to fix it.
 pub fn check_direction(name: &str) -> Result<(), Text> {
-    let is_letter = |c: char| c.is_alphabetic() && is_rtl(c);
-    if !name.chars().any(is_letter) {
+    if !name.chars().any(is_rtl_letter) {
         return Ok(());
     }
 
-    let has = |digit: fn(char) -> bool| name.chars().any(digit);
-    let has_both_digits =
-        has(|c| c.is_ascii_digit()) && has(|c| matches!(c, '\u{660}'..='\u{669}'));
+    let has_ltr_letter = name.chars().any(|c| c.is_alphabetic() && !is_rtl(c));
+    let has_ascii_digit = name.chars().any(|c| c.is_ascii_digit());
+    let has_arabic_indic_digit = name.chars().any(|c| matches!(c, '\u{660}'..='\u{669}'));
+    let is_mixed = has_ltr_letter || (has_ascii_digit && has_arabic_indic_digit);
+
     let last = name.chars().rev().find(|c| !is_combining_mark(*c));
-    let is_mixed = name.chars().any(|c| c.is_alphabetic() && !is_rtl(c));
-    let is_framed = name.chars().next().is_some_and(is_letter)
-        && last.is_some_and(|c| is_letter(c) || c.is_numeric());
-    if is_mixed || !is_framed || has_both_digits {
+    let has_valid_start = name.starts_with(is_rtl_letter);
+    let has_valid_end = last.is_some_and(|c| is_rtl_letter(c) || c.is_numeric());
+
+    if is_mixed || !has_valid_start || !has_valid_end {
         return Err(text!(
             "name-mixed-directions",
             "{name:?} mixes text directions; a right-to-left name must start with a letter, end \
