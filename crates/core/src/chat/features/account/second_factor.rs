@@ -1,5 +1,5 @@
-//! Time-based one-time passwords (RFC 6238) and recovery codes. They are set up and checked during a
-//! [login](super::login::LoginWithCode).
+//! Time-based one-time passwords (RFC 6238) and recovery codes. They are set up and checked during
+//! a [login](super::login::LoginWithCode).
 
 use std::collections::BTreeMap;
 
@@ -18,6 +18,7 @@ use crate::types::id::{AccountId, Mid};
 use crate::types::secret::Secret;
 use crate::wire::session::ErrorReason;
 
+/// The length of a one-time code. A code of any other length counts as a recovery code.
 const DIGITS: usize = 6;
 /// The wrong codes that each server allows an account in a day.
 const FAILURES_MAX: usize = 10;
@@ -30,21 +31,24 @@ const WRONG: u128 = u128::MAX;
 const WRONG_INTERVAL_MS: u64 = 60_000;
 /// A wrong code that a right one follows within this time was the user's own.
 const TYPO_MS: u64 = 300_000;
+/// How long a user is warned after a wrong code.
 const WARNING_MS: u64 = 7 * DAY_MS;
 const ENCRYPTION_CONTEXT: &str = "chatty 1 second factors";
 
-/// It doesn't depend on the cluster's keys, so it outlasts them.
+/// The stored form of a recovery code. It doesn't depend on the cluster's keys, so the code still
+/// works after they are replaced.
 fn recovery_hash(account: AccountId, code: &Secret) -> u128 {
     let input = crate::types::to_bytes(&(account, code.as_typed_code()));
     first_sixteen(&blake3::derive_key("chatty 1 recovery code hashes", &input).into())
 }
 
-/// What a server remembers about codes. Only a correct password adds to it, so accounts bound its size.
+/// What a server remembers about codes. Only a login with the correct password adds to it, so its
+/// size is bounded by the number of accounts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct CodeGuard {
     /// The times of each account's wrong codes.
     failures: BTreeMap<AccountId, Vec<u64>>,
-    /// This server's own records by account and subkey, which may not be on disk yet.
+    /// The codes that this server has accepted, by account and subkey. They may not be on disk yet.
     used: BTreeMap<(AccountId, u128), CodeUse>,
 }
 
@@ -57,7 +61,8 @@ pub(crate) fn recovery_codes_left(state: &ReplicatedState, account: AccountId) -
     (1..=RECOVERY_CODES).map(is_unused).map(u32::from).sum()
 }
 
-/// The warning that someone else may have an account's password.
+/// The warning that someone else may have an account's password. It is given after a recent wrong
+/// code, unless the password has changed since, or a right code followed soon.
 pub(crate) fn wrong_codes(
     state: &ReplicatedState,
     now_ms: u64,
@@ -101,20 +106,26 @@ impl Attempt {
                 Err((ErrorReason::CodeRequired, reason))
             }
             DIGITS => {
-                let step = self.step_of(context, &factor, &typed);
-                let step = step.inspect_err(|_| self.record_wrong(context, enrolment))?;
-                self.use_up(context, CURRENT, enrolment, step)
+                let checked = self.step_of(context, &factor, &typed);
+                if checked.is_err() {
+                    self.record_wrong(context, enrolment);
+                }
+                self.use_up(context, CURRENT, enrolment, checked?)
             }
             _ => {
+                // The subkeys of recovery codes count from 1, and their time step is always 0.
                 let hash = recovery_hash(self.account, code);
                 let found = (1..).zip(factor.recovery_hashes).find(|(_, stored)| *stored == hash);
-                let found = found.ok_or_else(wrong_code);
-                let (subkey, _) = found.inspect_err(|_| self.record_wrong(context, enrolment))?;
+                let Some((subkey, _)) = found else {
+                    self.record_wrong(context, enrolment);
+                    return Err(wrong_code());
+                };
                 self.use_up(context, subkey, enrolment, 0)
             }
         }
     }
 
+    /// Stores the time of a wrong code, so that [`wrong_codes`] can warn the user.
     fn record_wrong(self, context: &mut RequestContext<'_>, enrolment: Mid) {
         let register = registers::code_use(self.account, WRONG);
         let at_ms = context.clock_ms();
@@ -126,7 +137,8 @@ impl Attempt {
         }
     }
 
-    /// Checks a one-time code, and counts it if it is wrong.
+    /// Checks a one-time code and returns its time step. A wrong code counts towards the daily
+    /// limit.
     fn step_of(
         self,
         context: &mut RequestContext<'_>,
@@ -153,12 +165,15 @@ impl Attempt {
             return Err((ErrorReason::WrongCode, reason));
         }
 
-        totp(key).check(code.reveal(), now_ms / 1000).ok_or_else(|| {
+        let Some(step) = totp(key).check(code.reveal(), now_ms / 1000) else {
             failures.push(now_ms);
-            wrong_code()
-        })
+            return Err(wrong_code());
+        };
+        Ok(step)
     }
 
+    /// Records a code as used. Refuses one that was used before, unless by the same login in a
+    /// retry.
     fn use_up(
         self,
         context: &mut RequestContext<'_>,
@@ -168,6 +183,7 @@ impl Attempt {
     ) -> Result<(), Refusal> {
         let account = self.account;
         let at_ms = context.clock_ms();
+
         let stored = context.state().get(registers::code_use(account, subkey));
         let own = context.code_guard().used.get(&(account, subkey)).copied();
         let mut records = stored.into_iter().chain(own).filter(|_| !bug!(CodeReused));
@@ -186,7 +202,8 @@ impl Attempt {
         Ok(())
     }
 
-    /// Checks that the user's app has a new factor, and then their current code. Returns what to store.
+    /// Checks `new_code` against the factor that is being set up, and then `current_code` against
+    /// the existing factor, if there is one. Returns the new factor to store.
     pub(crate) fn confirm_setup(
         self,
         context: &mut RequestContext<'_>,
@@ -196,13 +213,14 @@ impl Attempt {
     ) -> Result<StoredFactor, Refusal> {
         let seconds = context.clock_ms() / 1000;
         let step = totp(setup.key_bytes()).check(new_code.as_typed_code().reveal(), seconds);
-        let step = step.ok_or_else(|| {
+        let Some(step) = step else {
             let reason = text!(
                 "setup-code-wrong",
                 "that code doesn't match the new key; check the app and your device's clock"
             );
-            (ErrorReason::WrongCode, reason)
-        })?;
+            return Err((ErrorReason::WrongCode, reason));
+        };
+
         self.check_code(context, current_code)?;
         self.use_up(context, CURRENT, self.id, step)?;
         context.code_guard().failures.remove(&self.account);

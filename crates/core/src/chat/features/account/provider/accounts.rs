@@ -1,6 +1,7 @@
-//! Which account a provider's user has, and creating or linking it.
+//! Finds, creates or links the account of a user who logs in through single sign-on.
 //!
-//! A subject has a sequence of derived account IDs. A link puts an existing account in place of one. The subject's
+//! A *subject* is a user at the sign-on provider. Every server derives the same sequence of account
+//! IDs from it. A *link* can put an existing account in place of one of those IDs. The subject's
 //! account is the first in the sequence that was neither deleted nor unlinked.
 
 use super::{Proof, ProviderIdentity, hash};
@@ -28,14 +29,15 @@ use crate::wire::session::{ErrorReason, NICK_CHARS_MAX};
 /// The characters of a nickname that are kept free for a number.
 const NUMBER_CHARS: usize = 6;
 
-/// A subject's current place in its sequence.
+/// The account that a subject currently leads to.
 #[derive(Clone, Debug)]
 pub(crate) struct Resolution {
     subject: Subject,
+    /// The ID at the subject's current position in its sequence.
     derived: AccountId,
     /// The linked account, or else the derived one, which may not exist yet.
     pub(crate) account: AccountId,
-    /// The accounts whose restrictions it inherits.
+    /// The accounts whose restrictions `account` inherits.
     predecessors: Vec<AccountId>,
 }
 
@@ -70,6 +72,7 @@ pub(crate) fn resolve(context: &RequestContext<'_>, mut subject: Subject) -> Res
     Resolution::of(context.state(), subject)
 }
 
+/// Checks that `account` can be linked to the subject of `found`.
 pub(crate) fn check_linkable(
     context: &RequestContext<'_>,
     found: &Resolution,
@@ -86,9 +89,9 @@ pub(crate) fn check_linkable(
         return Err((ErrorReason::Conflict, reason));
     }
 
-    let is_other =
+    let is_other_user =
         |subject: Subject| subject.issuer == found.subject.issuer && subject != found.subject;
-    if state.link(account).flatten().is_some_and(is_other) {
+    if state.link(account).flatten().is_some_and(is_other_user) {
         let reason = text!(
             "provider-account-linked",
             "that account is linked to someone else; the owner can unlink it"
@@ -106,7 +109,7 @@ pub(crate) fn check_linkable(
     context.require_login_features()
 }
 
-/// Makes an account the subject's, and returns that change of its credentials.
+/// Links `account` to the subject of `found`, and returns that change of its credentials.
 pub(crate) fn link(
     context: &mut RequestContext<'_>,
     found: &Resolution,
@@ -118,7 +121,8 @@ pub(crate) fn link(
         context.write_own_of(account, registers::linked_account(found.derived), &())?;
         id = Mid::new(hash(proof));
         if context.state().link(found.derived).is_some() {
-            // No login leads to it any more, so the provider could not end its sessions.
+            // No login leads to the derived account any more, so the provider could not end its
+            // sessions. Pause it now.
             context.write_own_of(
                 found.derived,
                 registers::lapse(found.derived),
@@ -144,7 +148,7 @@ pub(crate) fn link(
     context.change_credential(account, register, id, &(id, Some(found.subject), keeps_password))
 }
 
-/// Records a login at the provider.
+/// Records a login at the provider, and updates the account with what the provider has reported.
 pub(super) fn confirm(
     context: &mut RequestContext<'_>,
     found: &Resolution,
@@ -155,11 +159,13 @@ pub(super) fn confirm(
     for earlier in found.predecessors.iter().filter(|predecessor| **predecessor != account) {
         inherit_restrictions(context, *earlier, account)?;
     }
+
     let previous_name = context.state().confirmation(account).full_name;
     let full_name = imported_field(ProfileField::Name, &identity.full_name).unwrap_or_default();
     let zone = imported_field(ProfileField::TimeZone, &identity.time_zone).unwrap_or_default();
 
-    // What the user has chosen here stays.
+    // Keep what the user has entered in their profile: only replace the name that the provider gave
+    // last time, or an empty time zone.
     for (field, value, replaceable) in [
         (ProfileField::Name, &full_name, previous_name),
         (ProfileField::TimeZone, &zone, String::new()),
@@ -171,13 +177,15 @@ pub(super) fn confirm(
     }
 
     adopt_verified(context, account, email.0.as_deref().unwrap_or_default());
+
     let admin_group =
         context.state().cluster_setting(SSO_ADMIN_GROUP).filter(|_| identity.is_admin);
     let confirmation = Confirmation { at_ms: *issued_ms, admin_group, full_name };
     context.write_own_of(account, registers::confirmation(account), &confirmation)
 }
 
-/// Copies the bans, read-only marks and suspension of an earlier account, unless a later decision has replaced them.
+/// Copies the bans, read-only marks and suspension of an earlier account, unless a later decision
+/// has replaced them.
 fn inherit_restrictions(
     context: &mut RequestContext<'_>,
     earlier: AccountId,
@@ -222,24 +230,27 @@ fn inherit_restrictions(
     Ok(())
 }
 
-/// Valid nicknames for a user, best first and without end.
+/// An endless sequence of valid nicknames for a user, best first: `ann`, `ann2` and so on.
 fn nick_candidates(identity: &ProviderIdentity) -> impl Iterator<Item = String> + use<> {
-    let simplify = |name: &String| {
-        let words = name.split('@').next().unwrap_or_default().split_whitespace();
-        let joined = words.collect::<Vec<_>>().join(".");
-        let is_allowed = |c: &char| {
-            !is_invisible(*c) && (!c.is_ascii_punctuation() || matches!(c, '.' | '-' | '_'))
-        };
-        let allowed = joined.chars().filter(is_allowed).skip_while(char::is_ascii_punctuation);
-        allowed.take(NICK_CHARS_MAX - NUMBER_CHARS).collect::<String>()
-    };
-    let mut names = [&identity.user_name, &identity.full_name].map(simplify).into_iter();
+    let mut names =
+        [&identity.user_name, &identity.full_name].map(|name| to_nick(name)).into_iter();
     let base = names.find(|name| !name.is_empty()).unwrap_or_else(|| "user".into());
     (1_u32..).map(move |n| if n == 1 { base.clone() } else { format!("{base}{n}") })
 }
 
+/// Reduces a name or an email address to what a nickname can contain. The result may be empty.
+fn to_nick(name: &str) -> String {
+    let local_part = name.split('@').next().unwrap_or_default();
+    let dotted = local_part.split_whitespace().collect::<Vec<_>>().join(".");
+
+    let is_allowed =
+        |c: &char| !is_invisible(*c) && (!c.is_ascii_punctuation() || matches!(c, '.' | '-' | '_'));
+    let allowed = dotted.chars().filter(is_allowed).skip_while(char::is_ascii_punctuation);
+    allowed.take(NICK_CHARS_MAX - NUMBER_CHARS).collect()
+}
+
 impl RequestContext<'_> {
-    /// Registers an account's nickname, or else the first free one of these.
+    /// Registers an account's nickname, or else the first free one of `candidates`.
     fn give_name(
         &mut self,
         account: AccountId,
@@ -261,7 +272,8 @@ impl RequestContext<'_> {
     }
 }
 
-/// The rooms in which a register of this kind is newer for `earlier` than for `account`, each with its author.
+/// The rooms in which a register of this kind is newer for `earlier` than for `account`, each with
+/// its author.
 fn newer_restrictions(
     state: &ReplicatedState,
     kind: u16,
