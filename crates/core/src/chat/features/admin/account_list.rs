@@ -25,6 +25,16 @@ fn chat_role(state: &ReplicatedState, account: AccountId) -> ChatRole {
     }
 }
 
+fn login_method(state: &ReplicatedState, account: AccountId) -> LoginMethod {
+    if state.is_linked(account) {
+        LoginMethod::Provider
+    } else if state.password(account).is_some() {
+        LoginMethod::Password
+    } else {
+        LoginMethod::Guest
+    }
+}
+
 fn account_info(context: &RequestContext<'_>, account: AccountId) -> AccountInfo {
     let state = context.state();
     AccountInfoFields {
@@ -33,11 +43,7 @@ fn account_info(context: &RequestContext<'_>, account: AccountId) -> AccountInfo
         full_name: state.profile_field(account, ProfileField::Name),
         role: chat_role(state, account),
         is_provider_admin: state.is_provider_admin(account),
-        login: match state.password(account) {
-            _ if state.is_linked(account) => LoginMethod::Provider,
-            Some(_) => LoginMethod::Password,
-            None => LoginMethod::Guest,
-        },
+        login: login_method(state, account),
         has_second_factor: state.has_second_factor(account),
         is_login_expired: state.is_login_expired(account),
         suspension: active_term(state, context.clock_ms(), account),
@@ -60,15 +66,18 @@ impl FeatureHandler for ListAccounts {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if context.pay_list(context.state().accounts() / SCANNED_PER_ENTRY) {
-            let page = account_page(self, context);
-            let terms = page.accounts.iter().filter_map(|entry| {
-                Some((entry.account, context.state().external(entry.account)?))
-            });
-            super::external::announce(context, terms.collect());
-            context.answer(page.to_item());
-            context.done();
+        if !context.pay_list(context.state().accounts() / SCANNED_PER_ENTRY) {
+            return Ok(());
         }
+
+        let page = account_page(self, context);
+        let external_members = page.accounts.iter().filter_map(|entry| {
+            let terms = context.state().external(entry.account)?;
+            Some((entry.account, terms))
+        });
+        super::external::announce(context, external_members.collect());
+        context.answer(page.to_item());
+        context.done();
         Ok(())
     }
 }
@@ -82,11 +91,14 @@ fn account_page(request: &ListAccounts, context: &RequestContext<'_>) -> Account
         _ => true,
     };
 
+    let after = request.after.as_ref().map(|cursor| (cursor.key.as_str(), cursor.account));
     let mut matches = state
-        .directory(request.after.as_ref().map(|cursor| (cursor.key.as_str(), cursor.account)))
+        .directory(after)
         .filter(|(text, account)| text.contains(&query) && is_selected(*account));
     let found: Vec<_> = matches.by_ref().take(ACCOUNTS_PER_PAGE).collect();
-    let last = matches.next().and(found.last());
+    let has_more = matches.next().is_some();
+    let last = if has_more { found.last() } else { None };
+
     AccountPageFields {
         request: request.clone(),
         accounts: found.iter().map(|(_, account)| account_info(context, *account)).collect(),

@@ -12,13 +12,17 @@ use crate::types::audit::AuditAction;
 use crate::types::id::AccountId;
 use crate::wire::session::ErrorReason;
 
+/// The update that tells a user whether they are an administrator. It is `None` if they were never
+/// appointed and never linked to the sign-on provider.
 pub(crate) fn administrator_status(
     state: &ReplicatedState,
     account: AccountId,
 ) -> Option<AdministratorStatus> {
     let was_appointed = state.has(registers::administrator(account));
-    (was_appointed || state.link(account).is_some())
-        .then(|| AdministratorStatus::new(state.is_administrator(account)))
+    if !was_appointed && state.link(account).is_none() {
+        return None;
+    }
+    Some(AdministratorStatus::new(state.is_administrator(account)))
 }
 
 impl FeatureHandler for SetAdministrator {
@@ -52,6 +56,7 @@ impl FeatureHandler for SetAdministrator {
             return Err((ErrorReason::Conflict, reason));
         }
 
+        // A server that lags behind can't be sure that the write is redundant.
         if is_change || !context.is_caught_up() {
             context.change(registers::administrator(account), &is_administrator)?;
         }

@@ -36,33 +36,44 @@ impl FeatureHandler for Appoint {
                 text!("no-such-account", "there is no such account"),
             ));
         }
-        if self.room == RoomId::cluster() {
-            context.state().require_account(self.account)?;
-        }
 
-        match (self.room == RoomId::cluster(), self.rank) {
-            // A cluster never loses its owner: ownership can only be transferred.
-            (true, Rank::Founder) if owner(context.state()) != Some(self.account) => {
-                require_can_administer(context, self.account)?;
-                context.transfer_cluster(self.account)?;
-            }
-            (true, Rank::Founder) => {}
-            (true, rank) => write_rank(self, context, rank)?,
-            (false, Rank::Op) => {
-                check_unmoderated(self, context)?;
-                write_rank(self, context, Rank::Op)?;
-            }
-            (false, _) => {
-                let reason = text!(
-                    "appoint-moderator-only",
-                    "in a room without moderators you can only appoint a moderator"
-                );
-                return Err((ErrorReason::Invalid, reason));
-            }
+        if self.room == RoomId::cluster() {
+            appoint_in_cluster(self, context)?;
+        } else {
+            appoint_moderator(self, context)?;
         }
         context.done();
         Ok(())
     }
+}
+
+/// Changes a user's role in the whole cluster, where a founder is the owner and an op is an
+/// inviter.
+fn appoint_in_cluster(request: &Appoint, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    context.state().require_account(request.account)?;
+    if request.rank != Rank::Founder {
+        return write_rank(request, context, request.rank);
+    }
+
+    // A cluster never loses its owner: ownership can only be transferred.
+    if owner(context.state()) != Some(request.account) {
+        require_can_administer(context, request.account)?;
+        context.transfer_cluster(request.account)?;
+    }
+    Ok(())
+}
+
+fn appoint_moderator(request: &Appoint, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    if request.rank != Rank::Op {
+        let reason = text!(
+            "appoint-moderator-only",
+            "in a room without moderators you can only appoint a moderator"
+        );
+        return Err((ErrorReason::Invalid, reason));
+    }
+
+    check_unmoderated(request, context)?;
+    write_rank(request, context, Rank::Op)
 }
 
 /// Checks that a user can become an administrator or the owner.
@@ -88,11 +99,11 @@ pub(super) fn require_can_administer(
 fn check_unmoderated(request: &Appoint, context: &RequestContext<'_>) -> Result<(), Refusal> {
     let state = context.state();
     let name = context.name_of(request.room)?;
-    let is_there = |account| !is_removed(state, context.clock_ms(), account);
+    let is_active = |account| !is_removed(state, context.clock_ms(), account);
     let mut moderators = state
         .members(request.room)
         .filter(|account| state.rank(request.room, *account) > Rank::Member);
-    if moderators.any(is_there) && !bug!(OwnerMeddles) {
+    if moderators.any(is_active) && !bug!(OwnerMeddles) {
         let reason = text!(
             "room-has-moderator",
             "{name} still has a moderator, who can appoint others; if they lost their account, suspend it first",

@@ -1,4 +1,5 @@
-//! Lists all users and rooms of the cluster for its owner and administrators, without any message content.
+//! Lists all users and rooms of the cluster for its owner and administrators, without any message
+//! content.
 
 pub use chatty_protocol::features::admin::census::{
     CensusPage, GetCensus, Kind, LIST_ENTRIES_MAX, Place, Resident, Seen,
@@ -55,12 +56,12 @@ fn room_entry(state: &ReplicatedState, room: RoomId, name: &str, reader: Account
     let members = bounded(state.members(room).count());
     let moderators = bounded(state.members(room).filter(is_moderator).count());
 
-    // A generated name consists of the members' nicknames.
-    let is_telling = generated_name(state, room)
+    // A generated name consists of the members' nicknames, so hide it from an outsider.
+    let reveals_members = generated_name(state, room)
         .is_some_and(|generated| name.starts_with(&generated))
         && directory_visibility(state, reader, room) == DirectoryVisibility::Nothing;
     let name =
-        if is_telling { format!("group-{:08x}", room.bits() >> 96) } else { name.to_owned() };
+        if reveals_members { format!("group-{:08x}", room.bits() >> 96) } else { name.to_owned() };
     Place { room, name, members, ops: moderators }
 }
 
@@ -100,40 +101,43 @@ impl FeatureHandler for GetCensus {
         }
 
         match *self {
-            Self::People(after) => {
-                let seen = &*context;
-                let accounts = seen.state().accounts_after(after).take(LIST_ENTRIES_MAX);
-                let users: Vec<Resident> =
-                    accounts.map(|account| user_entry(seen, account)).collect();
-                let reasons = users.iter().filter_map(|user| removal(seen, user.account));
-                let codes: Vec<Item> = reasons.filter_map(|text| seen.text_code(&text)).collect();
-                codes.into_iter().for_each(|code| context.answer(code));
-                context.answer_list(users, |users, _| page_item(users, Vec::new()));
-            }
-            Self::Rooms(after) => {
-                let state = context.state();
-                let is_owner = context.chat_rank() == ChatRank::Owner;
-                let is_visible = |room: RoomId| {
-                    is_owner
-                        || directory_visibility(state, context.account(), room)
-                            == DirectoryVisibility::All
-                };
-
-                let behind = state
-                    .rooms()
-                    .filter(|(room, _)| {
-                        *room > after && !room.is_conversation() && is_visible(*room)
-                    })
-                    .take(LIST_ENTRIES_MAX);
-                let rooms: Vec<Place> = behind
-                    .map(|(room, name)| room_entry(state, room, name, context.account()))
-                    .collect();
-                context.answer_list(rooms, |rooms, _| page_item(Vec::new(), rooms));
-            }
+            Self::People(after) => answer_users(context, after),
+            Self::Rooms(after) => answer_rooms(context, after),
         }
         context.done();
         Ok(())
     }
+}
+
+fn answer_users(context: &mut RequestContext<'_>, after: AccountId) {
+    let accounts = context.state().accounts_after(after).take(LIST_ENTRIES_MAX);
+    let users: Vec<Resident> = accounts.map(|account| user_entry(context, account)).collect();
+
+    // These items let the client translate the reasons in the list that follows.
+    let reasons = users.iter().filter_map(|user| removal(context, user.account));
+    let codes: Vec<Item> = reasons.filter_map(|text| context.text_code(&text)).collect();
+    for code in codes {
+        context.answer(code);
+    }
+
+    context.answer_list(users, |users, _| page_item(users, Vec::new()));
+}
+
+fn answer_rooms(context: &mut RequestContext<'_>, after: RoomId) {
+    let state = context.state();
+    let reader = context.account();
+    let is_owner = context.chat_rank() == ChatRank::Owner;
+    let is_visible = |room: RoomId| {
+        is_owner || directory_visibility(state, reader, room) == DirectoryVisibility::All
+    };
+
+    let rooms: Vec<Place> = state
+        .rooms()
+        .filter(|(room, _)| *room > after && !room.is_conversation() && is_visible(*room))
+        .take(LIST_ENTRIES_MAX)
+        .map(|(room, name)| room_entry(state, room, name, reader))
+        .collect();
+    context.answer_list(rooms, |rooms, _| page_item(Vec::new(), rooms));
 }
 
 fn page_item(users: Vec<Resident>, rooms: Vec<Place>) -> Item {

@@ -1,4 +1,7 @@
-//! Inviting external members, and converting accounts. `state/external.rs` says what is hidden from them.
+//! Inviting external members, and converting accounts between external and full members.
+//!
+//! An external member is a user who sees only part of the chat. `state/external.rs` says what is
+//! hidden from them.
 
 pub use chatty_protocol::features::admin::external::*;
 
@@ -20,20 +23,24 @@ use crate::text;
 use crate::types::audit::AuditAction;
 use crate::wire::session::ErrorReason;
 
+/// The update that tells a user whether they are external. It is `None` if they never were.
 pub(crate) fn status(state: &ReplicatedState, account: AccountId) -> Option<ExternalStatus> {
     let external = state.external(account);
-    (external.is_some() || state.has(registers::external(account)))
-        .then(|| ExternalStatus::new(external))
+    if external.is_none() && !state.has(registers::external(account)) {
+        return None;
+    }
+    Some(ExternalStatus::new(external))
 }
 
-/// Sends the external members of a list that follows.
+/// Tells the client which accounts are external in the list that it receives next.
 pub(super) fn announce(context: &mut RequestContext<'_>, accounts: Vec<(AccountId, External)>) {
     if !accounts.is_empty() {
         context.answer(ExternalAccounts::new(accounts).to_item());
     }
 }
 
-/// Refuses a setting with which an external member could come back as a stranger, and see everything.
+/// Refuses a setting with which an external member could come back as a stranger, and see
+/// everything.
 pub(crate) fn check_setting(
     state: &ReplicatedState,
     setting: Setting,
@@ -49,6 +56,7 @@ pub(crate) fn check_setting(
     Err((ErrorReason::Conflict, reason))
 }
 
+/// Checks that this chat can have external members.
 fn check_possible(context: &RequestContext<'_>) -> Result<(), Refusal> {
     context.require_feature(EXTERNAL)?;
     if !context.admits_strangers() {
@@ -62,14 +70,16 @@ fn check_possible(context: &RequestContext<'_>) -> Result<(), Refusal> {
     Err((ErrorReason::Conflict, reason))
 }
 
-/// Marks an invitation that is about to be written. The mark comes first in the log, so no server has only the invitation.
+/// Marks an invitation that is about to be written as one for external members. The mark comes
+/// first in the log, so no server has only the invitation.
 pub(crate) fn mark_invitation(context: &mut RequestContext<'_>, id: u128) -> Result<(), Refusal> {
     context
         .change_as(Author::without_session(context.account()), registers::admits_external(id), &())
         .map(drop)
 }
 
-/// Makes an account external because its user was a guest in an imported chat. What an administrator has decided stays.
+/// Makes an account external because its user was a guest in an imported chat. It never overrides
+/// an administrator's decision.
 pub(crate) fn keep_guest_external(
     context: &mut RequestContext<'_>,
     account: AccountId,
@@ -86,23 +96,26 @@ const fn as_invite(request: &InviteExternal) -> Invite {
     Invite { room: Some(request.room), until_ms: request.until_ms, people: request.people }
 }
 
+fn authorize_inviter(
+    request: &InviteExternal,
+    context: &mut RequestContext<'_>,
+) -> Result<(), Refusal> {
+    if context.chat_rank() == ChatRank::Member {
+        let reason = text!(
+            "external-inviters-only",
+            "only administrators and inviters can invite external members"
+        );
+        return Err((ErrorReason::Forbidden, reason));
+    }
+
+    context.require_rank(ChatRank::Inviter)?;
+    invite::authorize_invitation(&as_invite(request), context)
+}
+
 impl FeatureHandler for InviteExternal {
     const ACCESS: Access<Self> = Access::new(
         Scopes::FULL,
-        Needs::Rule("An inviter who moderates the room", |request, context| {
-            if context.chat_rank() == ChatRank::Member {
-                return Err((
-                    ErrorReason::Forbidden,
-                    text!(
-                        "external-inviters-only",
-                        "only administrators and inviters can invite external members"
-                    ),
-                ));
-            }
-            context.require_rank(ChatRank::Inviter)?;
-
-            invite::authorize_invitation(&as_invite(request), context)
-        }),
+        Needs::Rule("An inviter who moderates the room", authorize_inviter),
         Audit::One(&[AuditAction::ExternalInvitationCreated]),
     );
     const COST: u64 = cost::WRITE;
@@ -111,12 +124,8 @@ impl FeatureHandler for InviteExternal {
         check_possible(context)?;
         invite::create(&as_invite(self), context, |context, id| {
             let draft = Draft::new(AuditAction::ExternalInvitationCreated, context.account());
-            context.audit(
-                draft
-                    .room(self.room)
-                    .until(self.until_ms)
-                    .detail(&InvitationId::of(id).to_string()),
-            );
+            let detail = InvitationId::of(id).to_string();
+            context.audit(draft.room(self.room).until(self.until_ms).detail(&detail));
             mark_invitation(context, id)
         })
     }
@@ -146,7 +155,8 @@ impl FeatureHandler for SetExternal {
         }
 
         state.require_account(account)?;
-        // A write would end a full member's roles.
+        // Skip a redundant write. For a full member, do so even on a server that lags behind,
+        // because the write would end their roles.
         if state.external(account) == external && (external.is_none() || context.is_caught_up()) {
             context.done();
             return Ok(());
@@ -181,10 +191,12 @@ impl FeatureHandler for SetExternal {
     }
 }
 
+/// The update about a room's external members. It is `None` if the chat has never had any.
 pub(crate) fn members(state: &ReplicatedState, room: RoomId) -> Option<ExternalMembers> {
     let mut accounts =
         state.subjects(registers::EXTERNAL, RoomId::cluster()).map(AccountId::new).peekable();
     accounts.peek()?;
+
     let members: Vec<_> = accounts
         .filter(|account| state.is_member(room, *account) && state.is_external(*account))
         .collect();
@@ -192,12 +204,16 @@ pub(crate) fn members(state: &ReplicatedState, room: RoomId) -> Option<ExternalM
     Some(ExternalMembers::new(room, u32::try_from(members.len()).unwrap_or(u32::MAX), first))
 }
 
+/// The update about the `guests` setting. It is `None` if that was never set.
 pub(crate) fn guest_setting(state: &ReplicatedState) -> Option<GuestSetting> {
-    state
-        .was_ever_set(GUESTS)
-        .then(|| GuestSetting::new(state.cluster_setting(GUESTS).as_deref() == Some("no")))
+    if !state.was_ever_set(GUESTS) {
+        return None;
+    }
+    let requires_invitation = state.cluster_setting(GUESTS).as_deref() == Some("no");
+    Some(GuestSetting::new(requires_invitation))
 }
 
+/// Updates sessions and lists after a user has become an external or a full member.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     let subject = context.subject();
     context.review_sessions(subject);

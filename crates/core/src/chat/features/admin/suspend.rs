@@ -30,7 +30,8 @@ pub(super) fn active_term(
     state.get(registers::suspension(account)).map(|(term, ..)| term)
 }
 
-/// The message for a new visitor who was suspended in an earlier connection.
+/// The suspension message for a new visitor (a user without an account) who was suspended in an
+/// earlier connection.
 pub(crate) fn inherited(
     state: &ReplicatedState,
     now_ms: u64,
@@ -67,33 +68,7 @@ impl FeatureHandler for Suspend {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.require_authority_over(self.account, None)?;
-        if self.account == context.account() {
-            let reason = match context.chat_rank() {
-                ChatRank::Owner => {
-                    text!("suspend-owner", "the owner can't be suspended; transfer ownership first")
-                }
-                _ => text!("suspend-yourself", "you can't suspend yourself"),
-            };
-            return Err((ErrorReason::Forbidden, reason));
-        }
-
-        if context.state().nick(self.account).is_none() && !self.account.is_of_visitor() {
-            return Err((
-                ErrorReason::NoSuchPerson,
-                text!("no-such-account", "there is no such account"),
-            ));
-        }
-
-        let ends_ms = context.state().external(self.account).and_then(|external| external.ends_ms);
-        if self.term == Term::Over && ends_ms.is_some_and(|ends_ms| ends_ms <= context.clock_ms()) {
-            let reason = text!(
-                "external-extend-first",
-                "the end date of {nick} has passed; first change it under People, in the web app's administration",
-                nick = context.nick_of(self.account)
-            );
-            return Err((ErrorReason::Conflict, reason));
-        }
+        check_target(self, context)?;
 
         let is_suspended = suspension(context.state(), context.clock_ms(), self.account).is_some();
         if self.term == Term::Over && !is_suspended && context.is_caught_up() {
@@ -109,13 +84,43 @@ impl FeatureHandler for Suspend {
             max = SUSPENDED_STORED_MAX
         );
         context.require_capacity(register, SUSPENDED_STORED_MAX, full)?;
-        context.change(
-            register,
-            &(self.term, self.reason.as_str(), Trailing::of(context.visitor_trace(self.account))),
-        )?;
+
+        let trace = Trailing::of(context.visitor_trace(self.account));
+        context.change(register, &(self.term, self.reason.as_str(), trace))?;
         context.done();
         Ok(())
     }
+}
+
+/// Checks that the requester can suspend this account, or lift its suspension.
+fn check_target(request: &Suspend, context: &RequestContext<'_>) -> Result<(), Refusal> {
+    let account = request.account;
+    context.require_authority_over(account, None)?;
+    if account == context.account() {
+        let reason = match context.chat_rank() {
+            ChatRank::Owner => {
+                text!("suspend-owner", "the owner can't be suspended; transfer ownership first")
+            }
+            _ => text!("suspend-yourself", "you can't suspend yourself"),
+        };
+        return Err((ErrorReason::Forbidden, reason));
+    }
+
+    if context.state().nick(account).is_none() && !account.is_of_visitor() {
+        let reason = text!("no-such-account", "there is no such account");
+        return Err((ErrorReason::NoSuchPerson, reason));
+    }
+
+    let ends_ms = context.state().external(account).and_then(|external| external.ends_ms);
+    if request.term == Term::Over && ends_ms.is_some_and(|ends_ms| ends_ms <= context.clock_ms()) {
+        let reason = text!(
+            "external-extend-first",
+            "the end date of {nick} has passed; first change it under People, in the web app's administration",
+            nick = context.nick_of(account)
+        );
+        return Err((ErrorReason::Conflict, reason));
+    }
+    Ok(())
 }
 
 /// Ends the user's sessions.

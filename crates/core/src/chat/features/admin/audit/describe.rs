@@ -1,6 +1,7 @@
-//! Derives the record of a write, from the write and the state before it.
+//! Derives the audit log's record of a write, from the write and the state before it.
 //!
-//! A detail must never hold a secret, a message's text, or anything that is erased with an account, such as a device's name.
+//! A record's detail text must never hold a secret, a message's text, or anything that is erased
+//! with an account, such as a device's name.
 
 use chatty_protocol::features::room::modes::MaskList;
 
@@ -41,7 +42,7 @@ pub(crate) fn describe_event(
 ) -> Option<Draft> {
     let draft = |action: Action| Draft::new(action, actor);
     Some(match Body::decode(kind, body)? {
-        // A ban and a transfer have their own records.
+        // A ban and a transfer have their own records. The flag after a kick marks it as a ban.
         Body::Kick(_) if matches!(postcard::from_bytes::<(Kick, bool)>(body), Ok((_, true))) => {
             return None;
         }
@@ -75,11 +76,13 @@ pub(crate) fn describe_change(
     change: &Change,
 ) -> Option<Draft> {
     if room == RoomId::cluster() {
-        describe_in_cluster(state, actor, change)
-    } else {
-        describe_in_room(state, actor, room, change)
-            .map(|draft| draft.room(room))
-            .or_else(|| describe_credential(state, actor, change))
+        return describe_in_cluster(state, actor, change);
+    }
+
+    match describe_in_room(state, actor, room, change) {
+        Some(draft) => Some(draft.room(room)),
+        // Credentials are stored in their account's own room, which the record doesn't name.
+        None => describe_credential(state, actor, change),
     }
 }
 
@@ -105,12 +108,10 @@ fn describe_in_room(
             }
             None => draft(Action::BanLifted).target(subject),
         },
-        (kinds::QUIET, _) => draft(either(
-            kinds::read_only(room, subject).decode(value)?.0 == Switch::On,
-            Action::ReadOnlySet,
-            Action::ReadOnlyLifted,
-        ))
-        .target(subject),
+        (kinds::QUIET, _) => {
+            let is_read_only = kinds::read_only(room, subject).decode(value)?.0 == Switch::On;
+            draft(either(is_read_only, Action::ReadOnlySet, Action::ReadOnlyLifted)).target(subject)
+        }
         (kinds::ROOM_MASKS, _) => {
             let StoredMask { list, mask, is_listed, .. } =
                 kinds::room_mask(room, change.about).decode(value)?;
@@ -139,7 +140,10 @@ fn describe_in_room(
         (kinds::ROOM, rules::FOUNDER) => {
             let founder = kinds::founder(room).decode(value)?;
             let is_inherited = founder == actor && state.successor(room) == Some(founder);
-            (!is_inherited).then(|| draft(Action::RoomTransferred).target(founder))?
+            if is_inherited {
+                return None;
+            }
+            draft(Action::RoomTransferred).target(founder)
         }
         (kinds::ROOM, rules::DELETED) => draft(Action::RoomDeleted),
         (kinds::ROOM, rules::JOIN_POLICY) => {
@@ -160,11 +164,8 @@ fn describe_in_room(
             access(&limit.map_or("no limit".into(), |limit| format!("limit = {limit}")))
         }
         (kinds::ROOM_MODES, about) if about == kinds::topic_locked(room).key.about => {
-            access(if kinds::topic_locked(room).decode(value)? {
-                "topic-lock"
-            } else {
-                "no topic-lock"
-            })
+            let is_locked = kinds::topic_locked(room).decode(value)?;
+            access(if is_locked { "topic-lock" } else { "no topic-lock" })
         }
         (kinds::ROOM_MODES, _) => {
             let has_stepped_down = kinds::stepped_down(room).decode(value)?.is_some();
@@ -173,7 +174,8 @@ fn describe_in_room(
         }
         (kinds::SECTION, _) => draft(Action::RoomSectionChanged),
         _ => {
-            flags::audit_entry(room, change).map(|(action, detail)| draft(action).detail(detail))?
+            let (action, detail) = flags::audit_entry(room, change)?;
+            draft(action).detail(detail)
         }
     })
 }
@@ -198,12 +200,11 @@ fn describe_in_cluster(
             owner if owner == actor => draft(Action::OwnershipClaimed),
             owner => draft(Action::OwnershipTransferred).target(owner),
         },
-        kinds::ADMINISTRATOR => draft(either(
-            kinds::administrator(subject).decode(value)?,
-            Action::AdministratorAdded,
-            Action::AdministratorRemoved,
-        ))
-        .target(subject),
+        kinds::ADMINISTRATOR => {
+            let is_added = kinds::administrator(subject).decode(value)?;
+            draft(either(is_added, Action::AdministratorAdded, Action::AdministratorRemoved))
+                .target(subject)
+        }
         kinds::SUSPENDED => match kinds::suspension(subject).decode(value)? {
             (Term::Over, ..) => draft(Action::SuspensionLifted),
             (Term::Until(until_ms), reason, _) => {
@@ -214,7 +215,7 @@ fn describe_in_cluster(
         .target(subject),
         kinds::RESET_LINK => match kinds::reset_link(subject).decode(value)?.0 {
             link if link.is_revoked() => draft(Action::ResetLinkRevoked),
-            // The operator's link is written as its user.
+            // A link that the operator creates is written in the name of the user it is for.
             _ if actor == subject => Draft::by_operator(Action::ResetLinkCreated),
             _ => draft(Action::ResetLinkCreated),
         }
@@ -239,32 +240,21 @@ fn describe_in_cluster(
             draft(Action::KeysReplaced).occurrence(kinds::key_replacement().decode(value)?.into())
         }
 
-        kinds::WEBHOOK => draft(Action::WebhookCreated)
-            .target(subject)
-            .room(kinds::webhook(subject).decode(value)?.0),
-        kinds::WEBHOOK_REVOKED => draft(Action::WebhookRevoked)
-            .target(subject)
-            .room(state.get(kinds::webhook(subject))?.0),
-        kinds::CLUSTER_SETTING => {
-            let setting = setting_table::ALL
-                .iter()
-                .find(|setting| kinds::cluster_setting(**setting).key.about == about)?;
-            match (kinds::cluster_setting(*setting).decode(value)?, setting.kind) {
-                (None, _) => draft(Action::SettingReset).detail(setting.key),
-                (Some(value), Kind::Switch | Kind::Number(..) | Kind::Size(_)) => {
-                    draft(Action::SettingChanged).detail(&format!("{} = {value}", setting.key))
-                }
-                // Only operators can see the other values, and some are secret.
-                (Some(_), _) => draft(Action::SettingChanged).detail(setting.key),
-            }
+        kinds::WEBHOOK => {
+            let room = kinds::webhook(subject).decode(value)?.0;
+            draft(Action::WebhookCreated).target(subject).room(room)
         }
+        kinds::WEBHOOK_REVOKED => {
+            let room = state.get(kinds::webhook(subject))?.0;
+            draft(Action::WebhookRevoked).target(subject).room(room)
+        }
+        kinds::CLUSTER_SETTING => describe_setting(actor, change)?,
         kinds::CHAT_NAME => draft(Action::ChatRenamed).detail(kinds::chat_name().decode(value)?),
-        kinds::DEFAULT_ROOM => draft(either(
-            kinds::default_room(RoomId::new(about)).decode(value)?,
-            Action::DefaultRoomAdded,
-            Action::DefaultRoomRemoved,
-        ))
-        .room(RoomId::new(about)),
+        kinds::DEFAULT_ROOM => {
+            let room = RoomId::new(about);
+            let is_added = kinds::default_room(room).decode(value)?;
+            draft(either(is_added, Action::DefaultRoomAdded, Action::DefaultRoomRemoved)).room(room)
+        }
         kinds::ASSIGNMENT => match kinds::assignment(subject).decode(value)? {
             Some(_) if owner(state) != Some(actor) => {
                 draft(Action::IdentityClaimed).target(subject)
@@ -278,6 +268,25 @@ fn describe_in_cluster(
     })
 }
 
+fn describe_setting(actor: AccountId, change: &Change) -> Option<Draft> {
+    let setting = setting_table::ALL
+        .iter()
+        .find(|setting| kinds::cluster_setting(**setting).key.about == change.about)?;
+    let Some(value) = kinds::cluster_setting(*setting).decode(&change.value)? else {
+        return Some(Draft::new(Action::SettingReset, actor).detail(setting.key));
+    };
+
+    let draft = Draft::new(Action::SettingChanged, actor);
+    Some(match setting.kind {
+        Kind::Switch | Kind::Number(..) | Kind::Size(_) => {
+            draft.detail(&format!("{} = {value}", setting.key))
+        }
+        // Only operators can see the other values, and some are secret.
+        _ => draft.detail(setting.key),
+    })
+}
+
+/// The record of a change to how an account logs in.
 fn describe_credential(
     state: &ReplicatedState,
     actor: AccountId,
@@ -305,19 +314,22 @@ fn describe_credential(
         },
         kinds::PROVIDER_LINK => match kinds::provider_link(actor).decode(&change.value)? {
             (id, Some(_), _) => draft(Action::ProviderLinked).occurrence(id.bits()),
-            // The owner's request is written as its user.
+            // The owner unlinks an account, but the change is written in that account's name.
             (_, None, _) => Draft::new(Action::ProviderUnlinked, owner(state)?).target(actor),
         },
         kinds::PROVIDER_STATE if change.about == CONFIRMED => {
             let old = state.confirmation(actor);
             let new = kinds::confirmation(actor).decode(&change.value)?;
+            if new.admin_group == old.admin_group {
+                return None;
+            }
+
             let action = either(
                 new.admin_group.is_some(),
                 Action::AdministratorGroupJoined,
                 Action::AdministratorGroupLeft,
             );
-            (new.admin_group != old.admin_group)
-                .then(|| draft(action).target(actor).occurrence(old.at_ms.into()))?
+            draft(action).target(actor).occurrence(old.at_ms.into())
         }
         _ => return None,
     })

@@ -1,4 +1,7 @@
-//! Reading the audit log.
+//! Serves pages of the audit log to administrators.
+//!
+//! The request starts a disk read. `finish_read` then hides the records about rooms that the
+//! reader must not know of, and responds.
 
 pub use chatty_protocol::features::admin::audit::read::{
     AuditEntry, AuditPage, AuditUser, ENTRIES_PER_PAGE, ReadAuditLog,
@@ -42,8 +45,11 @@ fn moderates(state: &ReplicatedState, now_ms: u64, reader: AccountId, room: Room
     access::authorize(state, now_ms, reader, room, Permission::Kick).is_ok()
 }
 
-/// A room that has become private hides its earlier records too, because many are public for only a moment. The owner sees
-/// every room's name anyway, and keeps them, so that nobody can hide their actions this way.
+/// Whether a reader can see a record in full.
+///
+/// A room that has become private hides its earlier records too, because many rooms are public for
+/// only a moment. The owner, who sees every room's name anyway, still sees those records, so that
+/// nobody can hide their actions this way.
 fn is_visible(
     state: &ReplicatedState,
     now_ms: u64,
@@ -80,15 +86,17 @@ impl FeatureHandler for ReadAuditLog {
         let state = context.state();
         let now_ms = context.clock_ms();
         let reader = context.account();
+
+        let moderated = if context.chat_rank() < ChatRank::Owner {
+            let rooms = state.memberships(reader);
+            Some(rooms.filter(|room| moderates(state, now_ms, reader, *room)).collect())
+        } else {
+            None
+        };
         let query = AuditQuery {
             category: self.category,
             user: self.user,
-            moderated: (context.chat_rank() < ChatRank::Owner).then(|| {
-                state
-                    .memberships(reader)
-                    .filter(|room| moderates(state, now_ms, reader, *room))
-                    .collect()
-            }),
+            moderated,
             before: self.before.unwrap_or(Key::MAX),
             limit: ENTRIES_PER_PAGE,
             within: context.durable().clone(),
@@ -121,7 +129,10 @@ pub(crate) fn finish_read(
         } else {
             // A filter by user must not reveal the target.
             let is_selected = request.user.is_none() || request.user == record.actor;
-            (owner(state) == Some(reader) && is_selected).then(|| redacted(record))?
+            if owner(state) != Some(reader) || !is_selected {
+                return None;
+            }
+            redacted(record)
         };
         Some(audit_entry(state, id.to_string(), key.hlc.ms(), record))
     };

@@ -1,4 +1,4 @@
-//! Appends records, and decides when they expire.
+//! Appends records to the audit log, and decides when they expire.
 //!
 //! A record directly precedes its action in the same log, so no disk has the action without it.
 
@@ -26,7 +26,8 @@ use crate::types::translatable::Text;
 const DAY_MS: u64 = 86_400_000;
 /// A longer detail is cut off.
 const DETAIL_CHARS_MAX: usize = 200;
-/// How old a change ID can be and still date its record. Records expire by that date, which the client chooses.
+/// How old a change ID can be and still date its record. Records expire by that date, which the
+/// client chooses.
 const RETRY_WINDOW_MS: u64 = 3_600_000;
 /// The ID of all records' events. It contains no time, so it is not indexed as a change.
 const EVENT_MID: Mid = Mid::new(0x61_7564_6974);
@@ -95,7 +96,7 @@ impl Draft {
         change_id: Option<Mid>,
         seen: Hlc,
     ) {
-        // An older server would be locked out.
+        // Writing a record would lock out a server that is too old to know the audit log.
         if !self.can_have_reader(state) || node.check_feature(AUDIT).is_err() {
             return;
         }
@@ -107,6 +108,7 @@ impl Draft {
             );
         }
 
+        // A marker precedes the first record, and dates the start of the audit log.
         let marker = started_ms(state).is_none().then(|| registers::audit_used().change(&()));
         let id = self.id(node, now, change_id);
         let value = to_bytes(&self.into_record(state));
@@ -127,25 +129,31 @@ impl Draft {
         }
     }
 
-    /// Administrators come from the owner or from a setting. A chat that has neither keeps its older data format.
+    /// Whether the chat can have an administrator to read the record. Administrators come from the
+    /// owner or from a setting. A chat that has neither gets no records, and so keeps its older
+    /// data format.
     fn can_have_reader(&self, state: &ReplicatedState) -> bool {
         matches!(self.action, AuditAction::OwnershipClaimed | AuditAction::SettingChanged)
             || owner(state).is_some()
             || state.features(CLUSTER_SETTING, RoomId::cluster()).next().is_some()
     }
 
+    /// The record's ID. It is derived from the occurrence or from a recent change ID, if there is
+    /// one, so that a repeated action gets the same ID.
     fn id(&self, node: &mut Node, now: Now, change_id: Option<Mid>) -> Mid {
         let now_ms = node.clock.client_time_ms(now);
         let is_recent = |id: &Mid| {
             indexes_change_id(*id, Hlc::at_ms(now_ms))
                 && now_ms.saturating_sub(id.unix_ms()) < RETRY_WINDOW_MS
         };
+
         let today_ms = now_ms - now_ms % DAY_MS + 1;
         let seed = self
             .occurrence
             .map(|id| Mid::at(today_ms, id))
             .or(change_id.filter(is_recent))
             .unwrap_or_else(|| Mid::at(now_ms, node.rng.bits128()));
+
         let content =
             to_bytes(&(seed, self.action.code(), self.actor, self.target, self.room, &self.detail));
         Mid::at(seed.unix_ms(), node.config.token_key.sign("chatty 1 audit records", &content))
@@ -179,12 +187,13 @@ fn started_ms(state: &ReplicatedState) -> Option<u64> {
     Some(state.written_ms(registers::audit_used())).filter(|ms| *ms > 0)
 }
 
-/// For how many days records are kept, unless for ever.
+/// For how many days records are retained. `None` means for ever.
 fn retention_days(settings: &ClusterSettings) -> Option<u64> {
     settings.effective().number(AUDIT_DAYS).filter(|days| *days > 0)
 }
 
-/// The time up to which records have expired, in whole days, if there can be any that old.
+/// The time up to which records have expired, rounded down to a whole day. It is `None` if no
+/// record can have expired.
 pub(crate) fn due_cutoff_ms(state: &ReplicatedState, node: &Node, now: Now) -> Option<u64> {
     let started_ms = started_ms(state)?;
     let age_ms = retention_days(&node.settings)? * DAY_MS;
@@ -192,19 +201,23 @@ pub(crate) fn due_cutoff_ms(state: &ReplicatedState, node: &Node, now: Now) -> O
     Some(cutoff_ms - cutoff_ms % DAY_MS).filter(|ms| *ms >= started_ms)
 }
 
-/// What to confirm, if this new value of [`AUDIT_DAYS`] shortens retention.
+/// The warning that has to be confirmed, if this new value of [`AUDIT_DAYS`] shortens retention.
 pub(crate) fn erasure_warning(settings: &ClusterSettings, value: Option<&str>) -> Option<Text> {
     let days: u64 = value.or(settings.configured.get(AUDIT_DAYS))?.parse().ok()?;
-    (days > 0 && retention_days(settings).is_none_or(|old| days < old)).then(|| {
-        text!(
-            "audit-erasure-warning",
-            "This permanently erases audit log entries that are older than {days} days.",
-            days
-        )
-    })
+    let is_shorter = days > 0 && retention_days(settings).is_none_or(|old| days < old);
+    if !is_shorter {
+        return None;
+    }
+
+    Some(text!(
+        "audit-erasure-warning",
+        "This permanently erases audit log entries that are older than {days} days.",
+        days
+    ))
 }
 
-/// What the request that is being executed may still record. Its other writes are side effects.
+/// Limits the records of the current request to those that its handler has declared. The request's
+/// other writes are side effects, and leave no record.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct AuditFilter {
     declared: Audit,
@@ -216,6 +229,7 @@ impl AuditFilter {
         Self { declared, detail: None }
     }
 
+    /// Returns the draft if the request may record it. `Audit::One` lets only the first through.
     pub(crate) fn pass(&mut self, draft: Draft) -> Option<Draft> {
         match self.declared {
             Audit::One(actions) if actions.contains(&draft.action) => self.declared = Audit::None,
