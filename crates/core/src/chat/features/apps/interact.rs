@@ -1,6 +1,9 @@
-//! Commands, clicks and private replies. They go to all servers at once, and each passes them to its own sessions.
+//! Passes a user's commands and clicks (*interactions*) to an app, and the app's private replies
+//! back. None of them is stored: they go to all servers at once, and each passes them to its own
+//! sessions.
 //!
-//! Links buffer through short outages, so a command or a click has a deadline, which the app's server checks.
+//! Links between servers buffer through short outages, so an interaction has a deadline, which the
+//! app's server checks.
 
 use serde::{Deserialize, Serialize};
 
@@ -30,18 +33,19 @@ const REQUESTS_MAX: usize = 256;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct AppRequest {
-    /// Its URL.
+    /// The app's request URL.
     pub url: String,
     /// The value of the setting `apps.private_hosts`.
     pub private_hosts: String,
-    /// Its bot token.
+    /// The app's bot token.
     pub token: Secret,
-    /// Its signing secret.
+    /// The app's signing secret.
     pub signing_secret: Secret,
     /// What to send.
     pub interaction: Interaction,
 }
 
+/// What one server sends to all servers for the sessions of an app or a user.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Delivery {
     ToApp(Interaction),
@@ -56,6 +60,7 @@ pub(super) enum Delivery {
     Form(FormAnswered),
 }
 
+/// Sends a delivery to an account's sessions on all servers.
 pub(super) fn send(context: &mut RequestContext<'_>, account: AccountId, delivery: &Delivery) {
     let event = RawEphemeral {
         account,
@@ -66,6 +71,7 @@ pub(super) fn send(context: &mut RequestContext<'_>, account: AccountId, deliver
     context.deliver_app_event(event);
 }
 
+/// Passes a [`Delivery`] to its account's sessions on this server.
 pub(crate) fn deliver(chat: &mut Chat, node: &mut Node, now: Now, event: &RawEphemeral) {
     let sessions: Vec<_> = chat.sessions.taking_direct(event.account).collect();
     match postcard::from_bytes(&event.what) {
@@ -86,6 +92,7 @@ pub(crate) fn deliver(chat: &mut Chat, node: &mut Node, now: Now, event: &RawEph
     }
 }
 
+/// Checks that the requester can post in the conversation in which they use an app.
 pub(super) fn require_can_post(
     context: &RequestContext<'_>,
     app: AccountId,
@@ -100,12 +107,13 @@ pub(super) fn require_can_post(
     }
 
     // `CannotWrite` tells a client to give up on a message, which this is not.
-    let plain = |(code, reason)| {
-        (if code == ErrorReason::CannotWrite { ErrorReason::Forbidden } else { code }, reason)
-    };
-    context.authorize_conversation(room, Permission::Say).map_err(plain)
+    match context.authorize_conversation(room, Permission::Say) {
+        Err((ErrorReason::CannotWrite, reason)) => Err((ErrorReason::Forbidden, reason)),
+        result => result,
+    }
 }
 
+/// Sends an interaction to an app: over its socket if that is open, or else to its request URL.
 pub(super) fn start(
     context: &mut RequestContext<'_>,
     trigger: &Trigger,
@@ -128,6 +136,8 @@ pub(super) fn start(
         );
         return Err((ErrorReason::Expired, reason));
     }
+
+    // The app has already received this interaction.
     if context.interactions().is_used(context.account(), trigger.id) {
         context.done();
         return Ok(());
@@ -140,22 +150,7 @@ pub(super) fn start(
     if socket.is_open {
         send(context, app, &Delivery::ToApp(interaction));
     } else {
-        // Events only go to a socket.
-        let can_send = !setup.url.is_empty()
-            && interaction.input != InteractionInput::HomeOpened
-            && context.queued_app_requests() < REQUESTS_MAX;
-        let token = api_tokens::active(state, app)
-            .max_by_key(|token| token.created_ms)
-            .filter(|_| can_send);
-        let key = context.token_key();
-        let id = token.ok_or_else(|| not_connected(context, app))?.id;
-        let request = AppRequest {
-            url: setup.url,
-            private_hosts: state.cluster_setting(APPS_PRIVATE_HOSTS).unwrap_or_default(),
-            token: api_tokens::seal(key, BOT_TOKEN_PREFIX, app, id),
-            signing_secret: signing_secret(key, app, id),
-            interaction,
-        };
+        let request = url_request(context, app, setup.url, interaction)?;
         context.queue_app_request(request);
         send(context, app, &Delivery::Requested { user: context.account(), room });
     }
@@ -164,6 +159,34 @@ pub(super) fn start(
     context.interactions_mut().set_used(now_ms, user, trigger);
     context.done();
     Ok(())
+}
+
+/// Builds the request for an app that has no open socket.
+fn url_request(
+    context: &RequestContext<'_>,
+    app: AccountId,
+    url: String,
+    interaction: Interaction,
+) -> Result<AppRequest, Refusal> {
+    // Opening an App Home is an event, and events only go to a socket.
+    let can_send = !url.is_empty()
+        && interaction.input != InteractionInput::HomeOpened
+        && context.queued_app_requests() < REQUESTS_MAX;
+    if !can_send {
+        return Err(not_connected(context, app));
+    }
+
+    let state = context.state();
+    let newest_token = api_tokens::active(state, app).max_by_key(|token| token.created_ms);
+    let id = newest_token.ok_or_else(|| not_connected(context, app))?.id;
+    let key = context.token_key();
+    Ok(AppRequest {
+        url,
+        private_hosts: state.cluster_setting(APPS_PRIVATE_HOSTS).unwrap_or_default(),
+        token: api_tokens::seal(key, BOT_TOKEN_PREFIX, app, id),
+        signing_secret: signing_secret(key, app, id),
+        interaction,
+    })
 }
 
 fn not_connected(context: &RequestContext<'_>, app: AccountId) -> Refusal {
@@ -193,18 +216,21 @@ impl FeatureHandler for UseCommand {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if !require(context.state(), self.app)?.1.commands.contains(&self.command) {
+        let (_, setup) = require(context.state(), self.app)?;
+        if !setup.commands.contains(&self.command) {
             return Err((
                 ErrorReason::Unknown,
                 text!("no-such-app-command", "that app has no such command"),
             ));
         }
+
         let input = InteractionInput::Command(self.command.clone(), self.text.clone());
         start(context, &self.trigger, self.app, self.room, input)
     }
 }
 
-/// An app that was removed from a private room must not learn who is in it.
+/// Checks that an app can read a room. An app that was removed from a private room must not learn
+/// who is in it.
 pub(super) fn require_app_reads(
     context: &RequestContext<'_>,
     app: AccountId,
@@ -217,6 +243,7 @@ pub(super) fn require_app_reads(
     Err((ErrorReason::Forbidden, text!("app-not-in-room", "that app is no longer in this room")))
 }
 
+/// The refusal for a click on something that is no longer as the user saw it.
 pub(super) fn changed() -> Refusal {
     (
         ErrorReason::Conflict,
@@ -224,6 +251,7 @@ pub(super) fn changed() -> Refusal {
     )
 }
 
+/// Describes the rule that [`require_may_reply`] checks.
 pub(super) const MAY_REPLY: &str = "Can react there, or answers that user's command or click";
 
 pub(super) fn require_may_reply(
@@ -247,6 +275,8 @@ fn app_and_room(source: &ButtonSource) -> (AccountId, RoomId) {
     }
 }
 
+/// Signs a private reply for its user. No server stores the reply, so a click brings it back, and
+/// the seal proves that it is genuine.
 fn seal(key: &TokenKey, user: AccountId, reply: &PrivateReply) -> u128 {
     key.sign(
         "chatty 1 private replies",
@@ -269,20 +299,18 @@ impl FeatureHandler for ClickButton {
         let (app, room) = app_and_room(&self.source);
         let index = usize::from(self.index);
         let input = match &self.source {
-            ButtonSource::Message(message, seen) => {
+            ButtonSource::Message(message, seen_edit) => {
                 let Some(details) = annotations::find(context, *message)? else { return Ok(()) };
                 let edit = details.annotations.and_then(|state| state.edit).map(|edit| edit.mid);
-                let button = details.buttons.get(index).filter(|_| edit == *seen);
+                let button = details.buttons.get(index).filter(|_| edit == *seen_edit);
                 require_app_reads(context, app, room)?;
                 button.map(|button| InteractionInput::Click((*message).into(), button.clone()))
             }
             ButtonSource::Private(reply)
                 if reply.seal == seal(context.token_key(), context.account(), reply) =>
             {
-                reply
-                    .buttons
-                    .get(index)
-                    .map(|button| InteractionInput::PrivateClick(reply.id, button.clone()))
+                let button = reply.buttons.get(index);
+                button.map(|button| InteractionInput::PrivateClick(reply.id, button.clone()))
             }
             _ => None,
         };

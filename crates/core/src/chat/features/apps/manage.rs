@@ -1,4 +1,7 @@
 //! Creating, changing, listing and removing apps.
+//!
+//! An app's *responsible user* is the administrator who created it. Only they can change the app or
+//! replace its tokens, but any administrator can remove it.
 
 use super::*;
 use crate::chat::access::{Scope, check_active};
@@ -28,32 +31,45 @@ fn setup_texts(setup: &AppSetup) -> Vec<TextField<'_>> {
         .collect()
 }
 
-fn check_setup(setup: &AppSetup) -> Result<(), Refusal> {
+fn is_valid_command(command: &str) -> bool {
     let is_allowed =
         |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || matches!(c, '-' | '_');
-    let is_command = |command: &String| !command.is_empty() && command.chars().all(is_allowed);
+    !command.is_empty() && command.chars().all(is_allowed)
+}
 
-    let rest = ["https://", "http://"].iter().find_map(|scheme| setup.url.strip_prefix(scheme));
-    let is_url = rest
-        .is_some_and(|rest| !rest.is_empty() && rest.bytes().all(|byte| byte.is_ascii_graphic()));
-    let reason = if setup.commands.len() > COMMANDS_MAX || !setup.commands.iter().all(is_command) {
-        text!(
+fn is_valid_url(url: &str) -> bool {
+    let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"));
+    rest.is_some_and(|rest| !rest.is_empty() && rest.bytes().all(|byte| byte.is_ascii_graphic()))
+}
+
+fn check_setup(setup: &AppSetup) -> Result<(), Refusal> {
+    let are_commands_valid = setup.commands.iter().all(|command| is_valid_command(command));
+    if setup.commands.len() > COMMANDS_MAX || !are_commands_valid {
+        let reason = text!(
             "app-commands-invalid",
             "an app can have up to {max} commands, made of a to z, digits, - and _",
             max = COMMANDS_MAX
-        )
-    } else if !setup.url.is_empty() && !is_url {
-        text!("app-url-invalid", "a request URL starts with https:// and has no spaces")
-    } else if setup
-        .surfaces
-        .as_ref()
-        .is_some_and(|surfaces| surfaces.shortcuts.len() > SHORTCUTS_MAX)
+        );
+        return Err((ErrorReason::Invalid, reason));
+    }
+
+    if !setup.url.is_empty() && !is_valid_url(&setup.url) {
+        let reason =
+            text!("app-url-invalid", "a request URL starts with https:// and has no spaces");
+        return Err((ErrorReason::Invalid, reason));
+    }
+
+    if let Some(surfaces) = &setup.surfaces
+        && surfaces.shortcuts.len() > SHORTCUTS_MAX
     {
-        text!("app-shortcuts-invalid", "an app can have up to {max} shortcuts", max = SHORTCUTS_MAX)
-    } else {
-        return Ok(());
-    };
-    Err((ErrorReason::Invalid, reason))
+        let reason = text!(
+            "app-shortcuts-invalid",
+            "an app can have up to {max} shortcuts",
+            max = SHORTCUTS_MAX
+        );
+        return Err((ErrorReason::Invalid, reason));
+    }
+    Ok(())
 }
 
 fn require_responsible(app: AccountId, context: &RequestContext<'_>) -> Result<(), Refusal> {
@@ -71,6 +87,8 @@ fn require_responsible(app: AccountId, context: &RequestContext<'_>) -> Result<(
     Err((ErrorReason::Forbidden, reason))
 }
 
+/// The base URL of the API for apps. Handlers also call this before they write, to refuse early if
+/// there is none.
 fn api_url(context: &RequestContext<'_>) -> Result<String, Refusal> {
     let (origins, _) = context.listeners().webhook_origins();
     let reason = text!(
@@ -150,7 +168,8 @@ impl FeatureHandler for CreateApp {
         context.require_nick_free_for(app, &self.name)?;
         context.audit(Draft::new(AuditAction::AppCreated, user).target(app));
 
-        // The name and the token are of no use until the last write, and a retry writes the same ones.
+        // The name and the token are of no use until the last write, and a retry writes the same
+        // ones.
         context.write_nick_of(app, &self.name)?;
         context.write_own_of(app, registers::registered_name(app), &self.name.as_str())?;
         context.write_own_of(
@@ -159,6 +178,8 @@ impl FeatureHandler for CreateApp {
             &new_token(context),
         )?;
         context.change(registers::app(app), &(user, self.setup.clone()))?;
+
+        // The second run goes to `execute_retry`, which responds with the credentials.
         context.rerun_when_settled();
         Ok(())
     }
@@ -188,8 +209,11 @@ impl FeatureHandler for ChangeApp {
         check_setup(&self.setup)?;
         let user = context.account();
         context.audit(Draft::new(AuditAction::AppChanged, user).target(self.app));
+
+        // A request without surfaces keeps the stored ones.
+        let (_, stored) = require(context.state(), self.app)?;
         let mut setup = self.setup.clone();
-        setup.surfaces = setup.surfaces.or(require(context.state(), self.app)?.1.surfaces);
+        setup.surfaces = setup.surfaces.or(stored.surfaces);
         context.change(registers::app(self.app), &(user, setup))?;
         context.rerun_when_settled();
         Ok(())
@@ -209,16 +233,17 @@ impl FeatureHandler for ReplaceAppTokens {
         let id = api_tokens::new_id(context);
         api_url(context)?;
         context.audit(Draft::new(AuditAction::AppTokensReplaced, context.account()).target(app));
-        for old in api_tokens::active(context.state(), app)
-            .filter(|token| token.id != id)
-            .collect::<Vec<_>>()
-        {
+
+        let old_tokens: Vec<_> =
+            api_tokens::active(context.state(), app).filter(|token| token.id != id).collect();
+        for old in old_tokens {
             context.write_own_of(app, registers::api_token(app, old.id), &None)?;
         }
 
         // The app's connection ends with its token, and so can't record that itself.
         let mut socket = context.app_socket(app);
-        if std::mem::take(&mut socket.is_open) {
+        if socket.is_open {
+            socket.is_open = false;
             context.write_own_of(app, registers::app_socket(app), &socket)?;
         }
 
@@ -262,16 +287,8 @@ impl FeatureHandler for ListApps {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let describe = |app| {
-            let (user, setup) = context
-                .state()
-                .app(app)
-                .filter(|_| !context.state().hides_user(context.account(), app))?;
-            let details = (context.chat_rank() >= ChatRank::Administrator)
-                .then(|| details(context, app, user, &setup));
-            Some(AppInfo::new(app, context.nick_of(app), setup.commands, details))
-        };
-        let mut apps: Vec<_> = all(context.state()).filter_map(describe).collect();
+        let mut apps: Vec<_> =
+            all(context.state()).filter_map(|app| app_info(context, app)).collect();
         apps.sort_by(|a, b| a.name.cmp(&b.name));
 
         let mut list = AppList::new(apps);
@@ -283,6 +300,19 @@ impl FeatureHandler for ListApps {
     }
 }
 
+/// Describes an app to the requester, unless it is hidden from them.
+fn app_info(context: &RequestContext<'_>, app: AccountId) -> Option<AppInfo> {
+    let (user, setup) = context.state().app(app)?;
+    if context.state().hides_user(context.account(), app) {
+        return None;
+    }
+
+    let is_administrator = context.chat_rank() >= ChatRank::Administrator;
+    let details = is_administrator.then(|| details(context, app, user, &setup));
+    Some(AppInfo::new(app, context.nick_of(app), setup.commands, details))
+}
+
+/// What only administrators see of an app. `user` is its responsible user.
 fn details(
     context: &RequestContext<'_>,
     app: AccountId,
@@ -300,6 +330,7 @@ fn details(
     details.is_paused = check_active(state, context.clock_ms(), app, Scope::Bot).is_err();
     details.is_connected = socket.is_open;
     details.missed = socket.missed;
+
     let refusal = registers::app_refusal(app);
     details.refusal = state.get(refusal).map(|text| (state.written_ms(refusal), text.to_owned()));
     if state.can_only_post(app) {

@@ -1,7 +1,9 @@
-//! The rooms that an app creates. It can't hold a role, so its responsible user is their founder.
+//! The rooms that an app creates. An app can't hold a role, so the administrator who is responsible
+//! for it becomes their founder.
 //!
-//! The app records that it has added itself, which nobody else can write. While that stands, it can add people and pin messages
-//! there, as far as its responsible user could.
+//! An app records that it has added itself to such a room, which nobody else can write. While that
+//! record stands, the app can add people and pin messages there, as far as its responsible user
+//! could.
 
 use super::*;
 use crate::chat::access::{Permission, removal_of};
@@ -23,9 +25,9 @@ impl FeatureHandler for CreateAppRoom {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let app = context.account();
-        let (person, _) = require(context.state(), app)?;
-        let named = context.room_of(&self.name)?;
-        if !context.is_free(named) {
+        let (responsible, _) = require(context.state(), app)?;
+        let id_of_name = context.room_of(&self.name)?;
+        if !context.is_free(id_of_name) {
             let name = &self.name;
             let reason = text!(
                 "group-name-unavailable",
@@ -37,14 +39,18 @@ impl FeatureHandler for CreateAppRoom {
 
         context.require_changes_enabled()?;
         // A private room must never merge with another of its name.
-        let room = if self.is_private { context.new_group_id() } else { named };
-        context.create_room_for(person, room, &self.name)?;
+        let room = if self.is_private { context.new_group_id() } else { id_of_name };
+        context.create_room_for(responsible, room, &self.name)?;
         if self.is_private {
             make_private(context, room)?;
         }
 
-        context.change_as(Author::without_session(app), registers::added(room, person), &())?;
-        context.write_join(room, person)?;
+        context.change_as(
+            Author::without_session(app),
+            registers::added(room, responsible),
+            &(),
+        )?;
+        context.write_join(room, responsible)?;
         context.change(registers::added(room, app), &())?;
         context.write_join(room, app)?;
         context.rerun_when_settled();
@@ -60,10 +66,10 @@ fn require_creator(
     let app = context.account();
     context.authorize(room, Permission::Say)?;
     let state = context.state();
-    let (person, _) = require(state, app)?;
+    let (responsible, _) = require(state, app)?;
     let is_creator =
         state.author(registers::added(room, app)) == Some(app) && state.is_member(room, app);
-    if is_creator && context.check_access_of(person, room, Permission::LetIn).is_ok() {
+    if is_creator && context.check_access_of(responsible, room, Permission::LetIn).is_ok() {
         return Ok(());
     }
 
@@ -71,6 +77,7 @@ fn require_creator(
     Err((ErrorReason::Forbidden, reason.into()))
 }
 
+/// Checks that an app can add a user to a room, and returns the user's account.
 fn check_user(
     context: &mut RequestContext<'_>,
     room: RoomId,
@@ -122,7 +129,9 @@ impl FeatureHandler for ChangeAppRoom {
         match self.change {
             AppRoomChange::Add(user) => add(context, room, user),
             AppRoomChange::CheckUser(user) => {
-                check_user(context, room, user).map(|_| context.done())
+                check_user(context, room, user)?;
+                context.done();
+                Ok(())
             }
             AppRoomChange::Pin(message) => pin(message, Place::Up).execute(context),
             AppRoomChange::Unpin(message) => pin(message, Place::Down).execute(context),

@@ -1,7 +1,9 @@
-//! Controls, modals, shortcuts and App Homes.
+//! Handles the interactive parts of apps: controls, modals, shortcuts and App Homes.
 //!
-//! A server seals each view for its user, and trusts one that comes back with its seal. So any server can check what a
-//! user has entered, and none stores anything. A modal can't appear unasked, because a client only opens one for its own trigger.
+//! A *view* is a layout that an app shows to one user. A server seals (signs) each view for its
+//! user, and trusts one that comes back with its seal. So any server can check what a user has
+//! entered, and none stores anything. A modal can't appear unasked, because a client only opens one
+//! for its own trigger.
 
 use super::interact::{
     Delivery, MAY_REPLY, changed, require_app_reads, require_can_post, require_may_reply, send,
@@ -50,7 +52,8 @@ impl FeatureHandler for ShowView {
         require_size(&self.content, VIEW_BYTES_MAX)?;
         let app = context.account();
         let is_unasked = matches!(self.content.place, ViewPlace::Reply(_));
-        if !(is_unasked && ignores(context.state(), self.user, app)) {
+        let is_blocked = is_unasked && ignores(context.state(), self.user, app);
+        if !is_blocked {
             let seal = seal(context.token_key(), self.user, app, &self.content);
             let view = AppView::new(app, context.nick_of(app), self.content.clone(), seal);
             send(context, self.user, &Delivery::View(view));
@@ -68,7 +71,7 @@ fn app_and_room(source: &ControlSource) -> (AccountId, RoomId) {
     }
 }
 
-/// Checks that a user could have done this with these blocks.
+/// Checks that the request's gesture and values are possible in this layout.
 fn check_input(
     request: &UseControl,
     origin: &ControlOrigin,
@@ -122,11 +125,11 @@ impl FeatureHandler for UseControl {
         require_size(&self.values, INPUT_BYTES_MAX)?;
         let (app, room) = app_and_room(&self.source);
         let (origin, layout) = match &self.source {
-            ControlSource::Message(message, seen) => {
+            ControlSource::Message(message, seen_edit) => {
                 let Some(details) = annotations::find(context, *message)? else { return Ok(()) };
                 require_app_reads(context, app, room)?;
                 let edit = details.annotations.and_then(|state| state.edit).map(|edit| edit.mid);
-                let layout = details.extensions.layout().filter(|_| edit == *seen);
+                let layout = details.extensions.layout().filter(|_| edit == *seen_edit);
                 (ControlOrigin::Message((*message).into()), layout.ok_or_else(changed)?)
             }
             ControlSource::View(view)
@@ -151,8 +154,12 @@ impl FeatureHandler for UseControl {
     }
 }
 
+/// The room of a shortcut's message, or else the user's direct conversation with the app.
 fn room_of(request: &UseShortcut, user: AccountId) -> RoomId {
-    request.message.map_or_else(|| RoomId::direct(request.app, user), |message| message.room)
+    match request.message {
+        Some(message) => message.room,
+        None => RoomId::direct(request.app, user),
+    }
 }
 
 impl FeatureHandler for UseShortcut {
@@ -171,7 +178,8 @@ impl FeatureHandler for UseShortcut {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let surfaces = require(context.state(), self.app)?.1.surfaces.unwrap_or_default();
+        let (_, setup) = require(context.state(), self.app)?;
+        let surfaces = setup.surfaces.unwrap_or_default();
         let is_listed = |id: &String| {
             let is_for_message = self.message.is_some();
             let mut all = surfaces.shortcuts.iter();
@@ -193,16 +201,17 @@ impl FeatureHandler for UseShortcut {
 
         let room = room_of(self, context.account());
         if let Some(message) = self.message {
-            require_app_reads(context, self.app, room).map_err(|(code, _)| {
-                (
-                    code,
-                    text!(
-                        "app-cannot-read",
-                        "that app can't read this conversation; add it to the room first"
-                    ),
-                )
-            })?;
-            let Some(_) = annotations::find(context, message)? else { return Ok(()) };
+            if let Err((code, _)) = require_app_reads(context, self.app, room) {
+                let reason = text!(
+                    "app-cannot-read",
+                    "that app can't read this conversation; add it to the room first"
+                );
+                return Err((code, reason));
+            }
+            if annotations::find(context, message)?.is_none() {
+                // The request runs again after a disk read.
+                return Ok(());
+            }
         }
         start(context, &self.trigger, self.app, room, input)
     }
