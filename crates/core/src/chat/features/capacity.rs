@@ -1,7 +1,9 @@
-//! Limits on registers. They count what is in effect now.
+//! Limits the number of registers of one kind, such as a room's bans or pins. A limit counts only
+//! the registers that are in effect now.
 //!
-//! A register that was undone stays stored, or a delayed older write would restore it. Those only
-//! count for a while, which bounds how fast they accumulate.
+//! A register that has *ended*, such as a lifted ban, stays stored, or a delayed older write would
+//! restore it. Ended registers count towards a separate limit for a while, which bounds how fast
+//! they accumulate.
 
 use super::account::api_tokens;
 use super::account::settings::Switch;
@@ -23,6 +25,7 @@ pub(crate) const RECENT_MS: u64 = 30 * 86_400_000;
 /// The maximum number of recently ended registers of one kind in a room, or by one account.
 pub(crate) const ENDED_MAX: usize = 10_000;
 
+/// Whether a register has not ended. `by` is the account that wrote its value.
 fn is_in_effect(
     state: &ReplicatedState,
     now_ms: u64,
@@ -63,8 +66,8 @@ fn is_in_effect(
     }
 }
 
-/// Checks that a register can be written while at most `max` of its kind are in effect in its room. An
-/// existing one can always be changed.
+/// Checks that a register can be written while at most `max` of its kind are in effect in its room.
+/// An existing one can always be changed.
 ///
 /// # Errors
 /// `full`, if the limit is reached.
@@ -92,8 +95,10 @@ pub(crate) fn check(
         if is_in_effect(state, now_ms, FeatureKey::new(feature, room, about), value, by) {
             active += 1;
         } else if now_ms.saturating_sub(written_ms(about)) < RECENT_MS {
-            // One user must not use up what the whole chat shares.
-            ended += usize::from(by == requester || room != RoomId::cluster());
+            // Of the cluster's registers, count only the requester's own, so that one user can't
+            // use up what the whole chat shares.
+            let is_counted = by == requester || room != RoomId::cluster();
+            ended += usize::from(is_counted);
         }
     }
 

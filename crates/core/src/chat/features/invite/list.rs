@@ -1,4 +1,5 @@
-//! Listing active invitations. Users see their own and those to the rooms that they moderate. The owner sees all.
+//! Listing active invitations. Users see their own and those to the rooms that they moderate. The
+//! owner sees all.
 
 use std::cell::Cell;
 use std::cmp::Reverse;
@@ -35,12 +36,12 @@ pub(super) fn invitation_info(
     stored: &StoredInvitation,
 ) -> InvitationInfo {
     let terms = stored.terms;
-    let visible = terms.room.filter(|room| context.authorize(*room, Permission::Find).is_ok());
+    let visible_room = terms.room.filter(|room| context.authorize(*room, Permission::Find).is_ok());
     InvitationInfoFields {
         id: InvitationId::of(stored.id),
         creator: context.nick_of(stored.creator),
         has_room: terms.room.is_some(),
-        room: visible.and_then(|room| context.name_of(room).ok()),
+        room: visible_room.and_then(|room| context.name_of(room).ok()),
         expires_ms: terms.until_ms,
         people: terms.people,
         used: u32::try_from(context.invitations().uses(stored.id)).unwrap_or(u32::MAX),
@@ -59,8 +60,12 @@ pub(super) fn can_manage(context: &RequestContext<'_>, stored: &StoredInvitation
             && (rank >= ChatRank::Administrator
                 || access::has_room_role(state, room, user, Rank::Op))
     };
+
     let room = stored.terms.room;
-    let is_responsible = room.map_or(rank >= ChatRank::Administrator, moderates);
+    let is_responsible = match room {
+        Some(room) => moderates(room),
+        None => rank >= ChatRank::Administrator,
+    };
     stored.creator == user
         || rank == ChatRank::Owner
         || (is_responsible && context.require_authority_over(stored.creator, room).is_ok())
@@ -103,6 +108,8 @@ impl FeatureHandler for ListInvitations {
         active.sort_by_key(|stored| Reverse(stored.created));
         let describe = |stored| invitation_info(context, &validator, stored);
         let list = active.iter().take(LISTED_MAX).map(describe).collect();
+
+        // The list may be split into several items, and `take` returns true only for the first.
         let is_first = Cell::new(true);
         context.answer_list(list, |invitations, _| {
             InvitationList::new(invitations, is_first.take()).to_item()

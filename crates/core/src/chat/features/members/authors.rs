@@ -41,17 +41,15 @@ pub(crate) fn find(
     typed: &str,
 ) -> Result<Option<Authors>, Refusal> {
     let typed = typed.strip_prefix('@').unwrap_or(typed);
-    // No nickname is as long as a hyphenated account ID.
-    let by_id = typed.parse().ok().filter(|id| {
-        typed.len() > NICK_CHARS_MAX
-            && context.state().may_be_author(*id)
-            && !context.state().hides_user(context.account(), *id)
-    });
-    let unknown = match by_id.map_or_else(|| context.account_named(typed), Ok) {
+    if let Some(account) = author_by_id(context, typed) {
+        return Ok(Some(Authors::Known(vec![account])));
+    }
+    let unknown = match context.account_named(typed) {
         Ok(account) => return Ok(Some(Authors::Known(vec![account]))),
         Err(refusal) => refusal,
     };
 
+    // If the request is running again, the search at the end of this function has a result.
     match &context.lookup {
         MessageLookup::Unknown | MessageLookup::Plans(_) | MessageLookup::Several(_) => {}
         MessageLookup::Found(message)
@@ -94,6 +92,7 @@ pub(crate) fn find(
         return Ok(Some(Authors::Known(found)));
     }
 
+    // As a last resort, search the stored messages for the name.
     context.look_up(Query::Search(Arc::new(SearchQuery {
         pattern: Pattern::default(),
         rooms: readable,
@@ -105,6 +104,31 @@ pub(crate) fn find(
         lost: context.lost_events().clone(),
     })));
     Ok(None)
+}
+
+/// The author whose account ID was typed instead of a name, if the requester can see them.
+fn author_by_id(context: &RequestContext<'_>, typed: &str) -> Option<AccountId> {
+    // No nickname is as long as a hyphenated account ID.
+    if typed.len() <= NICK_CHARS_MAX {
+        return None;
+    }
+
+    let account: AccountId = typed.parse().ok()?;
+    let state = context.state();
+    let is_visible = state.may_be_author(account) && !state.hides_user(context.account(), account);
+    is_visible.then_some(account)
+}
+
+/// The refusal for a name that stands for several authors.
+fn ambiguous(accounts: &[AccountId]) -> Refusal {
+    let suggested: Vec<_> = accounts.iter().take(SUGGESTED_MAX).map(AccountId::to_string).collect();
+    let ids = suggested.join(", ");
+    let reason = text!(
+        "author-ambiguous",
+        "several authors have that name; use an account ID instead: {ids}",
+        ids
+    );
+    (ErrorReason::Conflict, reason)
 }
 
 impl FeatureHandler for FindAuthors {
@@ -125,7 +149,8 @@ impl FeatureHandler for FindAuthors {
             None => return Ok(()),
             Some(Authors::Known(accounts)) => accounts,
             Some(Authors::Former(account)) => match context.state().nick(account) {
-                // What can't be undone must not reach a user through a name that is no longer theirs.
+                // An action that can't be undone must not reach a user through a name that is no
+                // longer theirs.
                 Some(nick) if self.must_be_unique => {
                     return Err((
                         ErrorReason::NoSuchPerson,
@@ -142,20 +167,7 @@ impl FeatureHandler for FindAuthors {
         };
 
         if self.must_be_unique && accounts.len() > 1 {
-            let ids = accounts
-                .iter()
-                .take(SUGGESTED_MAX)
-                .map(AccountId::to_string)
-                .collect::<Vec<_>>()
-                .join(", ");
-            return Err((
-                ErrorReason::Conflict,
-                text!(
-                    "author-ambiguous",
-                    "several authors have that name; use an account ID instead: {ids}",
-                    ids
-                ),
-            ));
+            return Err(ambiguous(&accounts));
         }
 
         let describe = |account| Participant {

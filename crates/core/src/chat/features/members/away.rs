@@ -10,7 +10,7 @@ use crate::wire::session::ErrorReason;
 impl FeatureHandler for SetAway {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
 
-    // It is broadcast to every server.
+    // The status costs as much as a write, because it is broadcast to every server.
     const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {

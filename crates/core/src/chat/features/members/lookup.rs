@@ -64,9 +64,8 @@ impl FeatureHandler for FindUsers {
         };
 
         if let Some(mut found) = found {
-            found.retain(|account| {
-                !context.state().hides_user(context.account(), account.user.account)
-            });
+            found
+                .retain(|entry| !context.state().hides_user(context.account(), entry.user.account));
             context.answer_list(found, |users, _| UserList { users }.to_item());
             context.done();
         }
@@ -99,11 +98,13 @@ fn with_rooms(
 
 fn in_room(context: &mut RequestContext<'_>, room: Readable) -> Found {
     let room = room.room();
-    context.pay_list(context.state().members(room).count()).then(|| {
-        let visible =
-            context.state().members(room).filter(|member| sees_member(context, room, *member));
-        visible.map(|member| with_rooms(context, member, [room].into_iter())).collect()
-    })
+    if !context.pay_list(context.state().members(room).count()) {
+        return None;
+    }
+
+    let visible =
+        context.state().members(room).filter(|member| sees_member(context, room, *member));
+    Some(visible.map(|member| with_rooms(context, member, [room].into_iter())).collect())
 }
 
 fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Refusal> {
@@ -124,42 +125,47 @@ fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Re
 
     let accounts: Vec<_> = nicks.iter().filter_map(holder).collect();
     let entries = accounts.iter().map(|account| state.memberships(*account).count()).sum();
-    Ok(context.pay_list(entries).then(|| {
-        let describe = |account| {
-            let is_visible = |room: &RoomId| {
-                sees_member(context, *room, account)
-                    && context.authorize(*room, Permission::Read).is_ok()
-            };
-            let mut found = with_rooms(
-                context,
-                account,
-                context.state().memberships(account).filter(is_visible),
-            );
-            let name = context.viewer().profile(account).name;
-            if !name.is_empty() {
-                found.user.profile.real_name = name;
-            }
-            found
-        };
-        accounts.into_iter().map(describe).collect()
-    }))
+    if !context.pay_list(entries) {
+        return Ok(None);
+    }
+    Ok(Some(accounts.into_iter().map(|account| describe_named(context, account)).collect()))
 }
 
+/// Describes a user with their profile's full name, and those of their rooms that the requester can
+/// see.
+fn describe_named(context: &RequestContext<'_>, account: AccountId) -> FoundUser {
+    let is_visible = |room: &RoomId| {
+        sees_member(context, *room, account) && context.authorize(*room, Permission::Read).is_ok()
+    };
+    let rooms = context.state().memberships(account).filter(is_visible);
+    let mut found = with_rooms(context, account, rooms);
+
+    let full_name = context.viewer().profile(account).name;
+    if !full_name.is_empty() {
+        found.user.profile.real_name = full_name;
+    }
+    found
+}
+
+/// The online users whose nicknames match a pattern. Invisible users are found only by those who
+/// share a room with them.
 fn matching(context: &mut RequestContext<'_>, pattern: &str) -> Found {
     let entries = context.gateway_users().online().len();
-    context.pay_list(entries).then(|| {
-        let state = context.state();
-        let users = context.gateway_users();
-        let me = context.account();
-        let is_visible = |account: &AccountId| {
-            !users.is_invisible(*account)
-                || *account == me
-                || state.memberships(*account).any(|room| state.is_member(room, me))
-        };
-        let matches = |account: &AccountId| mask::matches(pattern, &context.nick_of(*account));
-        let found = users.online().filter(matches).filter(is_visible);
-        found.map(|account| without_rooms(context.gateway_user(account))).collect()
-    })
+    if !context.pay_list(entries) {
+        return None;
+    }
+
+    let state = context.state();
+    let users = context.gateway_users();
+    let me = context.account();
+    let is_visible = |account: &AccountId| {
+        !users.is_invisible(*account)
+            || *account == me
+            || state.memberships(*account).any(|room| state.is_member(room, me))
+    };
+    let matches = |account: &AccountId| mask::matches(pattern, &context.nick_of(*account));
+    let found = users.online().filter(matches).filter(is_visible);
+    Some(found.map(|account| without_rooms(context.gateway_user(account))).collect())
 }
 
 impl FeatureHandler for CountUsers {
@@ -169,6 +175,7 @@ impl FeatureHandler for CountUsers {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let mut counts = context.gateway().count_users();
         if context.state().is_external(context.account()) {
+            // An external member must not learn the size of the chat.
             counts = UserCounts { online: 1, invisible: 0, online_peak: 1, rooms: 0, ..counts };
         }
         context.respond::<Self>(&counts);

@@ -66,7 +66,8 @@ const fn section(state: &State) -> ListSection {
     }
 }
 
-/// Lists the room's members and all users who have it open.
+/// Lists the room's members and all users who have it open, by presence, then rank, then name. It
+/// counts all of them, but names only the first [`MEMBERS_SENT_MAX`].
 pub(crate) fn members_update(
     room: RoomId,
     replicated: &ReplicatedState,
@@ -80,15 +81,16 @@ pub(crate) fn members_update(
     };
     let mut all: Vec<(SortKey, AccountId)> =
         accounts.into_iter().map(|account| (sort_key(account), account)).collect();
-    let here = all.iter().filter(|((part, _), _)| *part == ListSection::Here).count();
+
     let count = bounded(all.len());
-    let here = bounded(here);
+    let here =
+        bounded(all.iter().filter(|((section, _), _)| *section == ListSection::Here).count());
 
     if all.len() > MEMBERS_SENT_MAX {
         // Name lookups are the slowest step, so do them only for users who may make the cut.
-        let (_, (last, _), _) = all.select_nth_unstable(MEMBERS_SENT_MAX - 1);
-        let last = *last;
-        all.retain(|(key, _)| *key <= last);
+        let (_, last_sent, _) = all.select_nth_unstable(MEMBERS_SENT_MAX - 1);
+        let (last_key, _) = *last_sent;
+        all.retain(|(key, _)| *key <= last_key);
     }
 
     let named = all.into_iter().map(|(key, account)| {

@@ -1,4 +1,5 @@
-//! Creating, changing and listing user groups. `sessions/messages/attention.rs` expands their mentions.
+//! Creating, changing and listing user groups. A group's *editors* can change its members without
+//! being administrators. `sessions/messages/attention.rs` expands the mentions of groups.
 
 pub use chatty_protocol::features::members::user_groups::*;
 
@@ -15,11 +16,12 @@ use crate::text;
 use crate::types::id::AccountId;
 use crate::wire::session::{ErrorReason, validate_nick};
 
+/// The update with each group's name and size. It is `None` if there has never been a group.
 pub(crate) fn names(state: &ReplicatedState) -> Option<UserGroupNames> {
     let count = |name: &str| u8::try_from(state.user_group_members(name).len()).unwrap_or(u8::MAX);
-    Some(UserGroupNames::new(
-        state.user_group_names()?.into_iter().map(|name| (name.to_owned(), count(name))).collect(),
-    ))
+    let names = state.user_group_names()?;
+    let groups = names.into_iter().map(|name| (name.to_owned(), count(name))).collect();
+    Some(UserGroupNames::new(groups))
 }
 
 fn authorize_change(
@@ -40,6 +42,7 @@ fn authorize_change(
     Err((ErrorReason::Forbidden, reason))
 }
 
+/// The accounts of at most `max` users, without duplicates.
 fn resolve(
     context: &RequestContext<'_>,
     users: &[UserRef],
@@ -63,9 +66,31 @@ fn resolve(
             );
             return Err((ErrorReason::Forbidden, reason));
         }
-        accounts.extend(Some(account).filter(|account| !accounts.contains(account)));
+        if !accounts.contains(&account) {
+            accounts.push(account);
+        }
     }
     Ok(accounts)
+}
+
+/// Checks that a group's name is valid and free, and that the chat has room for another group.
+fn check_new_group(context: &mut RequestContext<'_>, name: &str) -> Result<(), Refusal> {
+    validate_nick(name).map_err(|error| (ErrorReason::Invalid, error))?;
+    if let Err((code, _)) = context.require_nick_free_for(AccountId::new(0), name) {
+        let reason = text!(
+            "user-group-name-taken",
+            "{name:?} is taken; choose another name for the group",
+            name
+        );
+        return Err((code, reason));
+    }
+
+    let full = text!(
+        "limit-user-groups",
+        "this chat has reached the limit of {max} groups; remove one",
+        max = GROUPS_MAX
+    );
+    context.require_capacity(registers::user_group(name), GROUPS_MAX, full)
 }
 
 impl FeatureHandler for SetUserGroup {
@@ -87,36 +112,20 @@ impl FeatureHandler for SetUserGroup {
         context.require_feature(USER_GROUP)?;
 
         if is_new {
-            validate_nick(name).map_err(|error| (ErrorReason::Invalid, error))?;
-            context.require_nick_free_for(AccountId::new(0), name).map_err(|(code, _)| {
-                (
-                    code,
-                    text!(
-                        "user-group-name-taken",
-                        "{name:?} is taken; choose another name for the group",
-                        name
-                    ),
-                )
-            })?;
-
-            let full = text!(
-                "limit-user-groups",
-                "this chat has reached the limit of {max} groups; remove one",
-                max = GROUPS_MAX
-            );
-            context.require_capacity(registers::user_group(name), GROUPS_MAX, full)?;
+            check_new_group(context, name)?;
         }
 
+        // A list that the request omits stays as it is, or starts empty in a new group.
         let list = |users: &Option<Vec<UserRef>>, max| match users {
             Some(users) => resolve(context, users, max).map(Some),
             None => Ok(is_new.then(Vec::new)),
         };
         let members = list(&self.members, MEMBERS_MAX)?;
         let editors = list(&self.editors, EDITORS_MAX)?;
-        for editor in
-            editors.iter().flatten().filter(|editor| context.state().is_external(**editor))
-        {
-            context.require_able(*editor, Ability::HoldRole)?;
+        for editor in editors.iter().flatten() {
+            if context.state().is_external(*editor) {
+                context.require_able(*editor, Ability::HoldRole)?;
+            }
         }
 
         if members.is_some() || editors.is_some() {
@@ -126,7 +135,7 @@ impl FeatureHandler for SetUserGroup {
         let register = registers::user_group_members(name);
         let by = Author::without_session(context.account());
 
-        // A retry is recognised by the last write.
+        // Only the last write carries the request's ID, by which a retry is recognised.
         match members {
             Some(members) if editors.is_none() => context.change(register, &members)?,
             Some(members) => context.change_as(by, register, &members).map(drop)?,

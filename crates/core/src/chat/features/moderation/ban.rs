@@ -58,18 +58,18 @@ impl FeatureHandler for Ban {
     /// crashed between those writes. This reads the stored ban, not the request, because a
     /// different request can be mistaken for a retry.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if let Ok(account) = context.resolve_user(&self.whom) {
+        if let Ok(account) = context.resolve_user(&self.whom)
+            && let Some(ban) = active_ban(self, context, account)
+            && ban.by == context.account()
+        {
             let membership = context.state().membership(self.room, account);
-            let is_joined = matches!(membership, Some((_, Membership::Joined)));
-            let own = active_ban(self, context, account).filter(|ban| ban.by == context.account());
-            if let Some(ban) = own {
-                if is_joined {
-                    let kick = kick_event(context, account, &ban.reason).as_ban();
-                    context.write(RegisterKey::Member(self.room, account), self.room, kick)?;
-                }
-                let removal = registers::ban(self.room, account).raw();
-                complete_removal(context, self.room, account, &removal)?;
+            if matches!(membership, Some((_, Membership::Joined))) {
+                let kick = kick_event(context, account, &ban.reason).as_ban();
+                context.write(RegisterKey::Member(self.room, account), self.room, kick)?;
             }
+
+            let removal = registers::ban(self.room, account).raw();
+            complete_removal(context, self.room, account, &removal)?;
         }
         context.done();
         Ok(())
@@ -86,6 +86,7 @@ fn active_ban(
     ban.filter(|ban| !ban.is_expired(context.clock_ms()))
 }
 
+/// Bans a user for `for_ms`, or permanently if that is 0. It also kicks them and ends their role.
 fn write_ban(
     request: &Ban,
     context: &mut RequestContext<'_>,
@@ -94,6 +95,7 @@ fn write_ban(
     reason: &str,
 ) -> Result<(), Refusal> {
     check_kickable(context, request.room, account)?;
+
     let until_ms = match for_ms {
         0 => 0,
         for_ms => context.clock_ms().saturating_add(for_ms),
@@ -113,6 +115,7 @@ fn write_ban(
         max = BANS_STORED_MAX
     );
     context.require_capacity(registers::ban(request.room, account), BANS_STORED_MAX, full)?;
+
     let kick = kick_event(context, account, reason);
     let member = RegisterKey::Member(request.room, account);
 

@@ -1,4 +1,9 @@
-//! Filing, listing and closing reports. None of it leaves an audit entry, which the reported user might read.
+//! Filing, listing and closing reports, with which users bring a message to the attention of
+//! moderators or administrators.
+//!
+//! A report holds a *route*, which determines who receives it, and *evidence*: the reason and a
+//! copy of the message's text. Closing a report removes the evidence. None of this leaves an audit
+//! entry, which the reported user might read.
 
 pub use chatty_protocol::features::moderation::reports::*;
 
@@ -23,10 +28,12 @@ use crate::types::time::Now;
 use crate::types::to_bytes;
 use crate::wire::session::ErrorReason;
 
-/// The most that a report's event holds besides its evidence: the reporter's name, the route and some IDs.
+/// The most that a report's event holds besides its evidence: the reporter's name, the route and
+/// some IDs.
 const HEADER_BYTES_MAX: usize = 300;
 
-/// Where the requester can send a report. `None` means that the request runs again after a disk read.
+/// Where the requester can send a report. `None` means that the request runs again after a disk
+/// read.
 fn find_choices(
     context: &mut RequestContext<'_>,
     message: Identity,
@@ -69,14 +76,18 @@ fn free_subkey(context: &RequestContext<'_>) -> Result<u128, Refusal> {
 
     let own = state.open_reports().filter(|report| report.reporter == reporter).count();
     let subkey = state.free_report_subkey(reporter, context.server_name());
-    subkey.filter(|_| own < OWN_REPORTS_MAX).ok_or_else(|| {
-        let reason = text!(
-            "limit-own-reports",
-            "you have {max} open reports; wait until one has been handled",
-            max = OWN_REPORTS_MAX
-        );
-        (ErrorReason::Full, reason)
-    })
+    if let Some(subkey) = subkey
+        && own < OWN_REPORTS_MAX
+    {
+        return Ok(subkey);
+    }
+
+    let reason = text!(
+        "limit-own-reports",
+        "you have {max} open reports; wait until one has been handled",
+        max = OWN_REPORTS_MAX
+    );
+    Err((ErrorReason::Full, reason))
 }
 
 fn recipients_changed() -> Refusal {
@@ -118,10 +129,11 @@ impl FeatureHandler for ReportMessage {
         let MessageLookup::Found(event) = context.lookup.clone() else { return Ok(()) };
         let mut evidence = Evidence { reason, text: "", access: event.access_dependencies() };
 
-        // Only the very longest texts lose their end.
+        // The report must fit in one event. That cuts off the end of only the very longest texts.
         let space = (BODY_BYTES_MAX - HEADER_BYTES_MAX).saturating_sub(to_bytes(&evidence).len());
         let text = reported_text(&event);
         evidence.text = &text[..text.floor_char_boundary(space)];
+
         let route = Route { room, author, recipients: self.recipients };
         context.change(register, &(route, Some((mid, evidence))))?;
         context.done();
@@ -148,6 +160,7 @@ const fn message_of(report: &OpenReport) -> Identity {
     Identity { room: report.route.room, account: report.route.author, mid: report.message }
 }
 
+/// Whether the requester's own report has come back to them, because nobody else receives it.
 fn is_returned_to_requester(context: &RequestContext<'_>, report: &OpenReport) -> bool {
     report.reporter == context.account() && is_returned(context.state(), context.clock_ms(), report)
 }
@@ -157,7 +170,7 @@ fn can_pass_on(context: &RequestContext<'_>, message: Identity) -> bool {
         .contains(&Recipients::Administrators)
 }
 
-/// The requester's queue, oldest first.
+/// The requester's queue: the open reports that they receive, oldest first.
 fn received(context: &RequestContext<'_>) -> Vec<OpenReport> {
     let state = context.state();
     let now_ms = context.clock_ms();
@@ -175,11 +188,13 @@ fn received(context: &RequestContext<'_>) -> Vec<OpenReport> {
     reports
 }
 
+/// Describes a report to the requester, with what they can do about it.
 fn describe(context: &RequestContext<'_>, report: &OpenReport) -> Option<Report> {
     let state = context.state();
     let message = message_of(report);
     let Evidence { reason, text, access } = state.evidence(report)?;
-    // The message may be from after a removal of the requester that this server lacks.
+    // The requester may have been removed before the message was sent, in an event that this server
+    // doesn't have yet.
     if !context.has_access_changes(&access) {
         return None;
     }
@@ -221,6 +236,7 @@ impl FeatureHandler for ListReports {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let queue = received(context);
+
         let mut bytes = 0;
         let page =
             queue.iter().filter_map(|report| describe(context, report)).take_while(|report| {
@@ -229,11 +245,9 @@ impl FeatureHandler for ListReports {
             });
         let reports = Reports::new(page.collect());
 
-        for report in queue
-            .iter()
-            .filter(|report| is_returned_to_requester(context, report))
-            .collect::<Vec<_>>()
-        {
+        let returned_reports: Vec<_> =
+            queue.iter().filter(|report| is_returned_to_requester(context, report)).collect();
+        for report in returned_reports {
             let message = message_of(report);
             let returned = ReportReturned::new(message, can_pass_on(context, message));
             context.answer(returned.to_item());
@@ -260,14 +274,11 @@ impl FeatureHandler for CloseReports {
             ));
         }
 
-        // Without the request's ID, so that a retry closes what a crash has left open.
+        // These writes don't carry the request's ID, so a retry closes what a crash has left open.
         let by = Author::without_session(context.account());
         for report in received(context).iter().filter(|report| message_of(report) == self.message) {
-            context.change_as(
-                by,
-                registers::report(report.reporter, report.subkey),
-                &(report.route, None),
-            )?;
+            let register = registers::report(report.reporter, report.subkey);
+            context.change_as(by, register, &(report.route, None))?;
         }
         context.done();
         Ok(())
@@ -296,6 +307,7 @@ impl FeatureHandler for PassOnReport {
                 continue;
             };
 
+            // The evidence borrows from the context, which the write needs mutably.
             let reason = reason.to_owned();
             let text = text.to_owned();
             let evidence = Evidence { reason: &reason, text: &text, access };
@@ -316,13 +328,13 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     let register = registers::report_header(context.event.actor, context.change.about);
     let Some((route, _)) = register.decode(&context.change.value) else { return };
     let now_ms = context.clock_ms();
-    context.send_to_followers(&ReportsChanged::default(), |rooms, user| {
-        receives(rooms, now_ms, user, rooms.can_administer(user), route)
+    context.send_to_followers(&ReportsChanged::default(), |state, user| {
+        receives(state, now_ms, user, state.can_administer(user), route)
     });
 }
 
-/// Has a user list their reports again. It does so even if there are none, or the user would learn of reports about
-/// themselves.
+/// Tells a user's clients to list their reports again. This happens even if there are none, or the
+/// user would learn of reports about themselves.
 pub(crate) fn on_role_changed<T>(context: &mut CommitContext<'_, T>, account: AccountId) {
     context.send_to_followers(&ReportsChanged::default(), |_, user| user == account);
 }
