@@ -3,6 +3,8 @@
 //! Each call writes only what is missing, so an import can be repeated or resumed on any server. A
 //! room's creation is written last: wherever the room exists, it is complete. `state/imported.rs`
 //! derives the effects.
+//!
+//! An "identity" stands for a user of the other chat. `users.rs` writes those.
 
 use std::collections::BTreeSet;
 
@@ -151,6 +153,7 @@ impl Importer<'_> {
         Ok(self.plan_room(room, preview)?.outcome)
     }
 
+    /// Works out what is missing of a room, and counts that in `preview`.
     fn plan_room(
         &self,
         room: &ImportedRoom,
@@ -164,9 +167,10 @@ impl Importer<'_> {
         }
 
         let is_public = RoomRules::of(state, id).door == Door::Open;
-        let was_chosen = state.has(registers::join_policy(id));
-        let is_public_there = room.kind == ImportedRoomKind::Public;
-        if is_public && !is_public_there && !was_chosen && !bug!(PrivateImportedInPublic) {
+        let has_chosen_policy = state.has(registers::join_policy(id));
+        let is_public_in_export = room.kind == ImportedRoomKind::Public;
+        if is_public && !is_public_in_export && !has_chosen_policy && !bug!(PrivateImportedInPublic)
+        {
             let reason = "the room is private in the export, but was imported as public before; make \
                        it private and import again";
             return without_members(RoomOutcome::Skipped(reason.into()));
@@ -175,16 +179,20 @@ impl Importer<'_> {
         let pending = self.chat.sessions.uncommitted.importing.get(&id);
         let outcome = match (state.name(id), pending) {
             (None, Some(name)) => return without_members(RoomOutcome::Exists(name.clone())),
-            // Anyone could join it there, which must not admit them here.
-            (Some(name), _) if is_public_there && !is_public => {
+            // Anyone could join the room in the other chat, which must not admit them to a room
+            // that is private here.
+            (Some(name), _) if is_public_in_export && !is_public => {
                 return without_members(RoomOutcome::Exists(name.into()));
             }
             (Some(name), _) => RoomOutcome::Exists(name.into()),
             (None, None) => RoomOutcome::Created(self.plan_creation(room, id, preview)?),
         };
+
         let mut members: BTreeSet<AccountId> =
             room.members.iter().map(|user| AccountId::imported(self.source, &user.id)).collect();
-        state.imported_members(id).iter().for_each(|known| _ = members.remove(known));
+        for known in state.imported_members(id).iter() {
+            members.remove(known);
+        }
         preview.memberships += members.len();
 
         if !members.is_empty() {
@@ -210,18 +218,20 @@ impl Importer<'_> {
             return Err(ImportError::Refused(reason));
         }
 
-        let name = self.candidate_names(room, id).find(|name| self.is_free(name, preview));
-        let taken = || format!("can't import room {:?}: too many rooms have its name", room.id);
-        let name = name.ok_or_else(|| ImportError::Refused(taken()))?;
+        let free_name = self.candidate_names(room, id).find(|name| self.is_free(name, preview));
+        let Some(name) = free_name else {
+            let reason = format!("can't import room {:?}: too many rooms have its name", room.id);
+            return Err(ImportError::Refused(reason));
+        };
         preview.names.insert(fold(&name));
         Ok(name)
     }
 
     /// The names that a room may get, best first.
     ///
-    /// A suffix depends on no other room, unlike a counter, so it says nothing about private ones. A
-    /// direct conversation always gets one that users can't compute. Otherwise anyone could learn who
-    /// talked to whom, by trying to create a room of that name.
+    /// A suffix depends on no other room, unlike a counter, so it reveals nothing about private
+    /// rooms. A direct conversation always gets a suffix that users can't compute. Otherwise anyone
+    /// could learn who talked to whom, by trying to create a room of that name.
     fn candidate_names(&self, room: &ImportedRoom, id: RoomId) -> impl Iterator<Item = String> {
         let is_direct = room.kind == ImportedRoomKind::Direct;
         let wanted = if is_direct {
@@ -235,14 +245,15 @@ impl Importer<'_> {
         let wanted = composed(&wanted);
         let unchanged = (!is_direct && is_valid(&wanted)).then(|| wanted.clone());
         let key = &self.node.config.token_key;
-        unchanged.into_iter().chain((0..SUFFIXES_MAX).map(move |attempt| {
-            // Digits are valid in names of either text direction.
+        let suffixed = (0..SUFFIXES_MAX).map(move |attempt| {
+            // The suffix has five digits. Digits are valid in names of either text direction.
             let number = key.sign(SUFFIX_CONTEXT, &to_bytes(&(id, attempt))) % 90_000 + 10_000;
             let suffix = format!("-{number}");
             let base: String = wanted.chars().take(ROOM_CHARS_MAX - suffix.len()).collect();
             let name = format!("{base}{suffix}");
             if is_valid(&name) { name } else { format!("room{suffix}") }
-        }))
+        });
+        unchanged.into_iter().chain(suffixed)
     }
 
     /// Whether a name leads to no room, and is neither reserved nor about to be used.
@@ -289,7 +300,8 @@ pub(crate) fn import_room(
         Importer { chat, node, now, source }.plan_room(room, &mut ImportPreview::default())?;
     let id = RoomId::imported(source, &room.id);
 
-    // Until every server is upgraded, it stays an ordinary private room.
+    // A register marks a room as a direct conversation. Until every server supports that register,
+    // the room stays an ordinary private room.
     let lacks_mark = room.kind == ImportedRoomKind::Direct
         && !matches!(outcome, RoomOutcome::Skipped(_))
         && !imported_direct::is_marked(&chat.state, id)
@@ -307,7 +319,22 @@ pub(crate) fn import_room(
         write(chat, node, now, NOBODY, registers::imported_direct(id), &true)?;
     }
 
-    let RoomOutcome::Created(name) = &outcome else { return Ok(outcome) };
+    if let RoomOutcome::Created(name) = &outcome {
+        create_room(chat, node, now, source, room, id, name)?;
+    }
+    Ok(outcome)
+}
+
+/// Writes a new room's visibility and topic, and then its creation.
+fn create_room(
+    chat: &mut Chat,
+    node: &mut Node,
+    now: Now,
+    source: &str,
+    room: &ImportedRoom,
+    id: RoomId,
+    name: &str,
+) -> Result<(), ImportError> {
     let is_public = room.kind == ImportedRoomKind::Public;
     write(chat, node, now, NOBODY, registers::imported_public(id), &is_public)?;
     if !room.topic.is_empty() {
@@ -321,13 +348,14 @@ pub(crate) fn import_room(
     };
     let owner = room.owner.as_ref().filter(is_member);
     let creator = owner.map_or(NOBODY, |owner| AccountId::imported(source, owner));
+
     let mid = Mid::at(now.wall_ms, node.rng.bits128());
-    let creation = Body::RoomCreate(RoomCreate { name: name.clone() });
+    let creation = Body::RoomCreate(RoomCreate { name: name.to_owned() });
     node.append(now, Hlc::default(), (id, creator, mid), &creation)
         .map_err(|reason| ImportError::Refused(reason.into()))?;
     chat.sessions.uncommitted.creating.insert(id);
-    chat.sessions.uncommitted.importing.insert(id, name.clone());
-    Ok(outcome)
+    chat.sessions.uncommitted.importing.insert(id, name.to_owned());
+    Ok(())
 }
 
 /// Checks that the disk and the other servers keep up. Other obstacles are reported by the write.
@@ -343,6 +371,7 @@ pub(crate) fn check_ready(node: &Node) -> Result<(), ImportError> {
     }
 }
 
+/// Writes a register in the name of `actor`.
 pub(crate) fn write<V: Serialize>(
     chat: &mut Chat,
     node: &mut Node,

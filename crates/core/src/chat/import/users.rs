@@ -1,6 +1,8 @@
-//! Writes the users of an import: their identities, and whatever those lack of their profiles.
+//! Writes the users of an import. Each user of the other chat becomes an "identity", an account ID
+//! that their imported messages belong to. A repeated import adds what their profile still lacks.
 //!
-//! A profile is stored like an account's, as the identity's own data, so erasing the identity erases it.
+//! A profile is stored like an account's, as the identity's own data, so erasing the identity
+//! erases the profile too.
 
 use chatty_protocol::features::admin::identities::{IdentityContact, IdentityProfileFields};
 use serde::{Deserialize, Serialize};
@@ -78,11 +80,11 @@ impl ImportedUser {
     /// The address, if it is exactly one: a personal invitation is sent there.
     fn valid_email(&self) -> Option<&str> {
         let is_forbidden = |c: char| c.is_whitespace() || c.is_control() || is_invisible(c);
-        Some(self.email.trim()).filter(|email| {
-            email.len() <= EMAIL_BYTES_MAX
-                && email.matches('@').count() == 1
-                && !email.contains(is_forbidden)
-        })
+        let email = self.email.trim();
+        let is_valid = email.len() <= EMAIL_BYTES_MAX
+            && email.matches('@').count() == 1
+            && !email.contains(is_forbidden);
+        is_valid.then_some(email)
     }
 }
 
@@ -98,12 +100,14 @@ pub(crate) fn import_user(
         Importer { chat, node, now, source }.preview_user(user, &mut ImportPreview::default())?;
     let identity = AccountId::imported(source, &user.id);
     check_ready(node)?;
+
     let mark = registers::admits_external(identity.bits());
     if user.is_external && !chat.state.has(mark) && node.check_feature(ADMITS_EXTERNAL).is_ok() {
         write(chat, node, now, identity, mark, &())?;
     }
 
-    // First, so that a deactivated user is never taken for an active one.
+    // The profile is written before the identity, so that a deactivated user is never taken for an
+    // active one.
     if !chat.state.is_account_deleted(identity) && node.check_feature(IDENTITY_CONTACT).is_ok() {
         write_profile(chat, node, now, identity, user)?;
     }
@@ -121,7 +125,8 @@ pub(crate) fn import_user(
     Ok(is_new)
 }
 
-/// Adds the missing fields. Whom to invite, and at which address, follows the latest import.
+/// Adds the profile fields that are missing. The email address and the deactivation, which decide
+/// about invitations, are replaced by those of the latest import.
 fn write_profile(
     chat: &mut Chat,
     node: &mut Node,

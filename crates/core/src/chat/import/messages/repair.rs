@@ -1,7 +1,9 @@
-//! Corrects a message that an older converter has imported.
+//! Corrects a message that an earlier import has stored differently from the export, for example
+//! because an older release converted its text in another way.
 //!
-//! The text is corrected by an edit whose ID is barely later than the imported message or edit. The greatest ID wins,
-//! so any edit by a user beats it, even one that this server has not heard of.
+//! The text is corrected by an edit whose ID is barely later than the imported message or edit. The
+//! edit with the greatest ID wins, so any edit by a user beats the correction, even one that this
+//! server has not received yet.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,10 +16,11 @@ use crate::types::event::Event;
 use crate::types::id::{AccountId, EventId, Mid};
 use crate::types::message::Edit;
 
-/// Raise it when a release converts the same export to other texts. Version 0.2.0 had 0, and 0.3.0 had 1.
+/// Added to the time in a correction's ID, so that a newer converter's correction wins. Raise it
+/// when a release converts the same export to other texts. Version 0.2.0 had 0, and 0.3.0 had 1.
 const CONVERTER_VERSION: u64 = 2;
 
-/// A difference from the export that a repair leaves.
+/// A difference between the export and the stored message that a repair does not correct.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Unrepaired {
@@ -38,12 +41,13 @@ pub enum Unrepaired {
 pub(super) struct Repair {
     /// The ID of the edit, if the text is corrected.
     edit: Option<Mid>,
-    /// The reactions that were left out.
+    /// The reactions that the stored message lacks: the user, their name and the emoji.
     reactions: Vec<(AccountId, String, String)>,
     pub(super) unrepaired: Vec<Unrepaired>,
 }
 
 impl Repair {
+    /// Compares a message of the export with its stored version.
     pub(super) fn new<S: StoreReader>(
         store: &S,
         message: &ImportedMessage,
@@ -63,11 +67,12 @@ impl Repair {
             repair.unrepaired.push(Unrepaired::ShownInRoom);
         }
 
-        // Converters may differ in their use of the variation selector.
-        let bare = |emoji: &str| emoji.replace('\u{fe0f}', "");
         for reaction @ (account, _, emoji) in &message.reactions {
-            let mut held = stored.reactions.iter().filter(|held| held.account == *account);
-            if !held.any(|held| bare(&held.emoji) == bare(emoji)) && !is_erased(store, *account)? {
+            let is_stored = stored
+                .reactions
+                .iter()
+                .any(|held| held.account == *account && is_same_emoji(&held.emoji, emoji));
+            if !is_stored && !is_erased(store, *account)? {
                 repair.reactions.push(reaction.clone());
             }
         }
@@ -76,14 +81,17 @@ impl Repair {
 
     /// Keeps the stored text, which may link to a file that is still left out.
     pub(super) fn keep_text(&mut self) {
-        self.unrepaired.extend(self.edit.take().map(|_| Unrepaired::NamesFile));
+        if self.edit.take().is_some() {
+            self.unrepaired.push(Unrepaired::NamesFile);
+        }
     }
 
     pub(super) const fn is_empty(&self) -> bool {
         self.edit.is_none() && self.reactions.is_empty()
     }
 
-    /// Its annotations. They arrive without their message, so each names the access changes.
+    /// The annotations that carry out the repair. They reach other servers without their message,
+    /// so each one names the room's latest access changes, `access`, itself.
     pub(super) fn events(
         &self,
         message: &ImportedMessage,
@@ -110,22 +118,35 @@ impl Repair {
     }
 }
 
-/// The ID of the edit that corrects a stored text.
+/// Compares emoji without the variation selector, because converters may differ in their use of it.
+fn is_same_emoji(one: &str, other: &str) -> bool {
+    one.replace('\u{fe0f}', "") == other.replace('\u{fe0f}', "")
+}
+
+/// The ID of the edit that corrects a stored text, or the reason to leave the text as it is.
 fn edit_id(message: &ImportedMessage, stored: &StoredImport) -> Result<Mid, Unrepaired> {
     let edited_ms = message.edit_time_ms();
-    let held = stored.edit.as_ref();
-    let time_ms = edited_ms.unwrap_or_else(|| message.identity.mid.unix_ms()) + CONVERTER_VERSION;
-    let has_file = message.extras.file.is_some();
-    let had_file = stored.details.file.is_some();
+    let stored_edit = stored.edit.as_ref();
+    let mut time_ms =
+        edited_ms.unwrap_or_else(|| message.identity.mid.unix_ms()) + CONVERTER_VERSION;
+
     if stored.is_edited_by_user {
-        Err(Unrepaired::EditedByUser)
-    } else if held.and_then(Edit::edited_ms) != edited_ms {
-        Err(Unrepaired::OtherVersion)
-    } else if message.lacks_file || if had_file { !has_file } else { message.text.is_empty() } {
-        Err(Unrepaired::NamesFile)
-    } else {
-        // One converter can give several texts, for example before and after a download.
-        let time_ms = held.map_or(time_ms, |held| time_ms.max(held.mid.unix_ms() + 1));
-        Ok(Mid::at(time_ms, message.hash_with(&"repair")))
+        return Err(Unrepaired::EditedByUser);
     }
+    if stored_edit.and_then(Edit::edited_ms) != edited_ms {
+        return Err(Unrepaired::OtherVersion);
+    }
+
+    let had_file = stored.details.file.is_some();
+    let loses_file = had_file && message.extras.file.is_none();
+    let becomes_empty = !had_file && message.text.is_empty();
+    if message.lacks_file || loses_file || becomes_empty {
+        return Err(Unrepaired::NamesFile);
+    }
+
+    // One converter can give several texts, for example before and after a download.
+    if let Some(edit) = stored_edit {
+        time_ms = time_ms.max(edit.mid.unix_ms() + 1);
+    }
+    Ok(Mid::at(time_ms, message.hash_with(&"repair")))
 }

@@ -1,4 +1,7 @@
 //! Checks planned messages against the cluster's limits, and appends their events to an import log.
+//!
+//! This is the step after `plan.rs`, which compares each message with what is already stored. A
+//! "further part" is an extra message that continues an imported one with more text or a file.
 
 use std::borrow::Cow;
 
@@ -47,6 +50,7 @@ pub(crate) struct MessageWriter<'a> {
 }
 
 impl MessageWriter<'_> {
+    /// Adds or repairs one message, as its plan says.
     pub(crate) fn write(&mut self, plan: &MessagePlan) -> ImportReport {
         let message = &plan.message;
         let mut outcome = self.add_unless_known(plan);
@@ -54,6 +58,8 @@ impl MessageWriter<'_> {
             Some(part) => Some((part.message.identity, self.add_unless_known(part))),
             None => message.extras.file.as_ref().map(|_| (message.identity, outcome.clone())),
         };
+
+        // If the file is refused, import the text alone, with the file's label in it.
         if matches!(outcome, ImportOutcome::FileRefused(_)) && message.part_of.is_none() {
             let mut plain = ImportedMessage { text: message.full_text(), ..message.clone() };
             plain.extras.file = None;
@@ -78,10 +84,12 @@ impl MessageWriter<'_> {
         report
     }
 
+    /// Adds a message, unless its plan already knows the outcome.
     fn add_unless_known(&mut self, plan: &MessagePlan) -> ImportOutcome {
         match &plan.known {
             Some(known) => known.clone(),
-            // A further part is a message of its own, so a deletion that arrives later would miss it.
+            // An unreachable server may have deleted the original message. A further part is a
+            // message of its own, so that deletion would miss it.
             None if plan.is_late && !self.hears_all() && !bug!(LatePartInPartition) => {
                 ImportOutcome::ServerUnreachable
             }
@@ -89,35 +97,41 @@ impl MessageWriter<'_> {
         }
     }
 
+    /// Whether this server hears from all the others, and also did when the import log began.
     fn hears_all(&self) -> bool {
         self.log.as_ref().is_none_or(|log| log.began_with_all) && self.node.hears_all()
     }
 
     /// Whether all servers can keep a reply in its thread.
     fn has_threads(&self) -> bool {
+        let is_dry_run = self.log.is_none();
         activity::has_begun(self.chat)
-            || self.log.is_none() && self.node.check_feature(ACTIVITY_USED).is_ok()
+            || (is_dry_run && self.node.check_feature(ACTIVITY_USED).is_ok())
     }
 
-    /// A message without what the cluster can't store yet, and whether it is written in format 7.
+    /// Returns the message to write, and whether it is written in format 7. Extensions and notes
+    /// need that format, so the extensions are removed if some server doesn't have it yet.
     fn in_cluster_format<'m>(
         &mut self,
         message: &'m ImportedMessage,
     ) -> (Cow<'m, ImportedMessage>, bool) {
-        let is_needed = !message.extensions.is_empty() || !message.notes.is_empty();
-        if !is_needed
-            || self.log.is_none()
-            || format::begin_format_7(self.chat, self.node, self.now)
-        {
-            return (Cow::Borrowed(message), is_needed);
+        let needs_format_7 = !message.extensions.is_empty() || !message.notes.is_empty();
+        let is_dry_run = self.log.is_none();
+        if !needs_format_7 || is_dry_run || format::begin_format_7(self.chat, self.node, self.now) {
+            return (Cow::Borrowed(message), needs_format_7);
         }
-        (Cow::Owned(ImportedMessage { extensions: Extensions::NONE, ..message.clone() }), false)
+
+        let plain = ImportedMessage { extensions: Extensions::NONE, ..message.clone() };
+        (Cow::Owned(plain), false)
     }
 
     fn add(&mut self, message: &ImportedMessage) -> Result<(), ImportOutcome> {
         let Identity { room, account, .. } = message.identity;
         self.check(message)?;
-        message.extras.file.iter().try_for_each(|file| self.check_file(account, file))?;
+        if let Some(file) = &message.extras.file {
+            self.check_file(account, file)?;
+        }
+
         let is_thread_only = message.is_thread_only && self.has_threads();
         let (message, is_format_7) = self.in_cluster_format(message);
         let message = &*message;
@@ -127,8 +141,8 @@ impl MessageWriter<'_> {
                 .map_err(|(_, reason)| ImportOutcome::Invalid(reason.into()))?;
         }
 
-        let events = message
-            .events(self.access(room), is_thread_only, is_format_7, || self.chat.salts.next());
+        let access = self.access(room);
+        let events = message.events(access, is_thread_only, is_format_7, || self.chat.salts.next());
         self.append(message, events)?;
         if let (Some(log), Some(file)) = (&mut self.log, &message.extras.file) {
             log.reserve_file(self.node, account, file.stored_bytes());
@@ -147,11 +161,13 @@ impl MessageWriter<'_> {
         self.append(message, repair.events(message, &access, salt, self.now.wall_ms))
     }
 
+    /// Checks that a message is valid, not from the future, and within its room's retention.
     fn check(&mut self, message: &ImportedMessage) -> Result<(), ImportOutcome> {
         let Identity { room, mid, .. } = message.identity;
         let now = self.now;
         let now_ms = self.node.clock.client_time_ms(now);
-        if mid.unix_ms().max(message.edited_ms.unwrap_or(0)) > now_ms && !bug!(FutureImported) {
+        let last_changed_ms = mid.unix_ms().max(message.edited_ms.unwrap_or(0));
+        if last_changed_ms > now_ms && !bug!(FutureImported) {
             return Err(ImportOutcome::Future);
         }
 
@@ -169,13 +185,17 @@ impl MessageWriter<'_> {
         let [own, all] = [Some(account), None].map(|of| {
             file.stored_bytes() + self.log.as_ref().map_or(0, |log| log.reserved_bytes(node, of))
         });
+
+        // `check_limits` compares one size with both the account's and the cluster's quota. Other
+        // accounts' reserved bytes must count only against the cluster's.
         let total = node.broadcast.files.used_bytes(None).saturating_add(all);
         let bytes = if total > node.config.limits.cluster_file_bytes { all } else { own };
         check_limits(node, account, Usage::default(), file.size, bytes)
             .map_err(|(_, reason)| ImportOutcome::FileRefused(reason.into()))
     }
 
-    /// An import log implies none of the server's own events, so those are named too.
+    /// The latest access changes that a room's imported events must name. They include this
+    /// server's own changes, because an import log is separate from the server's own log.
     fn access(&mut self, room: RoomId) -> Vec<EventId> {
         if bug!(ImportUnguarded) {
             return Vec::new();
@@ -183,17 +203,24 @@ impl MessageWriter<'_> {
         self.chat.withheld.newest_changes_except(&self.chat.state, self.node, Some(room), None)
     }
 
-    fn append(&mut self, of: &ImportedMessage, events: Vec<Event>) -> Result<(), ImportOutcome> {
+    /// Appends a message's events to the import log. A dry run only checks their size.
+    fn append(
+        &mut self,
+        message: &ImportedMessage,
+        events: Vec<Event>,
+    ) -> Result<(), ImportOutcome> {
         let invalid = |reason: &str| Err(ImportOutcome::Invalid(reason.into()));
         if events.iter().any(|event| event.body.len() > BODY_BYTES_MAX) {
             return invalid("it is too long with its mentions and its file");
         }
         let Some(log) = &mut self.log else { return Ok(()) };
-        if !log.accepts(Hlc::at_ms(of.identity.mid.unix_ms())) {
+        if !log.accepts(Hlc::at_ms(message.identity.mid.unix_ms())) {
             return invalid("it is older than the message before it");
         }
 
-        events.into_iter().for_each(|event| log.append(self.node, event));
+        for event in events {
+            log.append(self.node, event);
+        }
         Ok(())
     }
 }
