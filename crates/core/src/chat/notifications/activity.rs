@@ -1,8 +1,12 @@
-//! A user's Activity: reads it from the disk's index (`store/activity.rs`), and writes their flags.
+//! A user's Activity: the list of "items" that concern them, such as mentions and replies in the
+//! threads that they follow. This module queries the disk's index (`store/activity.rs`), and writes
+//! flags: private events which record that the user has, for example, seen or saved a message.
 //!
-//! Nothing that grows with use is kept in memory. A connected user's unread items are read again when they change.
+//! Nothing that grows with use is kept in memory. A connected user's unread items are read again
+//! when they change.
 //!
-//! - `watchers.rs`: keeping connected clients current, and clearing items for clients that only send read markers
+//! - `watchers.rs`: keeping connected clients current, and clearing items for clients that only
+//!   send read markers
 //! - `requests.rs`: lists, thread summaries and flags
 //! - `recent.rs`: the latest flags, which cancel pushes
 
@@ -31,10 +35,11 @@ use crate::wire::session::ErrorReason;
 
 pub(crate) use watchers::Activity;
 
-/// The ID of all flag events. They are never retried by ID, so it contains no time and is not indexed on disk.
+/// The ID of all flag events: "flag" in ASCII. They are never retried by ID, so it contains no time
+/// and is not indexed on disk.
 const FLAG_MID: Mid = Mid::new(0x666c_6167);
 
-/// A flag that is to be written.
+/// A flag that is to be written, and the message that it is for.
 pub(crate) type NewFlag = (Identity, Flag);
 
 /// The event that marked the first use of Activity.
@@ -42,14 +47,15 @@ fn first_use(state: &ReplicatedState) -> Option<Key> {
     state.written_by(&registers::activity_used().raw())
 }
 
-/// Whether the cluster has begun to use Activity. Until then, the mentions that older servers stored are not indexed, so
-/// rooms count all mentions.
+/// Whether the cluster has begun to use Activity. Until then, the mentions that older servers
+/// stored are not indexed, so rooms count all mentions.
 pub(crate) fn has_begun(chat: &Chat) -> bool {
     first_use(&chat.state).is_some()
 }
 
-/// Prepares to use Activity. The first time, it writes a marker that keeps older servers away from the cluster and its
-/// data, and starts indexing the messages that they stored. Returns the marker's key then.
+/// Prepares to use Activity. The first time, it writes a marker that keeps older servers away from
+/// the cluster and its data, and starts indexing the messages that they stored. Returns the
+/// marker's key if this call wrote it.
 pub(crate) fn begin_using(
     chat: &mut Chat,
     node: &mut Node,
@@ -63,7 +69,26 @@ pub(crate) fn begin_using(
     chat.write_change(node, now, nobody, registers::activity_used(), &()).map(Some)
 }
 
-/// The query for an account's Activity in one conversation or in all.
+/// When an account joined a conversation and what it has read there, or `None` if it is no member.
+fn membership_in(
+    state: &ReplicatedState,
+    marks: &ReadMarkers,
+    account: AccountId,
+    room: RoomId,
+) -> Option<Membership> {
+    let joined = match state.membership(room, account) {
+        Some((key, _)) if state.is_member(room, account) => key,
+        // Both parties belong to a direct conversation from its start.
+        _ if state.direct_with(room, account).is_some() => Key::MIN,
+        _ => return None,
+    };
+
+    let read = marks.read_state(state, (account, room));
+    Some(Membership { joined, read_upto: joined.max(read.since()), seen: read.to_vector() })
+}
+
+/// The query for an account's Activity in one conversation or in all. It considers only the events
+/// that `within` covers.
 pub(super) fn query(
     state: &ReplicatedState,
     marks: &ReadMarkers,
@@ -72,17 +97,7 @@ pub(super) fn query(
     within: Arc<Vector>,
     detail: Detail,
 ) -> Query {
-    let membership = |room: RoomId| {
-        let is_direct = state.direct_with(room, account).is_some();
-        let joined = state.membership(room, account).filter(|_| state.is_member(room, account));
-        let joined = joined.map(|(key, _)| key).or(is_direct.then_some(Key::MIN))?;
-        let read = marks.read_state(state, (account, room));
-        Some((
-            room,
-            Membership { joined, read_upto: joined.max(read.since()), seen: read.to_vector() },
-        ))
-    };
-
+    let membership = |room: RoomId| Some((room, membership_in(state, marks, account, room)?));
     let memberships = match room {
         Some(room) => membership(room).into_iter().collect(),
         None => state
@@ -110,8 +125,9 @@ pub(super) fn query(
     }))
 }
 
-/// The flags that mark a thread as read up to a key, given the newest reply of each log. A reply that this server
-/// receives later stays unread wherever it sorts, because it follows those of its log.
+/// The flags that mark a thread as read up to a key, given the newest reply of each log. There is
+/// one flag for each log, so a reply that this server receives later stays unread wherever it
+/// sorts: it always follows the earlier replies of its own log.
 fn thread_read(
     root: Identity,
     newest_replies: &[(Log, Key)],

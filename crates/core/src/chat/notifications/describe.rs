@@ -15,11 +15,12 @@ const TITLE_CHARS_MAX: usize = 80;
 
 pub(super) struct Description {
     pub(super) author: Text,
-    /// `None` for a direct message.
+    /// The room's name, or the other members of a group conversation. `None` for a direct message.
     pub(super) room: Option<String>,
     pub(super) summary: Text,
 }
 
+/// Describes a message for `reader`. `chars_max` limits the summary of its content.
 pub(super) fn describe(
     context: &Context<'_>,
     now_ms: u64,
@@ -33,7 +34,9 @@ pub(super) fn describe(
         Body::Msg(message) if event.actor.is_webhook() => message.nick,
         _ => name_of(event.actor),
     };
+
     let mut summary = event.summary(chars_max)?;
+    // An action (`/me`) is a sentence that starts with its author's name.
     if event.trailing_fields().manner == Manner::Done && event.message_kind() == Kind::Text {
         summary = format!("{name} {summary}").into();
     }

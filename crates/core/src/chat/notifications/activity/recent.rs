@@ -1,4 +1,5 @@
-//! The latest flags of all users, so that a push can be dropped without reading the disk.
+//! Remembers the latest flags of all users, such as "has seen this message", so that a push that is
+//! no longer needed can be dropped without reading the disk.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -12,6 +13,7 @@ use crate::wire::session::Line;
 /// How many flags are remembered. A push waits only seconds, unless its service is down.
 const FLAGS_MAX: usize = 4096;
 
+/// A user, a message, and the user's flag on that message.
 type UserFlag = (AccountId, Identity, Flag);
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
@@ -33,11 +35,13 @@ impl RecentFlags {
         }
     }
 
-    /// The time of a user's latest change to a reminder.
+    /// When a user's reminder of a message is due, according to their latest change to it. Returns
+    /// `Some(None)` if that change ended the reminder, and `None` if no change is remembered.
     pub(super) fn reminder(&self, account: AccountId, message: Identity) -> Option<Option<u64>> {
-        let all = (account, message, Flag::Reminder(Mid::new(0), None))
-            ..(account, message, Flag::Scheduled);
-        match self.all.range(all).next_back()? {
+        // Reminders sort by their request's ID, and `Scheduled` is the variant after them.
+        let start = (account, message, Flag::Reminder(Mid::new(0), None));
+        let end = (account, message, Flag::Scheduled);
+        match self.all.range(start..end).next_back()? {
             (.., Flag::Reminder(_, at_ms)) => Some(*at_ms),
             _ => None,
         }
@@ -46,17 +50,16 @@ impl RecentFlags {
     /// Whether a user has seen a message, or has read its thread that far.
     pub(super) fn has_seen(&self, account: AccountId, entry: &Line) -> bool {
         let Some(message) = entry.identity() else { return false };
+        if self.all.contains(&(account, message, Flag::Seen)) {
+            return true;
+        }
+
+        let Some(reply) = entry.event.details().reply else { return false };
+        let root = reply.root.in_room(message.room);
         let key = entry.key();
-        let log = entry.key().event().log;
-        let is_read_in = |root: Identity| {
-            let position = |key| (account, root, Flag::ThreadRead(log, key));
-            self.all.range(position(key)..=position(Key::MAX)).next().is_some()
-        };
-        self.all.contains(&(account, message, Flag::Seen))
-            || entry
-                .event
-                .details()
-                .reply
-                .is_some_and(|reply| is_read_in(reply.root.in_room(message.room)))
+        let log = key.event().log;
+        let read_to_here = (account, root, Flag::ThreadRead(log, key));
+        let read_to_end = (account, root, Flag::ThreadRead(log, Key::MAX));
+        self.all.range(read_to_here..=read_to_end).next().is_some()
     }
 }

@@ -1,4 +1,8 @@
-//! Handles the requests about Activity. Each reads the index first, and checks access when the read ends.
+//! Handles the requests about a user's Activity: listing it, summarising threads, setting flags and
+//! marking everything as read.
+//!
+//! Each request has two halves. The first starts a read of the disk's index. The second,
+//! [`PendingActivity::finish`], checks access when the read ends, and responds or writes flags.
 
 use std::sync::Arc;
 
@@ -52,6 +56,7 @@ enum Step {
     MarkAllRead(MarkAllRead),
 }
 
+/// Starts the disk read for a request, in one conversation or in all.
 fn read(context: &mut RequestContext<'_>, room: Option<Readable>, detail: Detail, step: Step) {
     let room = room.map(Readable::room);
     let within = context.shown_events();
@@ -75,7 +80,7 @@ fn read(context: &mut RequestContext<'_>, room: Option<Readable>, detail: Detail
 }
 
 pub(crate) fn list(context: &mut RequestContext<'_>, list: &ListActivity) {
-    // Until it succeeds, items follow the read markers.
+    // A failure is ignored: until the cluster uses Activity, read markers decide what is unread.
     if let Ok(Some(marker)) = context.begin_using_activity() {
         context.await_own(marker);
         return context.rerun_when_durable();
@@ -134,7 +139,7 @@ pub(crate) fn mark_all_read(
 }
 
 impl PendingActivity {
-    /// Completes the request with what was found, which must reflect the updates delivered during the read.
+    /// Completes the request. `found` must reflect the updates that were delivered during the read.
     pub(crate) fn finish(
         self,
         chat: &mut Chat,
@@ -166,7 +171,7 @@ impl PendingActivity {
     }
 }
 
-/// Whether the requester can be shown a message that was read from the disk.
+/// Returns a message that was read from the disk, if the requester may be shown it.
 pub(crate) fn can_show(context: &mut RequestContext<'_>, entry: Line) -> Option<Line> {
     let room = entry.event.room;
     let state = context.state();
@@ -175,7 +180,8 @@ pub(crate) fn can_show(context: &mut RequestContext<'_>, entry: Line) -> Option<
         && is_retained(&entry.event, state.cutoff_ms(room))
         && (context.access().may_read(context.clock_ms(), context.account(), room)
             || bug!(ActivityWithoutAccess));
-    context.without_withheld(is_shown.then_some(entry).into_iter().collect()).pop()
+    let entries = if is_shown { vec![entry] } else { Vec::new() };
+    context.without_withheld(entries).pop()
 }
 
 fn respond_with_page(
@@ -184,6 +190,7 @@ fn respond_with_page(
     was_complete: bool,
     mut found: FoundActivity,
 ) {
+    // `lines` holds one message for each item, followed by the first messages of the threads.
     let roots = found.lines.split_off(found.items.len());
     let is_complete = was_complete && !found.is_indexing && context.has_all_replicated();
     let mut page = ActivityPageFields {
@@ -200,6 +207,7 @@ fn respond_with_page(
     for (item, entry) in found.items.into_iter().zip(found.lines) {
         let Some(entry) = can_show(context, entry) else { continue };
         bytes += entry.event.cost();
+        // The next page starts before `last_key`, so items with the same key must stay together.
         if bytes > PAGE_BYTES_MAX && last_key.is_some_and(|last| last != item.key) {
             page.next = last_key;
             break;
@@ -212,12 +220,13 @@ fn respond_with_page(
         listed.new_replies = u8::try_from(item.new_replies).unwrap_or(u8::MAX);
         page.items.push(listed);
 
-        let root = roots.iter().find(|root| root.identity() == Some(item.message));
-        let root = root
-            .filter(|_| item.kind == ActivityKind::Thread)
-            .and_then(|root| can_show(context, root.clone()));
-        bytes += root.as_ref().map_or(0, |root| root.event.cost());
-        page.roots.extend(root);
+        if item.kind == ActivityKind::Thread
+            && let Some(root) = roots.iter().find(|root| root.identity() == Some(item.message))
+            && let Some(root) = can_show(context, root.clone())
+        {
+            bytes += root.event.cost();
+            page.roots.push(root);
+        }
     }
 
     let entries: Vec<_> = page.items.iter().map(|item| item.line.clone()).collect();
@@ -264,6 +273,7 @@ fn respond_with_threads(
     Ok(())
 }
 
+/// Turns the changes of a [`SetFlags`] request into flags, and writes them.
 fn apply_changes(
     context: &mut RequestContext<'_>,
     set: &SetFlags,
@@ -274,31 +284,38 @@ fn apply_changes(
     let room = set.room;
     let mut flags = Vec::new();
     for change in &set.changes {
-        let thread = |root: MessageRef| {
+        let find_thread = |root: MessageRef| {
             found.threads.iter().find(move |thread| thread.root == root.in_room(room))
         };
         match *change {
             FlagChange::Seen(message) => flags.push((message.in_room(room), Flag::Seen)),
             FlagChange::ThreadRead(root, upto) => {
-                let Some(thread) = thread(root)
-                    .filter(|thread| thread.is_following || !within.covers(upto.event()))
-                else {
+                let Some(thread) = find_thread(root) else { continue };
+                // The user may have read the thread on a server that had more replies.
+                let is_ahead = !within.covers(upto.event());
+                if !thread.is_following && !is_ahead {
                     continue;
-                };
+                }
 
                 flags.extend(thread_read(thread.root, &thread.newest_replies, upto, within));
-                // The user read it on a server that had more.
-                if !within.covers(upto.event()) && upto.hlc.ms() <= context.latest_id_ms() {
+                if is_ahead && upto.hlc.ms() <= context.latest_id_ms() {
                     flags.push((thread.root, Flag::ThreadRead(upto.event().log, upto)));
                 }
             }
             FlagChange::Follow(root, follows) => {
                 flags.push((root.in_room(room), Flag::Follows(mid, follows)));
                 // Replies from before they followed it are not new.
-                let newly_followed = thread(root).filter(|thread| follows && !thread.is_following);
-                flags.extend(newly_followed.into_iter().flat_map(|thread| {
-                    thread_read(thread.root, &thread.newest_replies, Key::MAX, within)
-                }));
+                if follows
+                    && let Some(thread) = find_thread(root)
+                    && !thread.is_following
+                {
+                    flags.extend(thread_read(
+                        thread.root,
+                        &thread.newest_replies,
+                        Key::MAX,
+                        within,
+                    ));
+                }
             }
             FlagChange::Save(message, is_saved) => {
                 flags.push((message.in_room(room), Flag::Saved(mid, is_saved)))
@@ -327,6 +344,7 @@ fn apply_changes(
     Ok(())
 }
 
+/// Marks what was found as read. If the read left items out, the request runs again for the rest.
 fn clear(
     context: &mut RequestContext<'_>,
     scope: MarkAllRead,
@@ -337,7 +355,7 @@ fn clear(
     let mut flags = all_read(found, Key::MAX, within);
     let latest = Mid::at(context.latest_id_ms(), 0);
 
-    // A mark keeps its items unread.
+    // "Mark as unread" would keep a conversation's items unread, so undo it too.
     let has_items = |room| found.items.iter().any(|item| item.message.room == room);
     let marks = unmark(found, mid.min(latest));
     flags.extend(
@@ -355,13 +373,15 @@ fn clear(
     Ok(())
 }
 
-/// Writes the requester's flags, and returns whether there were any. Later responses wait until they are on disk.
+/// Writes the requester's flags, and returns whether there were any. Later responses wait until the
+/// flags are on disk.
 fn write(context: &mut RequestContext<'_>, mut flags: Vec<NewFlag>) -> Result<bool, Refusal> {
     if !context.has_feature(FLAG) {
-        // Read markers do their work until every server is upgraded.
+        // Until every server supports flags, read markers take the place of these two.
         flags.retain(|(_, flag)| !matches!(flag, Flag::Seen | Flag::ThreadRead(..)));
     }
-    let last = context.write_flags(&flags)?;
-    last.into_iter().for_each(|key| context.await_own(key));
-    Ok(last.is_some())
+
+    let Some(last) = context.write_flags(&flags)? else { return Ok(false) };
+    context.await_own(last);
+    Ok(true)
 }

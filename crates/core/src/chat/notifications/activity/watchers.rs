@@ -1,6 +1,11 @@
-//! Sends connected clients their unread items, and clears items for clients that only send read markers.
+//! Keeps the Activity of connected users current.
 //!
-//! Both are disk reads in the background. An account has at most one at a time, so its results are in order.
+//! A session that "watches" is sent its user's unread items, and then an update whenever they
+//! change. Clients that know nothing of Activity only send read markers, so the server "clears" the
+//! items up to each marker for them, by writing flags.
+//!
+//! Both jobs need a disk read in the background. An account has at most one read at a time, so its
+//! results are in order.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -19,7 +24,7 @@ use crate::chat::{Chat, registers as kinds};
 use crate::io::{Output, Severity};
 use crate::node::Node;
 use crate::store::activity::{ActivityKind, Detail, EVERYONE, FoundActivity};
-use crate::store::{Batch, Committed, Rows};
+use crate::store::{Batch, Committed, Entry, Rows};
 use crate::types::event::{Change, Floor, Identity, Join};
 use crate::types::id::{AccountId, Mid, ReadToken, RoomId, SessionId};
 use crate::types::message::MessageRef;
@@ -31,7 +36,8 @@ use crate::wire::session::Line;
 const TICK: Duration = Duration::from_millis(200);
 /// The maximum number of concurrent reads.
 const READS_MAX: usize = 8;
-/// The maximum number of read markers that wait to clear items. The items of further ones stay unread.
+/// The maximum number of read markers that wait to clear items. The items of further markers stay
+/// unread.
 const CLEARINGS_MAX: usize = 10_000;
 /// The maximum number of conversations in one update.
 const ROOMS_PER_UPDATE: usize = 16;
@@ -40,25 +46,27 @@ const ROOMS_PER_UPDATE: usize = 16;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Activity {
     watchers: BTreeMap<AccountId, Watcher>,
-    /// The accounts whose Activity has changed since the last round, in one conversation or in several.
+    /// The accounts whose Activity has changed since the last round of updates. Each has the
+    /// conversation that changed, or `None` if all must be read again.
     stale: BTreeMap<AccountId, Option<RoomId>>,
-    /// Those of the current round.
+    /// The stale accounts of the current round whose reads have not started yet.
     due: VecDeque<(AccountId, Option<RoomId>)>,
     /// The earliest time of the next round.
     next_round: Time,
-    /// Read markers that clear items: the key, and what the server had when it came.
+    /// The read markers that wait to clear items: each one's key, and the events that the server
+    /// could show when it arrived.
     clearings: BTreeMap<(AccountId, RoomId), (Key, Arc<Vector>)>,
     reads: BTreeMap<ReadToken, Read>,
     recent: RecentFlags,
 }
 
-/// An account that is watched.
+/// The watching sessions of one account.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 struct Watcher {
     sessions: BTreeSet<SessionId>,
-    /// Those that have not been sent anything yet.
+    /// The sessions that have not been sent anything yet.
     new: BTreeSet<SessionId>,
-    /// The hash of what was last sent of each conversation that has anything.
+    /// The hash of the state that was last sent for each conversation. Empty states are left out.
     sent: BTreeMap<RoomId, u64>,
 }
 
@@ -67,29 +75,25 @@ struct Watcher {
 struct Read {
     account: AccountId,
     room: Option<RoomId>,
-    /// The marker that it is for, if it is not for an update.
+    /// The read marker whose items are to be cleared, or `None` if the read is for an update.
     clearing: Option<(Key, Arc<Vector>)>,
 }
 
 impl Activity {
-    /// The sessions of an account that watch it.
+    /// The sessions of an account that watch its Activity.
     pub(crate) fn watchers_of(&self, account: AccountId) -> Vec<SessionId> {
-        self.watchers
-            .get(&account)
-            .into_iter()
-            .flat_map(|watcher| &watcher.sessions)
-            .copied()
-            .collect()
+        let Some(watcher) = self.watchers.get(&account) else { return Vec::new() };
+        watcher.sessions.iter().copied().collect()
     }
 
-    /// All such sessions, each with its account.
+    /// All watching sessions, each with its account.
     pub(crate) fn watching_sessions(&self) -> impl Iterator<Item = (AccountId, SessionId)> + '_ {
         self.watchers
             .iter()
             .flat_map(|(account, watcher)| watcher.sessions.iter().map(|id| (*account, *id)))
     }
 
-    /// The accounts that have such sessions.
+    /// The accounts that have watching sessions.
     pub(crate) fn watching_accounts(&self) -> impl Iterator<Item = AccountId> + '_ {
         self.watchers.keys().copied()
     }
@@ -103,12 +107,11 @@ impl Activity {
         self.recent.has_seen(account, entry)
     }
 
-    /// Whether a user has recently ended or moved the reminder that was due at this Unix millisecond.
+    /// Whether a user has recently ended or moved the reminder that was due at `due_ms`.
     pub(crate) fn has_ended_reminder(&self, account: AccountId, entry: &Line, due_ms: u64) -> bool {
-        entry
-            .identity()
-            .and_then(|message| self.recent.reminder(account, message))
-            .is_some_and(|now| now != Some(due_ms))
+        let Some(message) = entry.identity() else { return false };
+        let Some(latest_due_ms) = self.recent.reminder(account, message) else { return false };
+        latest_due_ms != Some(due_ms)
     }
 
     /// Removes a session that has ended.
@@ -121,13 +124,20 @@ impl Activity {
         }
     }
 
+    /// Plans to read a watching account's Activity again, in one conversation or in all.
     fn mark_stale(&mut self, account: AccountId, room: Option<RoomId>) {
-        if self.watchers.contains_key(&account) {
-            self.stale.entry(account).or_insert(room).take_if(|held| Some(*held) != room);
+        if !self.watchers.contains_key(&account) {
+            return;
+        }
+
+        // If more than one conversation is stale, all are read.
+        let stale_room = self.stale.entry(account).or_insert(room);
+        if *stale_room != room {
+            *stale_room = None;
         }
     }
 
-    /// Handles a change that can only remove an account's items from a conversation, such as a kick.
+    /// Handles a change, such as a kick, that can only remove an account's items in a conversation.
     pub(crate) fn may_shrink(&mut self, account: AccountId, room: RoomId) {
         if self.watchers.get(&account).is_some_and(|watcher| watcher.sent.contains_key(&room)) {
             self.mark_stale(account, Some(room));
@@ -136,17 +146,17 @@ impl Activity {
 
     /// Handles a change that may concern everyone, in one conversation or in all.
     pub(crate) fn changed_for_all(&mut self, room: Option<RoomId>) {
-        self.watching_accounts()
-            .collect::<Vec<_>>()
-            .into_iter()
-            .for_each(|account| self.mark_stale(account, room));
+        let accounts: Vec<_> = self.watching_accounts().collect();
+        for account in accounts {
+            self.mark_stale(account, room);
+        }
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Time> {
         (self.due.is_empty() && !self.stale.is_empty()).then_some(self.next_round)
     }
 
-    /// Whether a disk query belongs to it.
+    /// Whether this module started the disk read with this token.
     pub(crate) fn expects(&self, token: ReadToken) -> bool {
         self.reads.contains_key(&token)
     }
@@ -158,14 +168,10 @@ impl Activity {
         }
 
         let is_idle = |account: AccountId| self.reads.values().all(|read| read.account != account);
-        if let Some((account, room)) =
-            self.clearings.keys().find(|(account, _)| is_idle(*account)).copied()
-        {
-            return Some(Read {
-                account,
-                room: Some(room),
-                clearing: self.clearings.remove(&(account, room)),
-            });
+        let next_clearing = self.clearings.keys().find(|(account, _)| is_idle(*account)).copied();
+        if let Some((account, room)) = next_clearing {
+            let clearing = self.clearings.remove(&(account, room));
+            return Some(Read { account, room: Some(room), clearing });
         }
 
         let index = self.due.iter().position(|(account, _)| is_idle(*account))?;
@@ -186,20 +192,23 @@ impl Activity {
 pub(crate) fn watch(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) {
     let account = chat.sessions.account(id);
 
-    // Until it succeeds, items follow the read markers.
+    // A failure is ignored: until the cluster uses Activity, read markers decide what is unread.
     _ = begin_using(chat, node, now);
+
     let watcher = chat.activity.watchers.entry(account).or_default();
     if watcher.sessions.insert(id) && !chat.sessions.is_api(id) {
         chat.presence.enter(account, NOTIFIED);
     }
-    // Its front end waits for this before it opens a conversation, so it goes ahead of the round.
+
+    // A front end waits for its first update before it opens a conversation, so this read goes
+    // ahead of the current round.
     if watcher.new.insert(id) {
         chat.activity.due.push_front((account, None));
         start_reads(chat, node);
     }
 }
 
-/// Clears the items up to these entries, which a client that knows nothing of Activity has displayed.
+/// Clears the items up to the entries that a client without support for Activity has displayed.
 pub(crate) fn clear_upto(
     chat: &mut Chat,
     node: &mut Node,
@@ -224,53 +233,61 @@ pub(crate) fn clear_upto(
 /// Notes whose Activity a persisted batch may have changed.
 pub(crate) fn on_persisted(chat: &mut Chat, now: Now, batch: &Batch, committed: &Committed) {
     for (account, room) in &committed.activity {
+        // This pseudo-account stands for a mention of the whole room.
         if *account == EVERYONE {
-            let members = chat
+            let members: Vec<_> = chat
                 .activity
                 .watching_accounts()
-                .filter(|account| chat.state.is_member(*room, *account));
-            members
-                .collect::<Vec<_>>()
-                .into_iter()
-                .for_each(|member| chat.activity.mark_stale(member, Some(*room)));
+                .filter(|account| chat.state.is_member(*room, *account))
+                .collect();
+            for member in members {
+                chat.activity.mark_stale(member, Some(*room));
+            }
         }
         chat.activity.mark_stale(*account, Some(*room));
     }
+
     for entry in &batch.entries {
         let event = &entry.event;
-        let activity = &mut chat.activity;
-        match (
-            event.kind,
-            if event.kind == Change::KIND { Change::feature_of(&event.body) } else { 0 },
-        ) {
-            (Join::KIND, _) => activity.mark_stale(event.actor, Some(event.room)),
-            (Floor::KIND, _) => {
-                activity
-                    .watching_accounts()
-                    .collect::<Vec<_>>()
-                    .into_iter()
-                    .for_each(|account| activity.may_shrink(account, event.room));
-            }
-            (_, kinds::FLAG) => {
-                event.flag().into_iter().for_each(|(message, flag)| {
-                    activity.recent.record((event.actor, message, flag))
-                });
-            }
-            (_, kinds::SETTINGS) => activity.mark_stale(event.actor, None),
-            (_, kinds::ROOM | kinds::BANS | kinds::ROOM_MODES | kinds::ROOM_MASKS) => {
-                activity.changed_for_all(Some(event.room))
-            }
-            (_, kinds::ERASED_ACCOUNT | kinds::OWNER) => activity.changed_for_all(None),
-            (_, kinds::ACTIVITY_USED) => {
-                activity.changed_for_all(None);
-                for room in chat.state.sums().map(|(room, _)| room).collect::<Vec<_>>() {
-                    chat.changed(now, room);
+        match event.kind {
+            Join::KIND => chat.activity.mark_stale(event.actor, Some(event.room)),
+            Floor::KIND => {
+                let accounts: Vec<_> = chat.activity.watching_accounts().collect();
+                for account in accounts {
+                    chat.activity.may_shrink(account, event.room);
                 }
-                // Compaction indexes the older messages.
-                chat.erase_when_replicated(now, event.id(entry.log));
             }
+            Change::KIND => on_change_persisted(chat, now, entry),
             _ => {}
         }
+    }
+}
+
+/// Handles a persisted [`Change`], according to the feature that it belongs to.
+fn on_change_persisted(chat: &mut Chat, now: Now, entry: &Entry) {
+    let event = &entry.event;
+    let activity = &mut chat.activity;
+    match Change::feature_of(&event.body) {
+        kinds::FLAG => {
+            if let Some((message, flag)) = event.flag() {
+                activity.recent.record((event.actor, message, flag));
+            }
+        }
+        kinds::SETTINGS => activity.mark_stale(event.actor, None),
+        kinds::ROOM | kinds::BANS | kinds::ROOM_MODES | kinds::ROOM_MASKS => {
+            activity.changed_for_all(Some(event.room));
+        }
+        kinds::ERASED_ACCOUNT | kinds::OWNER => activity.changed_for_all(None),
+        kinds::ACTIVITY_USED => {
+            activity.changed_for_all(None);
+            let rooms: Vec<_> = chat.state.sums().map(|(room, _)| room).collect();
+            for room in rooms {
+                chat.changed(now, room);
+            }
+            // Compaction indexes the older messages.
+            chat.erase_when_replicated(now, event.id(entry.log));
+        }
+        _ => {}
     }
 }
 
@@ -312,20 +329,23 @@ pub(crate) fn on_read(chat: &mut Chat, node: &mut Node, now: Now, token: ReadTok
         (Rows::Activity(found), None) => send_updates(chat, node, now, account, room, &found),
         (Rows::Failed(error), _) => {
             node.log(Severity::Error, format!("could not read a user's Activity: {error}"));
-            let waiting = chat
-                .activity
-                .watchers
-                .get_mut(&account)
-                .map(|watcher| std::mem::take(&mut watcher.new));
-            let nothing = ActivityUpdate::new(true, Vec::new());
-            chat.send_update(node, waiting.into_iter().flatten().collect(), &nothing);
+            send_empty_activity(chat, node, account);
         }
         _ => {}
     }
     start_reads(chat, node);
 }
 
-/// The state of each conversation that has anything.
+/// Sends an empty Activity to an account's new sessions, which wait for their first update.
+fn send_empty_activity(chat: &mut Chat, node: &mut Node, account: AccountId) {
+    let waiting: Vec<SessionId> = match chat.activity.watchers.get_mut(&account) {
+        Some(watcher) => std::mem::take(&mut watcher.new).into_iter().collect(),
+        None => Vec::new(),
+    };
+    chat.send_update(node, waiting, &ActivityUpdate::new(true, Vec::new()));
+}
+
+/// Groups the unread items, the saved messages and the "Mark as unread" marks by conversation.
 fn by_room(found: &FoundActivity) -> BTreeMap<RoomId, RoomActivity> {
     fn state_of<'a>(
         rooms: &'a mut BTreeMap<RoomId, RoomActivity>,
@@ -344,10 +364,12 @@ fn by_room(found: &FoundActivity) -> BTreeMap<RoomId, RoomActivity> {
 
     for message in &found.saved {
         let saved = &mut state_of(&mut rooms, message).saved;
-        saved.extend((saved.len() < ITEMS_MAX).then_some(MessageRef::from(*message)));
+        if saved.len() < ITEMS_MAX {
+            saved.push(MessageRef::from(*message));
+        }
     }
 
-    // The oldest comes last, and counts.
+    // A conversation's oldest mark comes last, so it overwrites the others.
     for (message, key, later) in &found.marked_unread {
         state_of(&mut rooms, message).marked_unread =
             Some(MarkedUnread::new((*message).into(), *key, count(*later)));
@@ -367,9 +389,9 @@ fn send_updates(
     let now_ms = node.clock.client_time_ms(now);
     let mut rooms = by_room(found);
     if !has_begun(chat) {
-        rooms
-            .values_mut()
-            .for_each(|state| state.unread.retain(|item| item.kind != ActivityKind::Mention));
+        for state in rooms.values_mut() {
+            state.unread.retain(|item| item.kind != ActivityKind::Mention);
+        }
     }
 
     rooms.retain(|room, _| {
@@ -377,8 +399,42 @@ fn send_updates(
     });
 
     let Some(watcher) = chat.activity.watchers.get_mut(&account) else { return };
-    let is_emptied = |held: &RoomId, _: &mut u64| {
-        room.is_none_or(|room| room == *held) && !rooms.contains_key(held)
+    let changed = record_changes(watcher, room, &rooms);
+    let old: Vec<_> = watcher.sessions.difference(&watcher.new).copied().collect();
+    // New sessions need the whole Activity, so they wait for a read of all conversations.
+    let new = if room.is_none() {
+        std::mem::take(&mut watcher.new).into_iter().collect::<Vec<_>>()
+    } else {
+        Vec::new()
+    };
+
+    if !old.is_empty() {
+        for part in changed.chunks(ROOMS_PER_UPDATE) {
+            chat.send_update(node, old.clone(), &ActivityUpdate::new(false, part.to_vec()));
+        }
+    }
+
+    if !new.is_empty() {
+        let all: Vec<_> = rooms.into_values().collect();
+        let mut parts = all.chunks(ROOMS_PER_UPDATE);
+        // The first update is sent even if it is empty, and replaces whatever the client had.
+        let first = parts.next().unwrap_or_default();
+        chat.send_update(node, new.clone(), &ActivityUpdate::new(true, first.to_vec()));
+        for part in parts {
+            chat.send_update(node, new.clone(), &ActivityUpdate::new(false, part.to_vec()));
+        }
+    }
+}
+
+/// Records `rooms` as sent, and returns the states that differ from those sent before. `read_room`
+/// is the conversation that was read, or `None` if all were.
+fn record_changes(
+    watcher: &mut Watcher,
+    read_room: Option<RoomId>,
+    rooms: &BTreeMap<RoomId, RoomActivity>,
+) -> Vec<RoomActivity> {
+    let is_emptied = |sent_room: &RoomId, _: &mut u64| {
+        read_room.is_none_or(|room| room == *sent_room) && !rooms.contains_key(sent_room)
     };
     let mut changed: Vec<_> = watcher
         .sent
@@ -389,31 +445,10 @@ fn send_updates(
     for state in rooms.values() {
         let mut hasher = DefaultHasher::new();
         state.hash(&mut hasher);
-        if watcher.sent.insert(state.room, hasher.finish()) != Some(hasher.finish()) {
+        let hash = hasher.finish();
+        if watcher.sent.insert(state.room, hash) != Some(hash) {
             changed.push(state.clone());
         }
     }
-
-    let old: Vec<_> = watcher.sessions.difference(&watcher.new).copied().collect();
-    let new = if room.is_none() {
-        std::mem::take(&mut watcher.new).into_iter().collect::<Vec<_>>()
-    } else {
-        Vec::new()
-    };
-    for rooms in changed.chunks(ROOMS_PER_UPDATE).filter(|_| !old.is_empty()) {
-        chat.send_update(node, old.clone(), &ActivityUpdate::new(false, rooms.to_vec()));
-    }
-
-    if !new.is_empty() {
-        let all: Vec<_> = rooms.into_values().collect();
-        let mut parts = all.chunks(ROOMS_PER_UPDATE);
-        chat.send_update(
-            node,
-            new.clone(),
-            &ActivityUpdate::new(true, parts.next().unwrap_or_default().to_vec()),
-        );
-        parts.for_each(|rooms| {
-            chat.send_update(node, new.clone(), &ActivityUpdate::new(false, rooms.to_vec()))
-        });
-    }
+    changed
 }
