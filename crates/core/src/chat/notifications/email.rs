@@ -1,8 +1,9 @@
-//! Decides which emails are sent, when, and by which server. The driver renders and delivers them.
+//! Decides which emails are sent, when, and by which server. The driver, which does the server's
+//! I/O, renders and delivers them.
 //!
-//! - `letters.rs`: the emails that requests cause
-//! - `missed.rs`: those about missed messages
-//! - `limits.rs`: how many users can cause
+//! - `letters.rs`: the emails that requests cause, such as password resets
+//! - `missed.rs`: the emails about missed messages
+//! - `limits.rs`: how many emails users can cause
 
 pub(crate) mod letters;
 pub(crate) mod limits;
@@ -32,15 +33,15 @@ use missed::Missed;
 /// The delay after a first failure. It doubles with each further one.
 const RETRY_DELAY: Duration = Duration::from_secs(30);
 const RETRY_DELAY_MAX: Duration = Duration::from_hours(1);
-/// This many take a day.
+/// The maximum number of retries. Together they take about a day.
 const RETRIES_MAX: u32 = 30;
-/// How long nothing is sent after the account was refused.
+/// How long nothing is sent after [`EmailOutcome::AccountRefused`].
 const PAUSE: Duration = Duration::from_mins(5);
 /// How many refused addresses are remembered.
 const REFUSED_MAX: usize = 200;
 /// How soon a server that is behind tries again.
 const RECHECK_DELAY: Duration = Duration::from_millis(250);
-/// The maximum number of emails being sent. Others wait, so that they are built just before sending.
+/// The maximum number of emails being sent. Others wait, so that each is built at the last moment.
 const IN_FLIGHT_MAX: usize = 4;
 const MESSAGE_ID_CONTEXT: &str = "chatty 1 email message ids";
 
@@ -64,7 +65,7 @@ pub struct Email {
     pub content: EmailContent,
 }
 
-/// What an email says. A `name` is that of the recipient's account, and a `secret` that of the link.
+/// What an email says. `name` is the name of the recipient's account, and `secret` is for the link.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 #[allow(missing_docs)]
@@ -82,7 +83,8 @@ pub enum EmailContent {
 pub struct MissedMessage {
     /// Its ID, for the link.
     pub message: Identity,
-    /// The name of its room, the other members of its group conversation, or `None` for a direct message.
+    /// The name of its room, the other members of its group conversation, or `None` for a direct
+    /// message.
     pub room: Option<String>,
     /// Its author's name.
     pub author: String,
@@ -104,7 +106,8 @@ pub enum EmailOutcome {
     Failed,
     /// The SMTP server has refused it permanently.
     Rejected,
-    /// The SMTP server has refused the login or the sender, or a quota is used up. Other emails would fail too.
+    /// The SMTP server has refused the login or the sender, or a quota is used up. Other emails
+    /// would fail too.
     AccountRefused,
 }
 
@@ -125,14 +128,16 @@ enum Job {
     Missed(AccountId, Vec<Key>),
 }
 
-/// A server's state for email. Each `u32` counts earlier failures.
+/// A server's state for email.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Emails {
+    /// The waiting letters by due time and a unique number, each with its count of failures.
     letters: BTreeMap<(Time, u64), (Letter, u32)>,
     missed: Missed,
     buckets: limits::Buckets,
+    /// The attempts in progress by [`Email::id`], each with its count of earlier failures.
     in_flight: BTreeMap<u64, (Job, u32)>,
-    /// Those in flight that the driver has not taken yet.
+    /// The emails in flight that the driver has not taken yet.
     pub(crate) outbox: VecDeque<Email>,
     last_id: u64,
     readiness: Readiness,
@@ -169,6 +174,7 @@ impl Emails {
         self.in_flight.values().any(|(job, _)| matches!(job, Job::Missed(to, _) if *to == account))
     }
 
+    /// Ends the pause after [`EmailOutcome::AccountRefused`].
     pub(crate) fn resume(&mut self) {
         self.held_until = Time::default();
     }
@@ -184,6 +190,7 @@ impl Emails {
         Some(user)
     }
 
+    /// The addresses that a user gave and the SMTP server refused, if there are any.
     pub(crate) fn refused_for(&self, user: AccountId) -> Option<EmailsRefused> {
         let own = self.refused.iter().filter(|(by, _)| *by == user);
         let addresses: Vec<_> = own.map(|(_, address)| address.clone()).collect();
@@ -191,24 +198,27 @@ impl Emails {
     }
 
     pub(crate) fn assert_invariants(&self) {
-        // A read that has begun may add one.
+        // A disk read for missed messages that has already begun may add one more email.
         assert!(self.in_flight.len() <= IN_FLIGHT_MAX + 1, "too many emails are being sent");
         assert!(self.letters.len() <= LETTERS_MAX, "too many emails are waiting");
     }
 }
 
+/// How long to wait after this many earlier failures, or `None` to give up.
 fn retry_delay(failures: u32) -> Option<Duration> {
     (failures < RETRIES_MAX).then(|| (RETRY_DELAY * 2_u32.pow(failures)).min(RETRY_DELAY_MAX))
 }
 
 impl Emails {
+    /// Sends the letters that are due, and starts the next check for missed messages.
     pub(crate) fn handle_timeout(&mut self, context: &mut Context<'_>, node: &mut Node, now: Now) {
         let is_due = |at: Option<Time>| at.is_some_and(|at| at <= now.time);
         if !is_due(self.next_deadline()) {
             return;
         }
 
-        // It may still lack deletions, read markers, and the record of another server's email.
+        // A server that is behind may still lack deletions, read markers, and the record of another
+        // server's email.
         if !self.readiness.is_ready(node, bug!(EmailWhileBehind)) {
             self.held_until = now.time + RECHECK_DELAY;
             return;
@@ -226,6 +236,8 @@ impl Emails {
         }
     }
 
+    /// Queues an email for the driver. It is dropped if email is turned off, or if there is no web
+    /// address for its links.
     fn send(&mut self, context: &Context<'_>, node: &Node, job: Job, failures: u32, draft: Draft) {
         let is_enabled = node.settings.stored.get(EMAIL_HOST).is_some();
         let Some(web_address) = context.listeners.main_web_address().filter(|_| is_enabled) else {
@@ -246,6 +258,7 @@ impl Emails {
         });
     }
 
+    /// Handles the result of an attempt, and plans another one if that may succeed.
     pub(crate) fn on_sent(
         &mut self,
         state: &ReplicatedState,
@@ -255,6 +268,8 @@ impl Emails {
         outcome: EmailOutcome,
     ) -> Option<Effect> {
         let (job, failures) = self.in_flight.remove(&id)?;
+
+        // The fault is not this email's, so it waits out the pause without counting a failure.
         if outcome == EmailOutcome::AccountRefused {
             self.held_until = now.time + PAUSE;
             match job {
@@ -268,15 +283,19 @@ impl Emails {
         }
 
         let retry = retry_delay(failures).filter(|_| outcome == EmailOutcome::Failed);
-        match (job, retry.map(|delay| now.time + delay)) {
-            (Job::Letter(letter), Some(due)) if self.letters.len() < LETTERS_MAX => {
-                self.letters.insert((due, id), (letter, failures + 1));
+        let retry_at = retry.map(|delay| now.time + delay);
+        match job {
+            Job::Letter(letter) => {
+                if let Some(due) = retry_at
+                    && self.letters.len() < LETTERS_MAX
+                {
+                    self.letters.insert((due, id), (letter, failures + 1));
+                }
             }
-            (Job::Letter(_), _) => {}
-            (Job::Missed(account, _), Some(due)) => self.missed.plan(account, due, failures + 1),
-            (Job::Missed(account, keys), None) => {
-                return Some(self.record(state, node, now, account, &keys));
-            }
+            Job::Missed(account, keys) => match retry_at {
+                Some(due) => self.missed.plan(account, due, failures + 1),
+                None => return Some(self.record(state, node, now, account, &keys)),
+            },
         }
         None
     }

@@ -1,5 +1,7 @@
-//! The emails that a request causes. They wait in the memory of the server that handled it, and a user whose email is lost
-//! with that server asks again.
+//! Letters: the emails that a request causes, such as a password reset or an invitation.
+//!
+//! A letter waits only in the memory of the server that handled the request. If it is lost with
+//! that server, the user asks again.
 
 use chatty_protocol::features::account::reset::ResetTarget;
 use serde::Serialize;
@@ -33,7 +35,7 @@ pub(crate) enum Letter {
 }
 
 impl Emails {
-    /// Holds letters back until this server's writes so far are safe.
+    /// Holds letters back until this server's writes so far are on its disk.
     pub(crate) fn await_writes(&mut self, node: &mut Node) {
         self.readiness.await_writes(node);
     }
@@ -45,6 +47,7 @@ impl RequestContext<'_> {
         let now = self.now.time;
         let emails = self.emails_after_writes();
         emails.last_id += 1;
+        // The user is trying this address again, so forget that it was refused.
         emails.refused.retain(|(user, address)| letter.typed_address() != Some((*user, address)));
         if emails.letters.len() < LETTERS_MAX {
             emails.letters.insert((now, emails.last_id), (letter, 0));
@@ -53,7 +56,8 @@ impl RequestContext<'_> {
 }
 
 impl Letter {
-    /// The user who gave its address, and that address, unless it is a confirmed one.
+    /// The user who typed the recipient's address, and that address. Returns `None` for a letter to
+    /// an address that has been confirmed.
     pub(super) fn typed_address(&self) -> Option<(AccountId, &str)> {
         match self {
             Self::Confirmation { account, pending } => Some((*account, &pending.address)),
@@ -62,7 +66,7 @@ impl Letter {
         }
     }
 
-    /// Returns `None` if there is no longer a reason for it.
+    /// Builds the email from the current state. Returns `None` if it is no longer needed.
     pub(super) fn draft(
         self,
         context: &Context<'_>,
@@ -79,7 +83,10 @@ impl Letter {
 
         let (to, language, content) = match &self {
             Self::Confirmation { account, pending } => {
-                pending_address(state, now_ms, *account).filter(|current| current == pending)?;
+                if pending_address(state, now_ms, *account)? != *pending {
+                    return None;
+                }
+
                 let name = name_of(account)?;
                 let secret = pending.secret(key, CONFIRMATIONS, *account);
                 let content = EmailContent::Confirmation { name, secret };
@@ -104,6 +111,7 @@ impl Letter {
                 (to.clone(), language.clone(), content)
             }
         };
+
         let draft = Draft { to, language, content, identity: to_bytes(&self) };
         Some((Job::Letter(self), draft))
     }

@@ -1,8 +1,9 @@
 //! Emails about missed messages.
 //!
-//! A server only remembers when to check an account. It then reads the unread mentions and direct messages from its disk, so
-//! a restart loses nothing and each retry is current. Servers [take turns](crate::chat::push), and one that has sent an email
-//! records that in a register, which leaves the later ones nothing to send.
+//! A server only remembers when to check an account. It then reads the unread mentions and direct
+//! messages from its disk, so a restart loses nothing and each retry is current. Servers
+//! [take turns](crate::chat::push), and one that has sent an email records that in a register,
+//! which leaves the later ones nothing to send.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -36,23 +37,24 @@ use crate::wire::session::Line;
 const INTERVAL_MS: u64 = 3_600_000;
 /// Older messages are not mailed.
 pub(in crate::chat::notifications) const AGE_MAX_MS: u64 = 7 * 86_400_000;
-/// How much longer each server waits than the one ranked before it, unless `email.delay_seconds` is less.
+/// How much longer each server waits than the one ranked before it, unless `email.delay_seconds` is
+/// less.
 const TURN_MS: u64 = 60_000;
 /// The most messages that are read of the Activity, and of each direct conversation.
 const READ_MAX: usize = 100;
 const READ_BYTES_MAX: usize = 1 << 20;
 /// The most messages that an email shows.
 const LISTED_MAX: usize = 20;
-/// How much of each it shows.
+/// The most characters that an email shows of each message.
 const SUMMARY_CHARS_MAX: usize = 500;
 /// The most logs that an account's record names.
 const LOGS_MAX: usize = 64;
 
-/// It has at most one check for each account with an address.
+/// The planned checks for missed messages. Each account with an address has at most one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Missed {
     checks: BTreeMap<AccountId, Check>,
-    /// The same by the time at which they are next considered.
+    /// The accounts in `checks`, ordered by [`Check::next`].
     queue: BTreeSet<(Time, AccountId)>,
     reading: Option<Reading>,
 }
@@ -66,6 +68,7 @@ struct Check {
     failures: u32,
 }
 
+/// The check in progress. It reads the account's mentions first, and then its direct messages.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Reading {
     token: ReadToken,
@@ -76,6 +79,7 @@ struct Reading {
 }
 
 impl Missed {
+    /// Plans a check for every account with an address, because plans don't survive a restart.
     pub(super) fn load(state: &ReplicatedState, now: Time) -> Self {
         let mut missed = Self::default();
         for (.., account) in state.features_everywhere(EMAIL).filter(|_| !bug!(EmailForgotten)) {
@@ -92,7 +96,8 @@ impl Missed {
         self.reading.as_ref().is_some_and(|reading| reading.token == token)
     }
 
-    /// The earlier of two checks counts, and plans the later one again.
+    /// Plans a check. If the account already has one, only the earlier is kept: when that runs, it
+    /// plans the next check that is needed.
     pub(super) fn plan(&mut self, account: AccountId, due: Time, failures: u32) {
         let planned = self.checks.get(&account).copied();
         if planned.is_none_or(|planned| due < planned.due) {
@@ -113,6 +118,7 @@ impl Missed {
     }
 }
 
+/// How long a message must stay unread before it is mailed.
 fn delay_ms(node: &Node) -> u64 {
     1000 * node.settings.stored.get_or_default(EMAIL_DELAY).parse().unwrap_or(0_u64)
 }
@@ -131,6 +137,7 @@ fn subscriber(state: &ReplicatedState, account: AccountId) -> Option<StoredAddre
     confirmed_address(state, account).filter(|_| email_preferences(state, account).sends_missed)
 }
 
+/// The accounts that may be mailed about a message.
 fn addressees(state: &ReplicatedState, message: &Event) -> Vec<AccountId> {
     let room = message.room;
     if let Some(other) = state.direct_with(room, message.actor) {
@@ -144,6 +151,7 @@ fn addressees(state: &ReplicatedState, message: &Event) -> Vec<AccountId> {
     }
 }
 
+/// The query for an account's unread messages in direct and group conversations.
 fn direct_messages(context: &mut Context<'_>, node: &Node, account: AccountId) -> Query {
     let groups = context.state.memberships(account).filter(|room| room.is_conversation());
     let read = |room| (room, context.marks.read_state(context.state, (account, room)).to_vector());
@@ -157,8 +165,44 @@ fn direct_messages(context: &mut Context<'_>, node: &Node, account: AccountId) -
     }
 }
 
+/// Builds the email that lists an account's missed messages.
+fn compose(
+    context: &Context<'_>,
+    node: &Node,
+    now_ms: u64,
+    account: AccountId,
+    stored: StoredAddress,
+    lines: &[Line],
+) -> Draft {
+    let preferences = email_preferences(context.state, account);
+    let includes_text =
+        preferences.includes_text && node.settings.stored.switch(EMAIL_INCLUDE_TEXT) != Some(false);
+    let listed = |line: &Line| {
+        let Description { author, room, summary } =
+            describe(context, now_ms, account, &line.event, SUMMARY_CHARS_MAX)?;
+        Some(MissedMessage {
+            message: line.identity()?,
+            room,
+            author: author.to_string(),
+            author_label: author,
+            text: includes_text.then(|| summary.to_string()),
+            summary: includes_text.then_some(summary),
+        })
+    };
+    let content = EmailContent::Missed {
+        messages: lines.iter().take(LISTED_MAX).filter_map(listed).collect(),
+        unlisted: lines.len().saturating_sub(LISTED_MAX),
+        unsubscribe: stored.secret(&node.config.token_key, UNSUBSCRIPTIONS, account),
+    };
+
+    let messages: BTreeSet<_> = lines.iter().map(Line::identity).collect();
+    let identity = to_bytes(&(account, messages));
+    Draft { to: stored.address, language: preferences.language, content, identity }
+}
+
 impl SentEmails {
-    /// It goes by logs, because a message from beyond a partition arrives after newer ones.
+    /// Whether an earlier email has dealt with this message. Each log is compared separately,
+    /// because a message from beyond a partition arrives after newer ones.
     fn covers(&self, key: Key) -> bool {
         self.newest.iter().any(|newest| newest.origin == key.origin && key.seq <= newest.seq)
     }
@@ -178,24 +222,26 @@ impl Emails {
         }
 
         let now_ms = node.clock.client_time_ms(now);
-        for event in batch
-            .entries
-            .iter()
-            .filter(|entry| !entry.log.origin.is_import())
-            .map(|entry| &entry.event)
-        {
+        for entry in &batch.entries {
+            if entry.log.origin.is_import() {
+                continue;
+            }
+
+            let event = &entry.event;
             let (accounts, wait_ms) = if event.identity().is_some() {
-                (addressees(state, event), (event.hlc.ms() + delay_ms(node)).saturating_sub(now_ms))
+                let due_ms = event.hlc.ms() + delay_ms(node);
+                (addressees(state, event), due_ms.saturating_sub(now_ms))
             } else if event.kind == Change::KIND && Change::feature_of(&event.body) == NOTIFICATIONS
             {
                 (vec![event.actor], 0)
             } else {
                 continue;
             };
-            for account in
-                accounts.into_iter().filter(|account| subscriber(state, *account).is_some())
-            {
-                self.missed.plan_in(account, now, wait_ms);
+
+            for account in accounts {
+                if subscriber(state, account).is_some() {
+                    self.missed.plan_in(account, now, wait_ms);
+                }
             }
         }
     }
@@ -210,7 +256,7 @@ impl Emails {
             return missed.insert(account, Check { next: turn, ..check });
         }
 
-        // The end of an attempt plans the next check.
+        // If an email is being sent, the end of that attempt plans the next check.
         if subscriber(context.state, account).is_none() || self.is_sending_missed(account) {
             return;
         }
@@ -225,6 +271,7 @@ impl Emails {
         node.emit(Output::Read(token, query));
     }
 
+    /// Handles the result of either of a check's two reads.
     pub(in crate::chat) fn on_read(
         &mut self,
         context: &mut Context<'_>,
@@ -261,7 +308,8 @@ impl Emails {
         }
     }
 
-    /// The email about these messages if it is time for one. Otherwise plans the next check, if one is needed.
+    /// Builds the email about these messages, if it is time for one. Otherwise plans the next
+    /// check, if one is needed.
     fn draft(
         &mut self,
         context: &mut Context<'_>,
@@ -277,6 +325,7 @@ impl Emails {
         let sent = state.get(registers::sent_emails(account)).unwrap_or_default();
         let since_ms = state.written_ms(registers::email_address(account));
         lines.retain(|line| line.event.hlc.ms() >= since_ms && !sent.covers(line.key()));
+
         let quiet = preferences_of(state, account);
         if !lines.is_empty() && quiet.is_quiet(now_ms) {
             self.missed.plan_in(account, now, quiet.next_change_ms(now_ms)? - now_ms);
@@ -286,42 +335,24 @@ impl Emails {
         lines.retain(|line| push::is_missed(context, interests, now_ms, account, line));
         lines.sort_by_key(Line::key);
         lines.dedup_by_key(|line| line.key());
+
+        // Withheld messages wait for access changes that this server lacks, so check again later.
         let found = lines.len();
         let durable = node.broadcast.durable();
         let lines = context.withheld.filter_visible(node, lines);
         if lines.len() < found || !Arc::ptr_eq(&context.withheld.shown(durable), durable) {
             self.missed.plan_in(account, now, TURN_MS);
         }
-        let due_ms = (lines.first()?.event.hlc.ms() + delay_ms(node)).max(sent.at_ms + INTERVAL_MS);
-        // The turn may have been for an earlier message, which was read since.
+
+        let oldest_ms = lines.first()?.event.hlc.ms();
+        let due_ms = (oldest_ms + delay_ms(node)).max(sent.at_ms + INTERVAL_MS);
+        // This check may have been planned for an earlier message, which the user has read since.
         if now_ms < due_ms + turn_ms(node, account) / 2 {
             self.missed.plan_in(account, now, due_ms.saturating_sub(now_ms));
             return None;
         }
 
-        let preferences = email_preferences(context.state, account);
-        let includes_text = preferences.includes_text
-            && node.settings.stored.switch(EMAIL_INCLUDE_TEXT) != Some(false);
-        let listed = |line: &Line| {
-            let Description { author, room, summary } =
-                describe(context, now_ms, account, &line.event, SUMMARY_CHARS_MAX)?;
-            Some(MissedMessage {
-                message: line.identity()?,
-                room,
-                author: author.to_string(),
-                author_label: author,
-                text: includes_text.then(|| summary.to_string()),
-                summary: includes_text.then_some(summary),
-            })
-        };
-        let content = EmailContent::Missed {
-            messages: lines.iter().take(LISTED_MAX).filter_map(listed).collect(),
-            unlisted: lines.len().saturating_sub(LISTED_MAX),
-            unsubscribe: stored.secret(&node.config.token_key, UNSUBSCRIPTIONS, account),
-        };
-        let identity =
-            to_bytes(&(account, lines.iter().map(Line::identity).collect::<BTreeSet<_>>()));
-        let draft = Draft { to: stored.address, language: preferences.language, content, identity };
+        let draft = compose(context, node, now_ms, account, stored, &lines);
         Some((Job::Missed(account, lines.iter().map(Line::key).collect()), draft))
     }
 
@@ -336,11 +367,14 @@ impl Emails {
     ) -> Effect {
         let register = registers::sent_emails(account);
         let at_ms = node.clock.client_time_ms(now);
+
+        // Keep the newest key of each log, unless it is too old to be mailed anyway.
         let mut newest = [&state.get(register).unwrap_or_default().newest, keys].concat();
         newest.sort_unstable_by(|one, other| other.cmp(one));
         let mut logs = BTreeSet::new();
         newest.retain(|key| key.hlc.ms() + AGE_MAX_MS >= at_ms && logs.insert(key.origin));
         newest.truncate(LOGS_MAX);
+
         self.missed.plan_in(account, now, INTERVAL_MS);
         Effect::RecordEmail { account, sent: SentEmails { at_ms, newest } }
     }
