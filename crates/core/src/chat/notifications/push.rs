@@ -1,10 +1,11 @@
-//! Decides which messages are pushed to which subscriptions, when, and by which server, and alerts connected users.
+//! Decides which messages are pushed to which subscriptions, when, and by which server. It also
+//! sends "alerts", which notify connected users through their sessions.
 //!
 //! Every server schedules a push for each new message that may notify a subscriber. The linked
 //! servers are ranked for each account. The first waits [`FIRST_DELAY`], so that a user who is
 //! looking can read the message, then sends the push and tells the others. Each later one waits
-//! [`RANK_DELAY`] longer, and sends only if it has not been told. No server depends on another, so a
-//! push survives any one of them, and goes twice if its sender dies before telling or is cut off.
+//! [`RANK_DELAY`] longer, and sends only if it has not been told. No server depends on another, so
+//! a push survives any one of them, and goes twice if its sender dies before telling or is cut off.
 //!
 //! - `interests.rs`: an index of whom a message may notify
 //! - `rules.rs`: whether it does, by push or by alert
@@ -13,7 +14,8 @@
 //! - `notices.rs`: what servers tell each other
 //! - `alerts.rs`: notifying connected sessions, which also works with push turned off
 //! - `reminders.rs`: repeating urgent messages
-//! - `open_alerts.rs`, `on_call.rs` and `pages.rs`: which alerts of paging webhooks page whom, and when
+//! - `open_alerts.rs`, `on_call.rs` and `pages.rs`: paging the people on call. There, an "alert" is
+//!   a message in which a paging webhook reports a problem.
 
 mod alerts;
 mod decision;
@@ -77,10 +79,10 @@ const RECHECK_DELAY: Duration = Duration::from_secs(1);
 const MESSAGES_MAX: usize = 10_000;
 /// The maximum number of pushes that are scheduled or being sent.
 const TASKS_MAX: usize = 100_000;
-/// The number of those at which an account gets no more, so that one flood can't displace the others. Urgent
-/// messages may use as many again.
+/// The maximum number of pushes that one account has scheduled or being sent, so that one flood
+/// can't displace the others. Urgent messages may use as many again.
 pub(crate) const ACCOUNT_TASKS_MAX: usize = 512;
-/// The maximum number of pushes being sent. Others wait, so that they are decided just before sending.
+/// The maximum number of pushes being sent. Others wait, and are decided just before sending.
 pub(crate) const IN_FLIGHT_MAX: usize = 128;
 /// The maximum number of pushes decided in one tick.
 const TASKS_PER_TICK: usize = 128;
@@ -103,7 +105,7 @@ pub(crate) struct Pushes {
     in_flight: BTreeMap<PushId, Task>,
     /// The number of scheduled and in-flight tasks of each account that has any.
     account_tasks: BTreeMap<AccountId, usize>,
-    /// Those in flight that the driver has not taken yet.
+    /// The pushes in flight that the driver has not taken yet.
     outbox: VecDeque<Push>,
     pacing: pacing::Pacing,
     /// The test notifications in flight, and the requests that wait for their outcomes.
@@ -152,7 +154,7 @@ impl Test {
     }
 }
 
-/// A message in its current state.
+/// A message that has pushes scheduled or in flight, with its latest edits applied.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct PendingMessage {
     entry: Line,
@@ -219,9 +221,13 @@ impl Pushes {
         self.pages.wake(now);
     }
 
+    /// When the next scheduled push can be decided, or `None` if none waits or too many are in flight.
     fn next_push(&self) -> Option<Time> {
-        let first = self.scheduled.first().filter(|_| self.in_flight.len() < IN_FLIGHT_MAX);
-        first.map(|(at, _)| self.held_until.max(*at))
+        if self.in_flight.len() >= IN_FLIGHT_MAX {
+            return None;
+        }
+        let (due, _) = self.scheduled.first()?;
+        Some(self.held_until.max(*due))
     }
 
     /// The next push for the driver to send.
@@ -229,7 +235,8 @@ impl Pushes {
         self.outbox.pop_front()
     }
 
-    /// Sends a test notification, whose outcome answers the request. Returns false if too many are in flight.
+    /// Sends a test notification, whose outcome answers the request. Returns false if too many are
+    /// in flight, or if the session already has one.
     pub(crate) fn send_test(&mut self, test: Test, time_ms: u64, web_address: String) -> bool {
         if self.tests.len() >= IN_FLIGHT_MAX
             || self.tests.values().any(|other| other.session == test.session)
@@ -267,6 +274,7 @@ impl Pushes {
         true
     }
 
+    /// Removes an ended task from the counts, and forgets its message if no other task needs it.
     fn finish(&mut self, task: &Task) {
         let account = task.recipient.account;
         let left = self.account_tasks.remove(&account).unwrap_or(0).saturating_sub(1);
@@ -315,13 +323,14 @@ pub(super) fn rank(node: &Node, account: AccountId) -> u32 {
     node.links.values().filter(|peer| rank_score(account, &peer.slot) > own).count() as u32
 }
 
-/// How long this server leaves an account's pushes to them.
+/// How long this server leaves an account's pushes to the servers that rank before it.
 fn rank_delay(node: &Node, account: AccountId) -> Duration {
     if bug!(PushUnranked) { Duration::ZERO } else { RANK_DELAY * rank(node, account) }
 }
 
 impl Pushes {
-    /// Notifies users of a batch's new messages, and applies its edits, deletions and reactions to those that wait.
+    /// Notifies users of a batch's new messages. Applies the batch's edits, deletions and reactions
+    /// to the messages whose notifications still wait.
     pub(crate) fn on_persisted(
         &mut self,
         context: &Context<'_>,
@@ -338,6 +347,7 @@ impl Pushes {
                 continue;
             }
 
+            // Several servers can accept the same message, and each gives it a key of its own.
             if let Some(pending) = self.messages.get_mut(&message)
                 && pending.keys.len() < KEYS_MAX
             {
@@ -376,7 +386,8 @@ impl Pushes {
         let message = Message::new(line);
         let now_ms = node.clock.client_time_ms(now);
 
-        // An alert pages instead. It notifies others only as any message does.
+        // A paging webhook's alert reaches the people on call through `pages.rs`. It notifies
+        // everyone else like an ordinary message.
         let is_alert = line.event.is_alert();
         let is_urgent = message.details.attention.is_urgent() && !is_alert;
         if message.is_too_old(now_ms, Medium::Push, is_urgent) {
@@ -406,7 +417,8 @@ impl Pushes {
         }
     }
 
-    /// Schedules the pushes for a user's plan that is due at this position.
+    /// Schedules the pushes for a user's plan: a reminder that they set, or a scheduled message
+    /// that was not sent. The timestamp of `due` says when the plan was due.
     pub(crate) fn remind(
         &mut self,
         context: &Context<'_>,
@@ -435,24 +447,31 @@ impl Pushes {
     ) {
         let entry = decoded.line;
         let key = decoded.line.key();
-        let Some(message) = entry.identity().filter(|_| self.settings.is_some()) else { return };
+        let Some(message) = entry.identity() else { return };
+        if self.settings.is_none() {
+            return;
+        }
+
         let mut tasks = Vec::new();
         let mut paced = Vec::new();
         for recipient in recipients {
             let Recipient { account, round, .. } = recipient;
             let delay = rank_delay(node, account);
             let tasks_max = ACCOUNT_TASKS_MAX * if round.is_some() { 2 } else { 1 };
-            let is_flooded = self.account_tasks.get(&account) >= Some(&tasks_max);
+            let is_flooded =
+                self.account_tasks.get(&account).is_some_and(|count| *count >= tasks_max);
             if is_flooded || (bug!(PushOnlyFirst) && !delay.is_zero()) {
                 continue;
             }
 
+            let due_ms = match recipient.plan {
+                Some((_, due_ms)) => due_ms,
+                None => reminders::start_ms(key, round.unwrap_or(0)),
+            };
             // A server that catches up must not push what the others saw before the subscription.
-            let due_ms = recipient
-                .plan
-                .map_or_else(|| reminders::start_ms(key, round.unwrap_or(0)), |(_, ms)| ms);
             let latest_ms = due_ms.saturating_add(node.config.timing.max_skew_ms);
             for (since, subscription) in subscriptions(context.state, account) {
+                // Only urgent messages are sent to ntfy.
                 if subscription.is_ntfy() && round.is_none() {
                     continue;
                 }
@@ -464,6 +483,7 @@ impl Pushes {
                         subscription: subscription.id(),
                         failures: 0,
                     };
+                    // Google's service drops a long queue, so `pacing.rs` thins out its pushes.
                     let is_paced =
                         subscription.is_at_google() && round.is_none() && recipient.plan.is_none();
                     let list = if is_paced { &mut paced } else { &mut tasks };
@@ -471,14 +491,28 @@ impl Pushes {
                 }
             }
         }
-        let now_ms = node.clock.client_time_ms(now);
-        tasks.extend(
-            paced.into_iter().filter(|(_, task)| self.admit(context, now_ms, task, decoded)),
-        );
 
+        let now_ms = node.clock.client_time_ms(now);
+        for (at, task) in paced {
+            if self.admit(context, now_ms, &task, decoded) {
+                tasks.push((at, task));
+            }
+        }
+        self.enqueue_tasks(node, message, entry, tasks);
+    }
+
+    /// Adds one message's tasks to the schedule. If they exceed a limit, all are dropped.
+    fn enqueue_tasks(
+        &mut self,
+        node: &mut Node,
+        message: Identity,
+        entry: &Line,
+        tasks: Vec<(Time, Task)>,
+    ) {
         if tasks.is_empty() {
             return;
         }
+
         let total = self.scheduled.len() + self.in_flight.len() + tasks.len();
         if total > TASKS_MAX || self.messages.len() >= MESSAGES_MAX {
             node.log(
@@ -487,7 +521,8 @@ impl Pushes {
             );
             return;
         }
-        let new = || PendingMessage { entry: entry.clone(), keys: vec![key], tasks: 0 };
+
+        let new = || PendingMessage { entry: entry.clone(), keys: vec![entry.key()], tasks: 0 };
         let pending = self.messages.entry(message).or_insert_with(new);
         for (at, task) in tasks {
             if self.scheduled.insert((at, task)) {
@@ -497,7 +532,7 @@ impl Pushes {
         }
     }
 
-    /// Starts the reminders that are due, and sends, postpones or drops the alerts and pushes that are.
+    /// Handles the reminders, pushes, pages and alerts that are due.
     pub(crate) fn handle_timeout(
         &mut self,
         context: &mut Context<'_>,
@@ -512,16 +547,19 @@ impl Pushes {
         effects
     }
 
+    /// Sends, postpones or drops each scheduled push that is due.
     fn decide_due(&mut self, context: &Context<'_>, node: &Node, now: Now) {
         for _ in 0..TASKS_PER_TICK {
             if self.next_push().is_none_or(|at| at > now.time) {
                 return;
             }
-            // It may still lack deletions, removals and read markers.
+
+            // A server that is catching up may still lack deletions, removals and read markers.
             if node.state() == ServerState::CatchingUp && !bug!(PushWhileBehind) {
                 self.held_until = now.time + RECHECK_DELAY;
                 return;
             }
+
             let Some((_, task)) = self.scheduled.pop_first() else { return };
             let id = PushId(self.last_id + 1);
             let decision = self.decide(context, node, node.clock.client_time_ms(now), &task, id);
@@ -547,15 +585,7 @@ impl Pushes {
         outcome: PushOutcome,
     ) -> Vec<Effect> {
         if let Some(test) = self.tests.remove(&id) {
-            let Test { session, request, account, .. } = test;
-            let mut effects =
-                vec![Effect::Respond { session, request, result: test.result(outcome) }];
-            if outcome == PushOutcome::Accepted {
-                let subscription = test.subscription.id();
-                self.pages.on_working(account, Some(subscription));
-                effects.push(Effect::Broadcast(Notice::Working { subscription }.to_event(account)));
-            }
-            return effects;
+            return self.on_test_sent(&test, outcome);
         }
         if let Some(effects) = self.on_page_sent(node, now, id, outcome) {
             return effects;
@@ -563,45 +593,18 @@ impl Pushes {
 
         let Some(task) = self.in_flight.remove(&id) else { return Vec::new() };
         let now_ms = node.clock.client_time_ms(now);
-        let Task {
-            recipient: Recipient { account, round, .. }, subscription, message, key, ..
-        } = task;
-        let mut effects = Vec::new();
-        let mut announce = |notice: Notice| {
-            self.notices.record(now_ms, account, notice);
-            if !bug!(PushUntold) {
-                effects.push(Effect::Broadcast(notice.to_event(account)));
-            }
-        };
+        let account = task.recipient.account;
+        let subscription = task.subscription;
 
+        let mut effects = Vec::new();
         let mut retry = None;
         match outcome {
-            PushOutcome::Accepted => match (task.recipient.plan, round) {
-                (Some((_, due_ms)), _) => {
-                    announce(Notice::Planned { subscription, message, due_ms })
-                }
-                (None, Some(round)) => {
-                    announce(Notice::Reminded {
-                        subscription,
-                        message,
-                        time_ms: key.hlc.ms(),
-                        round,
-                    });
-                }
-                (None, None) => {
-                    for key in
-                        self.messages.get(&message).into_iter().flat_map(|pending| &pending.keys)
-                    {
-                        announce(Notice::Sent { subscription, room: message.room, key: *key });
-                    }
-                }
-            },
+            PushOutcome::Accepted => effects = self.announce_accepted(now_ms, &task),
             PushOutcome::RetryAfter(delay) => {
                 let delay = delay.clamp(RECHECK_DELAY, Duration::from_millis(AGE_MAX_MS));
-                announce(Notice::Paused {
-                    subscription,
-                    until_ms: now_ms + delay.as_millis() as u64,
-                });
+                let until_ms = now_ms + delay.as_millis() as u64;
+                let notice = Notice::Paused { subscription, until_ms };
+                effects.extend(announce(&mut self.notices, now_ms, account, notice));
                 retry = Some(if bug!(PushRetriesEarly) { RECHECK_DELAY } else { delay });
             }
             PushOutcome::Failed if !bug!(PushNotRetried) => {
@@ -622,4 +625,52 @@ impl Pushes {
         }
         effects
     }
+
+    /// Answers the request for a test notification. If it got through, tells the other servers that
+    /// the subscription works.
+    fn on_test_sent(&mut self, test: &Test, outcome: PushOutcome) -> Vec<Effect> {
+        let Test { session, request, account, .. } = *test;
+        let mut effects = vec![Effect::Respond { session, request, result: test.result(outcome) }];
+        if outcome == PushOutcome::Accepted {
+            let subscription = test.subscription.id();
+            self.pages.on_working(account, Some(subscription));
+            effects.push(Effect::Broadcast(Notice::Working { subscription }.to_event(account)));
+        }
+        effects
+    }
+
+    /// Announces that the push service has accepted a task's push, so that no server repeats it.
+    fn announce_accepted(&mut self, now_ms: u64, task: &Task) -> Vec<Effect> {
+        let Task { recipient, subscription, message, key, .. } = *task;
+        let account = recipient.account;
+
+        let mut effects = Vec::new();
+        if let Some((_, due_ms)) = recipient.plan {
+            let notice = Notice::Planned { subscription, message, due_ms };
+            effects.extend(announce(&mut self.notices, now_ms, account, notice));
+        } else if let Some(round) = recipient.round {
+            let notice = Notice::Reminded { subscription, message, time_ms: key.hlc.ms(), round };
+            effects.extend(announce(&mut self.notices, now_ms, account, notice));
+        } else if let Some(pending) = self.messages.get(&message) {
+            for key in &pending.keys {
+                let notice = Notice::Sent { subscription, room: message.room, key: *key };
+                effects.extend(announce(&mut self.notices, now_ms, account, notice));
+            }
+        }
+        effects
+    }
+}
+
+/// Records a notice on this server, and returns the effect that sends it to the others.
+fn announce(
+    notices: &mut Notices,
+    now_ms: u64,
+    account: AccountId,
+    notice: Notice,
+) -> Option<Effect> {
+    notices.record(now_ms, account, notice);
+    if bug!(PushUntold) {
+        return None;
+    }
+    Some(Effect::Broadcast(notice.to_event(account)))
 }

@@ -1,4 +1,7 @@
-//! Notifies the connected sessions that watch their Activity. Each server alerts its own, so they need not take turns.
+//! Alerts: notifications for the connected sessions that watch their Activity. (The alerts of
+//! paging webhooks are something else: see `open_alerts.rs`.)
+//!
+//! Each server alerts its own sessions, so servers need not take turns as they do for pushes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +22,7 @@ pub(super) const AGE_MAX_MS: u64 = 5 * 60_000;
 /// The maximum number of messages that wait. Further ones cause no alert.
 const WAITING_MAX: usize = 4096;
 
-/// The messages whose alerts have not been sent yet, because this server lacks the events to decide.
+/// The messages whose alerts still wait, because this server lacks the events to decide.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Alerts {
     waiting: Vec<Waiting>,
@@ -31,6 +34,7 @@ struct Waiting {
     line: Line,
     /// The connected followers of its thread, sorted.
     followers: Vec<AccountId>,
+    /// 0 for a new message. Later rounds are the reminders of an urgent message.
     round: u8,
 }
 
@@ -43,6 +47,7 @@ impl Alerts {
     pub(super) fn refresh(&mut self, annotated: &BTreeMap<Identity, Annotations>) {
         self.waiting.retain_mut(|Waiting { line, .. }| {
             line.refresh(|message| annotated.get(message));
+            // A deleted message no longer has an identity.
             line.identity().is_some()
         });
     }
@@ -53,7 +58,8 @@ impl Alerts {
 }
 
 impl Pushes {
-    /// Queues a new message or a reminder for [`Self::due_alerts`], if it may concern a connected user.
+    /// Queues a new message or a reminder for [`Self::due_alerts`], if it may concern a connected
+    /// user.
     pub(super) fn queue_alert(
         &mut self,
         context: &Context<'_>,
@@ -69,6 +75,7 @@ impl Pushes {
             || attention.room_mention.is_some()
             || message.urgent_for().any(|account| is_watching(&account))
             || message.mentions.iter().any(is_watching);
+
         let waiting = &mut self.alerts.waiting;
         if concerns_someone
             && waiting.len() < WAITING_MAX
@@ -78,7 +85,7 @@ impl Pushes {
         }
     }
 
-    /// Takes the alerts that can be decided.
+    /// Returns the alerts that can be decided now. The others keep waiting.
     pub(super) fn due_alerts(
         &mut self,
         context: &Context<'_>,
@@ -105,10 +112,13 @@ impl Pushes {
         effects
     }
 
+    /// Builds the alert for a message, addressed to the sessions of the users whom it notifies.
     fn alert(&self, context: &Context<'_>, node: &Node, now: Now, waiting: &Waiting) -> Effect {
         let Waiting { line, followers, round } = waiting;
         let message = Message::new(line);
         let room = line.event.room;
+
+        // A reminder is only for the users who must acknowledge the message.
         let mut accounts: BTreeSet<_> = message.urgent_for().collect();
         if *round == 0 {
             accounts.extend(followers.iter().chain(&message.mentions));

@@ -1,5 +1,6 @@
-//! What servers tell each other about pushes. Notices are repeated to new links, because a server
-//! that catches up receives messages that the others have already pushed.
+//! Notices: what servers tell each other about pushes, mainly so that only one server sends each
+//! push. Notices are repeated to newly linked servers, because a server that catches up receives
+//! messages that the others have already pushed.
 //!
 //! A notification replaces the previous one of its conversation, so a push also stands for the
 //! earlier messages of that conversation in the same log. Only the latest is remembered. An urgent
@@ -31,20 +32,22 @@ pub(super) enum Notice {
     Sent { subscription: SubscriptionId, room: RoomId, key: Key },
     /// The push service asked for no requests until this Unix millisecond.
     Paused { subscription: SubscriptionId, until_ms: u64 },
-    /// The push service has accepted this round of an urgent message, which was sent at this Unix millisecond. Version
-    /// 0.2.0 can't decode this, and ignores it.
+    /// The push service has accepted this round of an urgent message, which was sent at this Unix
+    /// millisecond. Version 0.2.0 can't decode this, and ignores it.
     Reminded { subscription: SubscriptionId, message: Identity, time_ms: u64, round: u8 },
     /// The push service has accepted the push for a plan that was due at this Unix millisecond.
     Planned { subscription: SubscriptionId, message: Identity, due_ms: u64 },
-    /// The push service has accepted a page at this Unix millisecond, for a webhook's alerts in one log up to this key.
+    /// The push service has accepted a page at this Unix millisecond, for a webhook's alerts in one
+    /// log up to this key.
     Paged { subscription: SubscriptionId, webhook: AccountId, key: Key, at_ms: u64 },
     /// The push service has accepted a test. This notice expires at once.
     Working { subscription: SubscriptionId },
 }
 
-/// What a notice is about.
+/// What a notice is about. Only one notice is remembered for each subject.
 type Subject = (AccountId, SubscriptionId, Scope);
 
+/// Which of a subscription's pushes a notice is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Scope {
     Subscription,
@@ -86,7 +89,8 @@ impl Notice {
         }
     }
 
-    /// Of two notices with the same subject, the greater one implies the other.
+    /// How far the notice reaches. Of two notices with the same subject, the one with the greater
+    /// extent implies the other.
     const fn extent(self) -> u64 {
         match self {
             Self::Sent { key, .. } => key.seq,
@@ -112,6 +116,7 @@ pub(crate) struct Notices {
 }
 
 impl Notices {
+    /// Stores a notice, unless a known one implies it. Then drops expired and surplus notices.
     pub(super) fn record(&mut self, now_ms: u64, account: AccountId, notice: Notice) {
         let subject = notice.subject(account);
         if self.latest.get(&subject).is_some_and(|known| known.extent() >= notice.extent()) {
@@ -154,8 +159,9 @@ impl Notices {
         self.latest.get(&(task.recipient.account, task.subscription, scope)).copied()
     }
 
-    /// Whether any server has pushed the task's round or a later one. Without a round: its message under one of these
-    /// keys, or a later one of that log.
+    /// Whether some server has already sent a task's push. For an urgent message, a later round
+    /// also counts. For an ordinary one, a push under any of its `keys` counts, and so does a push
+    /// of a later message in the same conversation and log.
     pub(super) fn was_sent(&self, task: &Task, keys: &[Key]) -> bool {
         let reaches =
             |scope, extent| self.get(task, scope).is_some_and(|notice| notice.extent() >= extent);

@@ -1,4 +1,7 @@
-//! Whom a webhook's alerts page now, and whether those people can be reached.
+//! Works out whom a paging webhook's alerts page now, and whether those people can be reached.
+//!
+//! A webhook pages a user group. That group can have a fallback: a second group, which is paged too
+//! if an alert stays unacknowledged. `pages.rs` sends the pages.
 
 use chatty_protocol::features::account::settings::Setting;
 use chatty_protocol::features::room::paging::{Fallback, Reach};
@@ -17,6 +20,7 @@ use crate::chat::state::ReplicatedState;
 use crate::chat::state::account_kinds::Ability;
 use crate::types::id::{AccountId, RoomId};
 
+/// A member of a paged group, and how a page would reach them.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Member {
     pub(crate) account: AccountId,
@@ -49,6 +53,7 @@ struct Rule<'a> {
 }
 
 impl Rule<'_> {
+    /// The best way to reach a user, or the reason why there is none.
     fn reach(&self, account: AccountId) -> Reach {
         let Self { state, now_ms, room, .. } = *self;
         let is_in_room = state.account_kind(account).can(Ability::BePaged)
@@ -68,15 +73,16 @@ impl Rule<'_> {
             return Reach::Silenced;
         }
 
-        let all = subscriptions(state, account).map(|(_, subscription)| subscription);
-        let mut live: Vec<_> =
-            all.filter(|subscription| self.pushes.allows(subscription)).collect();
-        let has_subscription = !live.is_empty();
-        live.retain(|subscription| !self.pushes.pages.is_failing(account, subscription.id()));
+        let mut usable: Vec<_> = subscriptions(state, account)
+            .map(|(_, subscription)| subscription)
+            .filter(|subscription| self.pushes.allows(subscription))
+            .collect();
+        let has_subscription = !usable.is_empty();
+        usable.retain(|subscription| !self.pushes.pages.is_failing(account, subscription.id()));
 
-        if live.iter().any(|subscription| subscription.is_ntfy()) {
+        if usable.iter().any(|subscription| subscription.is_ntfy()) {
             Reach::Ntfy
-        } else if !live.is_empty() {
+        } else if !usable.is_empty() {
             Reach::Push
         } else if self.presence.is_notified(account) {
             Reach::Session
@@ -89,17 +95,18 @@ impl Rule<'_> {
         }
     }
 
+    fn members_of(&self, group: &str) -> Vec<Member> {
+        let accounts = self.state.user_group_members(group).into_iter();
+        accounts.map(|account| Member { account, reach: self.reach(account) }).collect()
+    }
+
     fn team(&self, group: &str) -> OnCallTeam {
-        let members_of = |group: &str| {
-            let accounts = self.state.user_group_members(group).into_iter();
-            accounts
-                .map(|account| Member { account, reach: self.reach(account) })
-                .collect::<Vec<_>>()
-        };
         let fallback = self.state.fallback(group);
-        let fallback_members =
-            fallback.as_ref().map(|to| members_of(&to.group)).unwrap_or_default();
-        OnCallTeam { members: members_of(group), fallback, fallback_members }
+        let fallback_members = match &fallback {
+            Some(fallback) => self.members_of(&fallback.group),
+            None => Vec::new(),
+        };
+        OnCallTeam { members: self.members_of(group), fallback, fallback_members }
     }
 }
 
@@ -115,6 +122,7 @@ impl OnCallTeam {
         Rule { state, access: &chat.access(), presence, pushes, now_ms, room, webhook }.team(group)
     }
 
+    /// Like [`Self::of`], for a caller that has only borrowed parts of the chat.
     pub(super) fn in_context(
         context: &Context<'_>,
         pushes: &Pushes,
@@ -130,6 +138,7 @@ impl OnCallTeam {
         self.members.iter().chain(&self.fallback_members)
     }
 
+    /// Whether anyone in the paged group itself, not counting its fallback, can be reached.
     pub(crate) fn reaches_members(&self) -> bool {
         self.members.iter().any(|member| member.reach.is_reachable())
     }

@@ -1,6 +1,8 @@
-//! The alerts that are firing and that nobody has acknowledged.
+//! Keeps the open alerts in memory, for `pages.rs`. An alert is a message in which a paging webhook
+//! reports a problem. It is open while it is firing and nobody has acknowledged it.
 //!
-//! They always come from the disk: all of them at the start, and then each one that a batch has posted or annotated.
+//! Alerts are always read from the disk: all of them at the start, and then each one that a batch
+//! has posted or annotated.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -50,15 +52,15 @@ pub(crate) struct OpenAlerts {
     open: BTreeMap<Identity, OpenAlert>,
     /// The messages to read again.
     changed: BTreeSet<Identity>,
-    /// The read in progress, and its messages unless it is of all.
+    /// The read in progress, with the messages that it reads, or `None` if it reads all alerts.
     reading: Option<(ReadToken, Option<Vec<Identity>>)>,
     /// When the next read starts.
     read_at: Option<Time>,
-    /// Whether all have been read.
+    /// Whether all stored alerts have been read. If not, the next read is of all of them.
     is_loaded: bool,
     /// Whether an account has been erased since then, and with it its acknowledgements.
     is_outdated: bool,
-    /// Whether some were left out.
+    /// Whether some open alerts were left out, because there were too many.
     is_truncated: bool,
 }
 
@@ -71,7 +73,7 @@ impl OpenAlerts {
         self.open.is_empty()
     }
 
-    /// Whether a read is this one's.
+    /// Whether this module started the disk read with this token.
     pub(crate) fn expects(&self, token: ReadToken) -> bool {
         self.reading.as_ref().is_some_and(|(expected, _)| *expected == token)
     }
@@ -87,7 +89,8 @@ impl OpenAlerts {
         later.take_while(move |(message, _)| message.room == room)
     }
 
-    /// The messages of a room whose latest state [`Self::in_room`] lacks. A request that changes alerts must read them.
+    /// The messages of a room whose latest state [`Self::in_room`] lacks. A request that changes
+    /// alerts must read them from the disk.
     pub(crate) fn unread_in_room(&self, room: RoomId) -> impl Iterator<Item = Identity> {
         let reading = self.reading.iter().flat_map(|(_, messages)| messages).flatten();
         self.changed.iter().chain(reading).copied().filter(move |message| message.room == room)
@@ -108,7 +111,7 @@ impl OpenAlerts {
         self.open.remove(&message);
     }
 
-    /// Plans to read all, once the cluster may have any.
+    /// Plans to read all stored alerts, once the cluster has a webhook that pages a group.
     pub(super) fn plan_load(&mut self, state: &ReplicatedState, now: Time) {
         let is_unread = !self.is_loaded && self.reading.is_none();
         if is_unread && state.features(PAGED_GROUP, RoomId::cluster()).next().is_some() {
@@ -117,6 +120,7 @@ impl OpenAlerts {
         }
     }
 
+    /// Plans to read the alerts that a batch may have opened, changed or ended.
     pub(super) fn on_persisted(
         &mut self,
         state: &ReplicatedState,
@@ -125,6 +129,7 @@ impl OpenAlerts {
         committed: &Committed,
     ) {
         self.plan_load(state, now);
+
         // A message can arrive before the registers of its webhook.
         let events = batch.entries.iter().map(|entry| &entry.event);
         let posted = events.filter(|event| event.actor.is_webhook() && event.is_alert());
@@ -149,32 +154,45 @@ impl OpenAlerts {
             self.read_at.get_or_insert(now);
         }
 
+        // With so many changes, forget them and read all alerts instead.
         if self.changed.len() > 4 * OPEN_MAX {
             self.changed.clear();
             self.is_loaded = false;
         }
     }
 
+    /// Starts the next disk read, if it is due.
     pub(super) fn start_read(&mut self, reads: &mut PendingReads, node: &mut Node, now: Now) {
         if self.next_deadline().is_none_or(|at| at > now.time) {
             return;
         }
 
-        self.is_loaded &= !std::mem::take(&mut self.is_outdated);
+        if self.is_outdated {
+            self.is_outdated = false;
+            self.is_loaded = false;
+        }
+
         let token = reads.next_token();
-        let messages = self.is_loaded.then(|| {
-            std::iter::from_fn(|| self.changed.pop_first()).take(READ_MAX).collect::<Vec<_>>()
-        });
+        let messages: Option<Vec<Identity>> = if self.is_loaded {
+            Some(std::iter::from_fn(|| self.changed.pop_first()).take(READ_MAX).collect())
+        } else {
+            None
+        };
 
         let query = match &messages {
             Some(messages) => Query::Lines(messages.clone()),
-            // An alert can fire again at any time in its message's day.
+            // An alert can fire again at any time in the day after its message, and then pages for
+            // another day.
             None => Query::Urgent {
                 since_ms: node.clock.client_time_ms(now).saturating_sub(2 * PAGES_FOR_MS),
                 within: node.broadcast.durable().clone(),
             },
         };
-        self.read_at.take_if(|_| self.changed.is_empty());
+
+        // If changed messages remain, another read follows this one.
+        if self.changed.is_empty() {
+            self.read_at = None;
+        }
         self.reading = Some((token, messages));
         node.emit(Output::Read(token, query));
     }
@@ -187,8 +205,13 @@ impl OpenAlerts {
             return;
         };
 
+        // Forget the alerts that were read. Those that are still open are added again below.
         match messages {
-            Some(messages) => messages.iter().for_each(|message| _ = self.open.remove(message)),
+            Some(messages) => {
+                for message in &messages {
+                    self.open.remove(message);
+                }
+            }
             None => {
                 self.open.clear();
                 self.is_loaded = true;
@@ -197,10 +220,8 @@ impl OpenAlerts {
         }
 
         for line in lines {
-            let Some((message, content)) = line.identity().zip(line.event.details().open_alert())
-            else {
-                continue;
-            };
+            let Some(message) = line.identity() else { continue };
+            let Some(content) = line.event.details().open_alert() else { continue };
             if self.open.len() < OPEN_MAX {
                 self.open.insert(message, OpenAlert { line, content });
             } else {
@@ -209,13 +230,14 @@ impl OpenAlerts {
         }
     }
 
-    /// Drops those that have paged for a day, or whose messages are gone.
+    /// Drops the alerts that have paged for a day, or whose messages are gone.
     pub(super) fn expire(&mut self, state: &ReplicatedState, now: Time, now_ms: u64) {
         self.open.retain(|message, alert| {
             now_ms.saturating_sub(alert.content.fired_ms) < PAGES_FOR_MS
                 && is_retained(&alert.line.event, state.cutoff_ms(message.room))
                 && !state.is_account_erased(message.account)
         });
+
         if self.is_truncated && self.open.len() < OPEN_MAX / 2 {
             self.is_truncated = false;
             self.is_loaded = false;

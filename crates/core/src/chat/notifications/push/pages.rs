@@ -1,8 +1,10 @@
-//! Pages the people on call while any alert is open.
+//! Pages the people on call while any alert is open. A page is an urgent notification about the
+//! alerts of a paging webhook (see `open_alerts.rs`). It is repeated in "rounds".
 //!
-//! Each server works out once a second who is owed a page, from the open alerts, the groups' current members, the time and
-//! the notices of earlier pages. So there is no leader and no stored timer. Servers take turns as they do for pushes.
-//! One page stands for all open alerts of a webhook.
+//! Each server works out once a second who is owed a page, from the open alerts, the groups'
+//! current members, the time and the notices of earlier pages. So there is no leader and no stored
+//! timer. Servers take turns as they do for pushes. One page stands for all open alerts of a
+//! webhook.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -34,9 +36,9 @@ const START_DELAY: Duration = Duration::from_secs(5);
 const LATE_INTERVAL_MS: u64 = 30 * 60_000;
 /// The least time between a page and the next one for a new alert.
 const NEW_GAP_MS: u64 = 60_000;
-/// The same for a reminder, so that the rounds of a storm's alerts coincide.
+/// The least time between a page and a reminder, so that a storm of alerts shares its reminders.
 const REMINDER_GAP_MS: u64 = 4 * 60_000;
-/// A notice from further in the future than this is ignored, so that a wrong clock silences nobody.
+/// A notice from further in the future is ignored, so that a wrong clock silences nobody.
 const FUTURE_MAX_MS: u64 = 60_000;
 /// After this many failures in a row, a subscription doesn't count as a way to reach its user.
 const FAILING_FROM: u32 = 2;
@@ -66,29 +68,33 @@ pub(super) struct Pages {
     /// Nothing is checked before this time.
     starts_at: Time,
     turns: BTreeMap<Target, Turn>,
-    /// With the notices to send once each is accepted.
+    /// The pages being sent, each with the notices to broadcast once it is accepted.
     in_flight: BTreeMap<PushId, (Target, Vec<Notice>)>,
     /// The failures in a row of each subscription, until a page or a test gets through.
     failures: BTreeMap<(AccountId, SubscriptionId), u32>,
-    /// What this server's sessions have got. Each session's ID stands in for that of a subscription.
+    /// The pages that this server's sessions have received. A session's ID stands in for the ID of
+    /// a subscription.
     alerted: Notices,
 }
 
 /// An alert's latest round that is due, and its start in Unix milliseconds.
 fn round_at(now_ms: u64, fired_ms: u64) -> (u8, u64) {
     let age_ms = now_ms.saturating_sub(fired_ms);
-    let early = (age_ms / INTERVAL_MS).min(LAST_ROUND.into());
-    let late = (age_ms - early * INTERVAL_MS) / LATE_INTERVAL_MS;
-    let round = u8::try_from(early + late).unwrap_or(u8::MAX);
-    (round, fired_ms.saturating_add(early * INTERVAL_MS + late * LATE_INTERVAL_MS))
+    let early_rounds = (age_ms / INTERVAL_MS).min(LAST_ROUND.into());
+    let early_ms = early_rounds * INTERVAL_MS;
+    let late_rounds = (age_ms - early_ms) / LATE_INTERVAL_MS;
+
+    let round = u8::try_from(early_rounds + late_rounds).unwrap_or(u8::MAX);
+    (round, fired_ms.saturating_add(early_ms + late_rounds * LATE_INTERVAL_MS))
 }
 
-/// The open alerts that one log has of a webhook.
+/// A summary of a webhook's open alerts in one log.
 #[derive(Clone, Copy)]
 struct LogAlerts {
     newest: Key,
-    /// When one last began to fire, and when a round last began, in Unix milliseconds.
+    /// When one of the alerts last began to fire, in Unix milliseconds.
     fired_ms: u64,
+    /// When a round of one of the alerts last began, in Unix milliseconds.
     round_ms: u64,
 }
 
@@ -100,12 +106,13 @@ struct Due<'a> {
 }
 
 impl<'a> Due<'a> {
-    /// `None` unless an alert has been firing for `delay_ms`.
+    /// Summarises the alerts that have been firing for at least `delay_ms`, if there are any.
     fn of(alerts: &[&'a OpenAlert], now_ms: u64, delay_ms: u64) -> Option<Self> {
         let is_due =
             |alert: &&&OpenAlert| now_ms.saturating_sub(alert.content.fired_ms) >= delay_ms;
         let due = || alerts.iter().filter(is_due).copied();
         let newest = due().max_by_key(|alert| (alert.content.fired_ms, alert.key()))?;
+
         let mut logs = BTreeMap::new();
         for alert in due() {
             let fired_ms = alert.content.fired_ms;
@@ -124,19 +131,23 @@ impl<'a> Due<'a> {
         let sent = notices.pages(target.account, target.subscription, target.webhook);
         let sent: Vec<_> = sent.filter(|(_, at_ms)| *at_ms <= now_ms + FUTURE_MAX_MS).collect();
         let last_ms = sent.iter().map(|(_, at_ms)| *at_ms).max().unwrap_or(0);
+
         self.logs.iter().any(|(origin, log)| {
             let page = sent.iter().find(|(key, _)| key.origin == *origin);
-            // A page stands for all that its sender had of the log, which has no gaps.
-            let known =
+            // Logs have no gaps, so a page covers every alert of the log up to its key.
+            let covering_page =
                 page.filter(|(key, at_ms)| key.seq >= log.newest.seq && *at_ms >= log.fired_ms);
-            match known {
+            match covering_page {
                 _ if bug!(PageCoversUnseen) && last_ms >= log.round_ms => false,
+                // The target has not been paged for some alert yet.
                 None => now_ms >= last_ms + NEW_GAP_MS,
+                // A reminder is owed if a round has begun since the page.
                 Some((_, at_ms)) => *at_ms < log.round_ms && now_ms >= last_ms + REMINDER_GAP_MS,
             }
         })
     }
 
+    /// The notices that record a page to a target, one for each log.
     fn notices(&self, target: Target, now_ms: u64) -> Vec<Notice> {
         let Target { subscription, webhook, .. } = target;
         let notice = |log: &LogAlerts| {
@@ -215,13 +226,16 @@ impl Pages {
     }
 
     pub(super) fn is_failing(&self, account: AccountId, subscription: SubscriptionId) -> bool {
-        self.failures.get(&(account, subscription)) >= Some(&FAILING_FROM)
+        self.failures.get(&(account, subscription)).is_some_and(|count| *count >= FAILING_FROM)
     }
 
-    /// Notes that some server has got through to a subscription, or that its user has set it up again.
+    /// Forgets a subscription's failures, because some server has got through to it. `None` forgets
+    /// those of all the account's subscriptions, because the user has changed them.
     pub(super) fn on_working(&mut self, account: AccountId, subscription: Option<SubscriptionId>) {
-        self.failures
-            .retain(|(user, id), _| *user != account || subscription.is_some_and(|one| one != *id));
+        self.failures.retain(|(user, id), _| {
+            let is_working = *user == account && subscription.is_none_or(|working| working == *id);
+            !is_working
+        });
     }
 
     pub(super) fn assert_invariants(&self) {
@@ -241,29 +255,34 @@ struct Check<'a> {
     turns: BTreeMap<Target, Turn>,
     /// The pages to send, each with its notices.
     pages: Vec<(Target, Push, Vec<Notice>)>,
-    /// The same for sessions.
+    /// The pages for connected sessions, each with its notices.
     alerts: Vec<(Target, Effect, Vec<Notice>)>,
 }
 
 impl Check<'_> {
-    fn webhook(&mut self, source: Source<'_>, alerts: &[&OpenAlert]) {
+    /// Checks the group that a webhook pages, and then its fallback.
+    fn check_webhook(&mut self, source: Source<'_>, alerts: &[&OpenAlert]) {
         let team = OnCallTeam::in_context(self.context, self.pushes, self.now_ms, source);
         if let Some(due) = Due::of(alerts, self.now_ms, 0) {
-            team.members.iter().for_each(|member| self.member(*member, source, &due));
+            for member in &team.members {
+                self.check_member(*member, source, &due);
+            }
         }
 
         let Some(fallback) = &team.fallback else { return };
+        // If nobody in the group can be reached, the fallback is paged at once.
         let waits = team.reaches_members() || bug!(FallbackAlwaysWaits);
         let delay_ms = if waits { u64::from(fallback.after_minutes) * 60_000 } else { 0 };
         let Some(due) = Due::of(alerts, self.now_ms, delay_ms) else { return };
         for member in &team.fallback_members {
             if team.members.iter().all(|other| other.account != member.account) {
-                self.member(*member, source, &due);
+                self.check_member(*member, source, &due);
             }
         }
     }
 
-    fn member(&mut self, member: Member, source: Source<'_>, due: &Due<'_>) {
+    /// Checks which of a member's subscriptions and sessions are owed a page.
+    fn check_member(&mut self, member: Member, source: Source<'_>, due: &Due<'_>) {
         if !member.is_paged() {
             return;
         }
@@ -292,19 +311,23 @@ impl Check<'_> {
         }
     }
 
+    /// Notes that a subscription is owed a page, and builds the page if this server's turn has come.
     fn take_turn(&mut self, target: Target, subscription: Subscription, due: &Due<'_>) {
         let pages = &self.pushes.pages;
         let new = Turn { owed_since: self.now, not_before: self.now };
         let mut turn = pages.turns.get(&target).copied().unwrap_or(new);
 
-        // The first server waits for one check, so that a storm's first page has a count.
+        // Even the first server waits for one check, so that the first page of a storm of alerts
+        // can say how many there are.
         let own_at = turn.owed_since + CHECK_INTERVAL + rank_delay(self.node, target.account);
         let has_space = pages.in_flight.len() + self.pages.len() < IN_FLIGHT_MAX;
         if self.now >= own_at.max(turn.not_before) && has_space {
             let id = PushId(self.pushes.last_id + 1 + self.pages.len() as u64);
             let push =
                 due.push(self.context, self.node, self.now_ms, target.account, subscription, id);
-            self.pages.extend(push.map(|push| (target, push, due.notices(target, self.now_ms))));
+            if let Some(push) = push {
+                self.pages.push((target, push, due.notices(target, self.now_ms)));
+            }
             turn.not_before = self.now + Duration::from_millis(NEW_GAP_MS);
         }
         self.turns.insert(target, turn);
@@ -322,11 +345,12 @@ impl Pushes {
         if self.pages.check_at.is_none_or(|at| at > now.time) {
             return Vec::new();
         }
+
         let now_ms = node.clock.client_time_ms(now);
         self.open_alerts.expire(context.state, now.time, now_ms);
         self.pages.check_at = (!self.open_alerts.is_empty()).then(|| now.time + CHECK_INTERVAL);
 
-        // It may still lack acknowledgements, and changes of the groups.
+        // A server that is catching up may still lack acknowledgements, and changes of the groups.
         if node.state() == ServerState::CatchingUp {
             return Vec::new();
         }
@@ -342,7 +366,7 @@ impl Pushes {
             alerts: Vec::new(),
         };
         for (source, alerts) in self.open_alerts.by_webhook() {
-            check.webhook(source, &alerts);
+            check.check_webhook(source, &alerts);
         }
 
         let Check { turns, pages, alerts, .. } = check;
@@ -353,16 +377,17 @@ impl Pushes {
             self.outbox.push_back(push);
         }
 
-        let record = |(target, effect, notices): (Target, Effect, Vec<Notice>)| {
+        let mut effects = Vec::with_capacity(alerts.len());
+        for (target, effect, notices) in alerts {
             for notice in notices {
                 self.pages.alerted.record(now_ms, target.account, notice);
             }
-            effect
-        };
-        alerts.into_iter().map(record).collect()
+            effects.push(effect);
+        }
+        effects
     }
 
-    /// Handles the result of sending a push, if that was a page.
+    /// Handles the result of sending a push. Returns `None` if the push was not a page.
     pub(super) fn on_page_sent(
         &mut self,
         node: &Node,

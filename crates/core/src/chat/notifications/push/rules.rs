@@ -1,4 +1,5 @@
-//! Whether a message notifies a user, judged by the state at that moment. Pushes, alerts and emails share this rule.
+//! Decides whether a message notifies a user, judged by the state at that moment. Pushes, emails
+//! and alerts (the notifications for connected sessions) share these rules.
 
 use chatty_protocol::features::account::settings::{Setting, Settings};
 
@@ -53,9 +54,11 @@ pub(super) struct Recipient {
     pub(super) account: AccountId,
     /// Whether they followed the message's thread when it arrived.
     pub(super) follows_thread: bool,
-    /// The round, if the message is urgent for them. Those from 1 are reminders.
+    /// The round, if the message is urgent for them. Round 0 is the message itself, and later
+    /// rounds are reminders.
     pub(super) round: Option<u8>,
-    /// If it is for one of their plans: which kind, and the Unix millisecond from which it is due.
+    /// Set if the notification is for one of the user's own plans, such as a reminder that they
+    /// set: which kind of plan, and the Unix millisecond from which it is due.
     pub(super) plan: Option<(Occasion, u64)>,
 }
 
@@ -106,7 +109,8 @@ impl<'a> Message<'a> {
         now_ms.saturating_sub(self.line.event.hlc.ms()) > max_ms && !bug!(PushOld)
     }
 
-    /// Why it notifies a user now, if it does. `keys` are all those under which it may have been read.
+    /// Why the message notifies a user now, if it does. `keys` are all the keys under which it may
+    /// have been read.
     pub(super) fn notifies(
         &self,
         context: &Context<'_>,
@@ -119,22 +123,7 @@ impl<'a> Message<'a> {
         let event = &*self.line.event;
         let Recipient { account, round, .. } = recipient;
         if let Some((occasion, due_ms)) = recipient.plan {
-            let is_wanted = match occasion {
-                Occasion::NotSent => {
-                    check_active(context.state, now_ms, account, Scope::Login).is_ok()
-                }
-                _ => {
-                    is_retained(event, context.state.cutoff_ms(event.room))
-                        && !context.state.is_account_erased(event.actor)
-                        && check_active(context.state, now_ms, account, Scope::Login).is_ok()
-                        && context.access.may_read(now_ms, account, event.room)
-                        && !context.activity.has_ended_reminder(account, self.line, due_ms)
-                }
-            };
-
-            let is_quiet = preferences_of(context.state, account).is_quiet(now_ms);
-            return (is_wanted && !is_quiet && now_ms <= due_ms + AGE_MAX_MS)
-                .then_some(Reason::Activity);
+            return self.plan_reason(context, now_ms, account, occasion, due_ms);
         }
 
         let is_reminder = round.is_some_and(|round| round > 0);
@@ -152,7 +141,37 @@ impl<'a> Message<'a> {
         reason.filter(|reason| !is_reminder || *reason == Reason::Urgent)
     }
 
-    /// What the user's settings make of it. A mention of their name notifies even in a muted room.
+    /// Like [`Self::notifies`], for a user's own plan that was due at `due_ms`.
+    fn plan_reason(
+        &self,
+        context: &Context<'_>,
+        now_ms: u64,
+        account: AccountId,
+        occasion: Occasion,
+        due_ms: u64,
+    ) -> Option<Reason> {
+        let event = &*self.line.event;
+        let is_wanted = match occasion {
+            Occasion::NotSent => check_active(context.state, now_ms, account, Scope::Login).is_ok(),
+            _ => {
+                is_retained(event, context.state.cutoff_ms(event.room))
+                    && !context.state.is_account_erased(event.actor)
+                    && check_active(context.state, now_ms, account, Scope::Login).is_ok()
+                    && context.access.may_read(now_ms, account, event.room)
+                    && !context.activity.has_ended_reminder(account, self.line, due_ms)
+            }
+        };
+
+        let is_quiet = preferences_of(context.state, account).is_quiet(now_ms);
+        if !is_wanted || is_quiet || now_ms > due_ms + AGE_MAX_MS {
+            return None;
+        }
+        Some(Reason::Activity)
+    }
+
+    /// Why the message would notify a user, going by their settings. Unlike [`Self::notifies`], it
+    /// ignores the message's age, whether they have seen it, and their access. A mention of their
+    /// name notifies even in a muted room.
     pub(super) fn reason(
         &self,
         context: &Context<'_>,
@@ -180,7 +199,8 @@ impl<'a> Message<'a> {
             _ => false,
         };
 
-        if recipient.round.is_some() && !(preferences.silences_urgent && (is_quiet || is_muted)) {
+        let is_urgency_silenced = preferences.silences_urgent && (is_quiet || is_muted);
+        if recipient.round.is_some() && !is_urgency_silenced {
             let is_open = self.details.awaits_acknowledgement(account) || bug!(ReminderAfterAck);
             is_open.then_some(Reason::Urgent)
         } else if is_quiet {
@@ -202,14 +222,15 @@ impl<'a> Message<'a> {
         }
     }
 
-    /// Whether the user has seen it, or joined the room after it. Reading a room does not show the replies that stay
-    /// in their threads.
+    /// Whether the user has seen the message, or joined the room after it. Reading a room does not
+    /// show the replies that stay in their threads.
     fn is_seen(&self, context: &Context<'_>, account: AccountId, keys: &[Key]) -> bool {
         let room = self.line.event.room;
         let is_in_room = !self.details.attention.is_thread_only || bug!(ThreadReadWithRoom);
         let membership = context.state.membership(room, account);
-        let joined = membership.filter(|_| context.state.is_member(room, account));
-        joined.is_some_and(|(joined, _)| keys.iter().any(|key| *key <= joined))
+        let current = membership.filter(|_| context.state.is_member(room, account));
+        let joined_later = current.is_some_and(|(joined, _)| keys.iter().any(|key| *key <= joined));
+        joined_later
             || (is_in_room && is_read(context, account, room, keys))
             || context.activity.has_seen(account, self.line)
     }
@@ -244,7 +265,8 @@ pub(super) fn is_read(
     keys.iter().any(|key| *key <= read.since() || seen.covers(key.event()))
 }
 
-/// A user who only has a room open gets its alerts, but no pushes.
+/// Whether a user may be notified about a conversation. A user who has a room open without being a
+/// member gets its alerts, but no pushes.
 fn has_access(
     context: &Context<'_>,
     now_ms: u64,
