@@ -1,7 +1,8 @@
 //! How a message, its author and its conversation are described outside the timeline: in notifications, emails, search
 //! results, Activity, quotations and reports.
 //!
-//! The codes start with `push-`, because the web app's service worker has only those texts.
+//! The translation codes start with `push-`, because the web app's service worker has only the
+//! texts with that prefix.
 
 use super::content::Content;
 use super::event::Event;
@@ -73,6 +74,7 @@ fn alert_summary(title: &str, is_resolved: bool) -> Text {
 
 /// Makes a summary translatable again, after it has passed through a released field that holds only English.
 pub fn from_english(english: &str) -> Text {
+    // Rebuild each kind of summary from the text after the colon, and see which gives this English.
     let rest = english.split_once(": ").map_or("", |(_, rest)| rest);
     let mut candidates = [poll_summary(rest), forward_summary(rest), call_summary()].into_iter();
     candidates.find(|summary| *summary == english).unwrap_or_else(|| english.into())
@@ -84,7 +86,8 @@ pub fn plain(text: &str) -> String {
     for span in &mut spans {
         match span {
             TextSpan::Link(url) if message_link::parse(url).is_some() => {
-                *url = format!("{}…", url.split('#').next().unwrap_or_default());
+                let without_fragment = url.split('#').next().unwrap_or_default();
+                *url = format!("{without_fragment}…");
             }
             TextSpan::LabelledLink { label, url } if url.starts_with('#') => {
                 *span = TextSpan::Text(TextSpan::plain_text(label));
@@ -95,7 +98,7 @@ pub fn plain(text: &str) -> String {
     TextSpan::plain_text(&spans)
 }
 
-/// Cuts a text after this many characters.
+/// Cuts a text after `chars_max` characters, and marks the cut with an ellipsis.
 pub fn shorten(mut text: String, chars_max: usize) -> String {
     if let Some((end, _)) = text.char_indices().nth(chars_max) {
         text.truncate(end);
@@ -123,7 +126,8 @@ pub fn labelled_name(account: AccountId, name: &str, is_external: bool) -> Text 
 /// What a conversation is called.
 pub enum Title<'a> {
     Room(&'a str),
-    /// The names of the other members, as far as they are known. Its generated name is only an address.
+    /// The known names of the other members. A group's own name is generated, and only serves as an
+    /// address.
     Group(Vec<String>),
 }
 
@@ -141,13 +145,15 @@ impl Title<'_> {
 }
 
 impl Event {
-    /// See [`summarize`]. `None` unless it is a message.
+    /// The result of [`summarize`] for this event, or `None` if it is not a message.
     #[doc(hidden)]
     pub fn summary(&self, chars_max: usize) -> Option<Text> {
         let details = self.details();
         let mut content = self.content()?;
         if let Content::Text(text) = &mut content {
-            *text = details.caption(self.trailing_fields().manner.unmarked(text).unwrap_or(text));
+            // Leave out the prefix that selects the message's style, and the label of its file.
+            let unmarked = self.trailing_fields().manner.unmarked(text).unwrap_or(text);
+            *text = details.caption(unmarked);
         }
         Some(summarize(&content, details.file.as_deref(), chars_max))
     }

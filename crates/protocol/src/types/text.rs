@@ -93,10 +93,10 @@ pub fn spans(text: &str, matcher: &MentionMatcher) -> Vec<Span> {
 
 /// The spans, and how many characters were examined to find them.
 fn read(text: &str, matcher: &MentionMatcher) -> (Vec<Span>, usize) {
-    let mut reader = SpanParser::of(text, matcher);
-    reader.parse();
-    reader.take_text(&text[reader.taken..]);
-    (reader.spans, reader.steps)
+    let mut parser = SpanParser::of(text, matcher);
+    parser.parse();
+    parser.push_text(&text[parser.consumed..]);
+    (parser.spans, parser.steps)
 }
 
 /// Finds names and highlight words in a text.
@@ -115,18 +115,21 @@ const BREAKS: [char; 3] = ['\n', '\u{2028}', '\u{2029}'];
 const TRAILING: [char; 14] =
     ['.', ',', ';', ':', '!', '?', '\'', '’', '…', '*', '|', '(', '[', '{'];
 
-struct SpanParser<'a, W> {
+/// Scans a text from left to right, and tries to start a span at each character. All positions are
+/// byte offsets.
+struct SpanParser<'a, M> {
     text: &'a str,
-    matcher: W,
+    matcher: M,
     spans: Vec<Span>,
-    /// The text up to here is in the spans.
-    taken: usize,
+    /// The text up to this position is in the spans.
+    consumed: usize,
+    /// How many characters were examined. Tests use it to check that parsing takes linear time.
     steps: usize,
 }
 
-impl<'a, W: Matcher> SpanParser<'a, W> {
-    const fn of(text: &'a str, wanted: W) -> Self {
-        Self { text, matcher: wanted, spans: Vec::new(), taken: 0, steps: 0 }
+impl<'a, M: Matcher> SpanParser<'a, M> {
+    const fn of(text: &'a str, matcher: M) -> Self {
+        Self { text, matcher, spans: Vec::new(), consumed: 0, steps: 0 }
     }
 
     /// Parses all spans except the trailing plain text.
@@ -143,50 +146,51 @@ impl<'a, W: Matcher> SpanParser<'a, W> {
                 },
             };
             at = match span {
-                Some(span) => self.take(span, at, end),
+                Some(span) => self.push_span(span, at, end),
                 None => end,
             };
         }
     }
 
-    /// Adds a span and the plain text before it. Returns where to continue.
-    fn take(&mut self, span: Span, from: usize, to: usize) -> usize {
+    /// Adds the span at `from..to` and the plain text before it. Returns where to continue.
+    fn push_span(&mut self, span: Span, from: usize, to: usize) -> usize {
         let text = self.text;
-        let mut before = &text[self.taken..from];
-        self.taken = to;
+        let mut before = &text[self.consumed..from];
+        self.consumed = to;
+
+        // The line breaks around a code block belong to no span.
         if matches!(span, Span::Block(_)) {
             before = without_last_break(before);
-            let after = &text[to..];
-            let next = after.strip_prefix("\r\n").or_else(|| after.strip_prefix('\n'));
-            self.taken = text.len() - next.unwrap_or(after).len();
+            let after = without_first_break(&text[to..]);
+            self.consumed = text.len() - after.len();
         }
 
-        self.take_text(before);
+        self.push_text(before);
         self.spans.push(span);
-        self.taken
+        self.consumed
     }
 
-    fn take_text(&mut self, text: &str) {
+    fn push_text(&mut self, text: &str) {
         let text = plain(text);
         if !text.is_empty() {
             self.spans.push(Span::Text(text));
         }
     }
 
-    /// Parses the code that starts at these backticks and returns its end. If there is none,
-    /// returns the end of the unmatched backticks.
+    /// Parses the code that starts at these backticks, and returns its end and its span. Unmatched
+    /// backticks and a blank block have no span, and remain plain text.
     fn code(&mut self, at: usize) -> (usize, Option<Span>) {
         let text = self.text;
-        let marks = backticks(&text[at..]);
-        let from = at + marks;
-        let Some((length, closing)) = self.closing(&text[from..], marks) else {
+        let opening = backticks(&text[at..]);
+        let from = at + opening;
+        let Some((length, closing)) = self.find_closing(&text[from..], opening) else {
             return (from, None);
         };
 
         let end = from + length + closing;
         let code = &text[from..from + length];
-        let span = if marks >= FENCE && code.contains('\n') {
-            let lines = lines_of(code);
+        let span = if opening >= FENCE && code.contains('\n') {
+            let lines = block_content(code);
             if lines.trim().is_empty() {
                 return (end, None);
             }
@@ -197,21 +201,26 @@ impl<'a, W: Matcher> SpanParser<'a, W> {
         (end, Some(span))
     }
 
-    /// Finds the backticks that close `marks` opening ones, and returns their position and count. A
-    /// search fails at most once per line, or once per text for a fence, since nothing remains that
-    /// could start another.
-    fn closing(&mut self, inner: &str, marks: usize) -> Option<(usize, usize)> {
+    /// Finds the backticks that close `opening` ones, and returns their position in `inner` and
+    /// their count.
+    ///
+    /// A search fails at most once per line, or once per text for a fence, since nothing remains
+    /// that could start another.
+    fn find_closing(&mut self, inner: &str, opening: usize) -> Option<(usize, usize)> {
+        let is_inline = opening < FENCE;
         let mut at = 0;
         loop {
-            let found =
-                inner[at..].find(|c: char| c == '`' || (marks < FENCE && BREAKS.contains(&c)));
-            self.steps += found.unwrap_or(inner.len() - at) + 1;
-            let start = at + found?;
+            let offset = inner[at..].find(|c: char| c == '`' || (is_inline && BREAKS.contains(&c)));
+            self.steps += offset.unwrap_or(inner.len() - at) + 1;
+            let start = at + offset?;
+
             let closing = backticks(&inner[start..]);
             if closing == 0 {
+                // The search stopped at a line break, which inline code can't contain.
                 return None;
             }
-            if closing.min(FENCE) == marks.min(FENCE) {
+            // Any fence closes any other, but inline code needs as many backticks as opened it.
+            if closing.min(FENCE) == opening.min(FENCE) {
                 return Some((start, closing));
             }
 
@@ -226,39 +235,49 @@ impl<'a, W: Matcher> SpanParser<'a, W> {
         let (before, rest) = text.split_at(at);
         let scheme =
             ["https://", "http://", WWW].into_iter().find(|start| starts_with(rest, start))?;
-        let host = &rest[scheme.len()..];
-        if before.ends_with(|c: char| c.is_ascii_alphanumeric())
-            || !host.starts_with(|c: char| c.is_alphanumeric() || c == '[')
-        {
+        let after_scheme = &rest[scheme.len()..];
+
+        let is_inside_word = before.ends_with(|c: char| c.is_ascii_alphanumeric());
+        // A bracket starts an IPv6 address.
+        let has_host = after_scheme.starts_with(|c: char| c.is_alphanumeric() || c == '[');
+        if is_inside_word || !has_host {
             return None;
         }
-        if scheme == WWW && !self.is_domain(before, host) {
+        if scheme == WWW && !self.is_domain(before, after_scheme) {
             return None;
         }
-        let mut end = scheme.len();
 
-        // The closing brackets that the URL still needs. Any others belong to the surrounding text.
-        let mut open: Vec<char> = Vec::new();
-        for c in host.chars() {
-            self.steps += 1;
-            if ends_link(c) || (matches!(c, ')' | ']' | '}') && open.pop() != Some(c)) {
-                break;
-            }
-
-            match c {
-                '(' => open.push(')'),
-                '[' => open.push(']'),
-                '{' => open.push('}'),
-                _ => {}
-            }
-            end += c.len_utf8();
-        }
+        let end = scheme.len() + self.url_length(after_scheme);
         let link = rest[..end].trim_end_matches(TRAILING);
         (link.len() > scheme.len()).then(|| (at + link.len(), Span::Link(link.to_owned())))
     }
 
-    /// Whether a `www.` between these texts starts a domain name. Two more labels must follow, and it must not be part
-    /// of an email address, a path or a longer name.
+    /// How many bytes of the text after a scheme can belong to its URL, including any trailing
+    /// punctuation.
+    fn url_length(&mut self, after_scheme: &str) -> usize {
+        // The closing brackets that the URL still needs. Any others belong to the surrounding text.
+        let mut expected: Vec<char> = Vec::new();
+        let mut length = 0;
+        for c in after_scheme.chars() {
+            self.steps += 1;
+            let is_closing_bracket = matches!(c, ')' | ']' | '}');
+            if ends_link(c) || (is_closing_bracket && expected.pop() != Some(c)) {
+                break;
+            }
+
+            match c {
+                '(' => expected.push(')'),
+                '[' => expected.push(']'),
+                '{' => expected.push('}'),
+                _ => {}
+            }
+            length += c.len_utf8();
+        }
+        length
+    }
+
+    /// Whether a `www.` between `before` and `host` starts a domain name. Two more labels must
+    /// follow, and it must not be part of an email address, a path or a longer name.
     fn is_domain(&mut self, before: &str, host: &str) -> bool {
         if before.ends_with(['@', '/', '.', '-', '_']) {
             return false;
@@ -277,9 +296,9 @@ impl<'a, W: Matcher> SpanParser<'a, W> {
             return None;
         }
 
-        let bare = rest.strip_prefix('@').unwrap_or(rest);
-        let (length, mentioned) = self.matcher.find(bare, &mut self.steps)?;
-        let end = text.len() - bare.len() + length;
+        let from_name = rest.strip_prefix('@').unwrap_or(rest);
+        let (length, mentioned) = self.matcher.find(from_name, &mut self.steps)?;
+        let end = text.len() - from_name.len() + length;
         let name = plain(&text[at..end]);
         let span = match mentioned {
             Mentioned::Me => Span::Me(name),
@@ -301,14 +320,21 @@ const LANGUAGES: &str = "bash bat c c# c++ clojure console cpp cs csharp css csv
     text toml ts tsx txt typescript xml yaml yml zig zsh";
 
 /// A code block without its language tag and the line breaks next to its fences.
-fn lines_of(code: &str) -> &str {
-    let is_language = |word: &str| {
-        word.is_empty() || LANGUAGES.split(' ').any(|name| name.eq_ignore_ascii_case(word))
-    };
-    without_last_break(match code.split_once('\n') {
-        Some((word, lines)) if is_language(word.trim()) => lines,
+fn block_content(code: &str) -> &str {
+    let lines = match code.split_once('\n') {
+        Some((first_line, rest)) if is_blank_or_language(first_line) => rest,
         _ => code,
-    })
+    };
+    without_last_break(lines)
+}
+
+fn is_blank_or_language(line: &str) -> bool {
+    let word = line.trim();
+    word.is_empty() || LANGUAGES.split(' ').any(|name| name.eq_ignore_ascii_case(word))
+}
+
+fn without_first_break(text: &str) -> &str {
+    text.strip_prefix("\r\n").or_else(|| text.strip_prefix('\n')).unwrap_or(text)
 }
 
 fn without_last_break(text: &str) -> &str {

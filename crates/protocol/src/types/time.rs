@@ -61,17 +61,17 @@ impl Hlc {
         Self(ms << 16)
     }
 
-    /// From its 64 bits.
+    /// The timestamp with these bits, as [`Self::bits`] returns them.
     pub const fn from_bits(bits: u64) -> Self {
         Self(bits)
     }
 
-    /// Its 64 bits.
+    /// The milliseconds in the upper 48 bits, and the counter in the lower 16.
     pub const fn bits(self) -> u64 {
         self.0
     }
 
-    /// The milliseconds in it.
+    /// The Unix milliseconds, without the counter.
     pub const fn ms(self) -> u64 {
         self.0 >> 16
     }
@@ -101,7 +101,7 @@ impl Key {
     pub const MAX: Self =
         Self { hlc: Hlc(u64::MAX), origin: Origin::new(u128::MAX), seq: u64::MAX };
 
-    /// The event of that key.
+    /// The ID of the event that has this key.
     pub const fn event(self) -> EventId {
         EventId { log: Log::of(self.origin), seq: self.seq }
     }
@@ -120,8 +120,10 @@ impl FromStr for Key {
         let bad = || format!("not a key: {text:?}");
         // `from_str_radix` takes a sign too, so the digits are checked first.
         let is_digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_hexdigit());
+
+        // The format is 16 hexadecimal digits of `hlc`, 32 of `origin`, a dash, and 16 of `seq`.
         let (stamp, seq) = text.split_once('-').ok_or_else(bad)?;
-        if (stamp.len(), seq.len()) != (48, 16) || !is_digits(stamp) || !is_digits(seq) {
+        if stamp.len() != 16 + 32 || seq.len() != 16 || !is_digits(stamp) || !is_digits(seq) {
             return Err(bad());
         }
 

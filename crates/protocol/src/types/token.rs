@@ -40,7 +40,8 @@ impl TokenKey {
         let nonce_key =
             blake3::derive_key("chatty 1 nonces", &blake3::derive_key(purpose, &self.0));
         blake3::Hasher::new_keyed(&nonce_key).update(plaintext).finalize_xof().fill(&mut nonce);
-        // It only fails above 256 GiB.
+
+        // Encryption only fails above 256 GiB.
         let ciphertext = self.cipher(purpose).encrypt(&nonce.into(), plaintext).unwrap_or_default();
         [&nonce[..], &ciphertext].concat()
     }
@@ -61,13 +62,15 @@ impl TokenKey {
     pub fn address(&self, from: IpAddr) -> AddressHash {
         let bits = match from.to_canonical() {
             IpAddr::V4(address) => u128::from(address.to_bits()),
+            // Setting the lower 64 bits leaves only the network prefix.
             IpAddr::V6(address) => address.to_bits() | u128::from(u64::MAX),
         };
         AddressHash(self.sign("chatty address of a client", &bits.to_be_bytes()))
     }
 }
 
-/// See [`TokenKey::address`]. The default represents an unknown address.
+/// A client's IP address, as hashed by [`TokenKey::address`]. The default represents an unknown
+/// address.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
 )]
@@ -100,7 +103,8 @@ pub struct Token {
 pub struct LoginClaims {
     /// The change that set the password, combined with those of the second factor and the link to a provider.
     pub password: Mid,
-    /// The time of the last of them. A server that lacks that change can tell that it knows only older credentials.
+    /// The time of the latest of those changes. A server that lacks that change can tell that it
+    /// knows only older credentials.
     pub set_at: Hlc,
     /// The device.
     pub device: DeviceId,
@@ -120,11 +124,11 @@ pub struct DeviceClaims {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[doc(hidden)]
 pub enum DeviceScope {
-    /// Only its record can tell.
+    /// The token doesn't say, so the device's record must be looked up.
     #[default]
     Unknown,
     Full,
-    /// It is an app password or a certificate.
+    /// The device is an app password or a certificate.
     App,
 }
 
@@ -133,9 +137,9 @@ impl DeviceClaims {
         Self { scope, known_ms }
     }
 
-    /// Reads them from a token whose MAC was checked.
+    /// Reads the claims from a token whose MAC has already been checked.
     pub fn in_token(token: &[u8]) -> Option<Self> {
-        let body = token.get(..token.len().checked_sub(MAC_BYTES)?)?;
+        let (body, _) = split_mac(token)?;
         let (.., device): (Token, LoginClaims, Self) = postcard::from_bytes(body).ok()?;
         Some(device)
     }
@@ -150,11 +154,16 @@ const NONCE_BYTES: usize = 24;
 pub const FOREIGN_TOKEN: &str =
     "the account's token is not of this cluster; remove the identity file or choose another";
 
+/// Splits a sealed token into its body and its MAC. Returns `None` if it is too short.
+fn split_mac(sealed: &[u8]) -> Option<(&[u8], &[u8; MAC_BYTES])> {
+    sealed.split_last_chunk::<MAC_BYTES>()
+}
+
 impl Token {
-    /// Whether it was issued while its account had neither a password nor a provider.
+    /// Whether the token was issued while its account had neither a password nor a provider.
     pub fn is_of_guest(&self) -> bool {
-        self.given
-            .is_none_or(|login| login.password == Mid::default() && !self.account.is_of_provider())
+        let Some(login) = self.given else { return true };
+        login.password == Mid::default() && !self.account.is_of_provider()
     }
 
     /// Encodes the token and appends its MAC.
@@ -162,6 +171,7 @@ impl Token {
         self.seal_with(key, None)
     }
 
+    /// Like [`Self::seal`], with claims about the device. Only a login's token includes them.
     #[doc(hidden)]
     pub fn seal_with(&self, key: &TokenKey, device: Option<DeviceClaims>) -> Vec<u8> {
         let mut bytes = crate::types::to_bytes(self);
@@ -169,6 +179,7 @@ impl Token {
             bytes.extend(crate::types::to_bytes(given));
             bytes.extend(device.iter().flat_map(crate::types::to_bytes));
         }
+
         let mac = blake3::keyed_hash(&key.0, &bytes);
         bytes.extend_from_slice(mac.as_bytes());
         bytes
@@ -179,11 +190,10 @@ impl Token {
         if bytes.len() > TOKEN_BYTES_MAX {
             return None;
         }
-        let (body, mac) = bytes.split_at_checked(bytes.len().checked_sub(MAC_BYTES)?)?;
-        let mac: [u8; MAC_BYTES] = mac.try_into().ok()?;
+        let (body, mac) = split_mac(bytes)?;
 
         // `blake3::Hash` compares in constant time.
-        if blake3::keyed_hash(&key.0, body) != blake3::Hash::from_bytes(mac) {
+        if blake3::keyed_hash(&key.0, body) != blake3::Hash::from_bytes(*mac) {
             return None;
         }
         Self::decode(body).filter(|token| token.cluster == cluster)
@@ -191,7 +201,8 @@ impl Token {
 
     /// Reads a token without checking its MAC. For clients, which do not have the key.
     pub fn unverified(bytes: &[u8]) -> Option<Self> {
-        Self::decode(bytes.get(..bytes.len().checked_sub(MAC_BYTES)?)?)
+        let (body, _) = split_mac(bytes)?;
+        Self::decode(body)
     }
 
     /// Whether this token is for the same account as `other`, from a later login or password.

@@ -65,17 +65,7 @@ impl Text {
     pub fn new(code: &str, template: &str, args: &[(&str, &dyn ToArg)]) -> Self {
         let args: Vec<(String, Arg)> =
             args.iter().map(|(name, value)| ((*name).to_owned(), value.to_arg())).collect();
-        let mut pieces = template.split('{');
-        let mut english = pieces.next().unwrap_or_default().to_owned();
-        for piece in pieces {
-            let (placeholder, rest) = piece.split_once('}').unwrap_or(("", piece));
-            let name = placeholder.trim_end_matches(":?");
-            if let Some((_, value)) = args.iter().find(|(known, _)| known == name) {
-                let value = value.to_string();
-                english += &if name == placeholder { value } else { format!("{value:?}") };
-            }
-            english += rest;
-        }
+        let english = fill_template(template, &args);
         Self { code: code.to_owned(), args, english }
     }
 
@@ -94,15 +84,34 @@ impl Text {
         self
     }
 
-    /// The ID of its translations, if it has any.
+    /// The ID of the Fluent message that translates this text, if there is one.
     pub fn code(&self) -> Option<&str> {
         (!self.code.is_empty()).then_some(&self.code)
     }
 
-    /// Its arguments, with their names.
+    /// The arguments of the template, with their names.
     pub fn args(&self) -> &[(String, Arg)] {
         &self.args
     }
+}
+
+/// Replaces each `{name}` with its argument, and each `{name:?}` with its argument in quotes.
+fn fill_template(template: &str, args: &[(String, Arg)]) -> String {
+    let mut pieces = template.split('{');
+    let mut english = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        let (placeholder, rest) = piece.split_once('}').unwrap_or(("", piece));
+        let name = placeholder.trim_end_matches(":?");
+        let is_quoted = name != placeholder;
+
+        if let Some((_, value)) = args.iter().find(|(known, _)| known == name) {
+            let value = value.to_string();
+            let inserted = if is_quoted { format!("{value:?}") } else { value };
+            english += &inserted;
+        }
+        english += rest;
+    }
+    english
 }
 
 impl Deref for Text {
@@ -159,7 +168,7 @@ impl fmt::Display for Arg {
 
 /// A value that can be an argument of a [`Text`].
 pub trait ToArg {
-    /// Converts it.
+    /// Copies the value into an argument.
     fn to_arg(&self) -> Arg;
 }
 
@@ -169,6 +178,7 @@ impl<T: ToArg + ?Sized> ToArg for &T {
     }
 }
 
+/// Implements [`ToArg`] for each list of types, with the conversion that follows the list.
 macro_rules! to_arg {
     ($($($source:ty),+ => |$value:ident| $arg:expr;)+) => {$($(
         impl ToArg for $source {

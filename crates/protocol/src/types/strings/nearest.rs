@@ -2,24 +2,33 @@
 
 /// The closest of these names, if it is close enough to be intended.
 pub fn nearest<'a>(typed: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
-    let letters = |name: &str| name.to_lowercase().chars().collect::<Vec<char>>();
-    let typed = letters(typed);
+    let typed = lowercase_letters(typed);
 
     // Allow one typo, plus one for every four letters.
-    let near = 1 + typed.len() / 4;
+    let typos_max = 1 + typed.len() / 4;
     let distances = names.filter_map(|name| {
-        let letters = letters(name);
+        let letters = lowercase_letters(name);
         // The difference in length is a lower bound, so a long text need not be compared with a
         // short name.
-        let may_be_near = letters.len().abs_diff(typed.len()) <= near;
-        may_be_near.then(|| (edit_distance(&typed, &letters), name))
+        if letters.len().abs_diff(typed.len()) > typos_max {
+            return None;
+        }
+        Some((edit_distance(&typed, &letters), name))
     });
-    let (slips, name) = distances.min()?;
-    (slips <= near && slips < typed.len()).then_some(name)
+
+    let (typos, name) = distances.min()?;
+    let is_close = typos <= typos_max && typos < typed.len();
+    is_close.then_some(name)
+}
+
+fn lowercase_letters(name: &str) -> Vec<char> {
+    name.to_lowercase().chars().collect()
 }
 
 /// The number of omitted, added, changed or transposed letters (optimal string alignment).
 fn edit_distance(a: &[char], b: &[char]) -> usize {
+    // Row `i`, column `j` of the table is the distance between `a[..i]` and `b[..j]`. A row depends
+    // only on the two above it.
     let mut above: Vec<usize> = (0..=b.len()).collect();
     let mut two_above = above.clone();
     for i in 1..=a.len() {
@@ -27,7 +36,8 @@ fn edit_distance(a: &[char], b: &[char]) -> usize {
         for j in 1..=b.len() {
             let changed = above[j - 1] + usize::from(a[i - 1] != b[j - 1]);
             let mut least = changed.min(above[j] + 1).min(row[j - 1] + 1);
-            if i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1] {
+            let is_transposed = i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1];
+            if is_transposed {
                 least = least.min(two_above[j - 2] + 1);
             }
             row.push(least);

@@ -56,12 +56,13 @@ impl MentionMatcher {
 
     fn add(&mut self, name: &str, mentioned: Mentioned) {
         let Some(letters) = letters_of(name) else { return };
-        let mut index = 0;
+        let mut node = 0;
         for letter in letters {
-            let new = self.next.len() + 1;
-            index = *self.next.entry((index, letter)).or_insert(new);
+            // Every node except the root has one edge that leads to it.
+            let new_node = self.next.len() + 1;
+            node = *self.next.entry((node, letter)).or_insert(new_node);
         }
-        self.ends.entry(index).or_insert(mentioned);
+        self.ends.entry(node).or_insert(mentioned);
     }
 }
 
@@ -69,23 +70,26 @@ impl MentionMatcher {
 pub(super) fn letters_of(name: &str) -> Option<impl Iterator<Item = char>> {
     let name = name.trim().trim_start_matches('@');
     let is_wanted = !name.is_empty() && name.chars().count() <= MENTION_CHARS_MAX;
-    is_wanted.then(|| name.chars().flat_map(folded))
+    if !is_wanted {
+        return None;
+    }
+    Some(name.chars().flat_map(folded))
 }
 
 impl Matcher for &MentionMatcher {
-    /// Finds the longest match.
+    /// Finds the longest name or word that the text starts with.
     fn find(&mut self, text: &str, steps: &mut usize) -> Option<(usize, Mentioned)> {
-        let mut index = 0;
+        let mut node = 0;
         let mut found = None;
         for (at, c) in text.char_indices() {
             *steps += 1;
             for letter in folded(c) {
-                let Some(next) = self.next.get(&(index, letter)) else { return found };
-                index = *next;
+                let Some(next) = self.next.get(&(node, letter)) else { return found };
+                node = *next;
             }
 
             let end = at + c.len_utf8();
-            if let Some(mentioned) = self.ends.get(&index)
+            if let Some(mentioned) = self.ends.get(&node)
                 && !word_continues(c, text[end..].chars())
             {
                 found = Some((end, *mentioned));
@@ -95,7 +99,8 @@ impl Matcher for &MentionMatcher {
     }
 }
 
-/// Whether a word continues past its first or last letter into the adjacent text.
+/// Whether a word continues into the adjacent text. `edge` is the word's first or last letter, and
+/// `beside` yields the characters next to it, the nearest first.
 pub(super) fn word_continues(edge: char, mut beside: impl Iterator<Item = char>) -> bool {
     let is_letter = |c: char| (c.is_alphanumeric() || c == '_') && !is_unspaced(c);
     match beside.next() {
@@ -121,6 +126,7 @@ fn is_modifier(c: char) -> bool {
     // Nukta and virama have the same offsets in the blocks of all Indian scripts.
     let is_indian = matches!(c, '\u{900}'..='\u{d7f}') && matches!(u32::from(c) % 128, 0x3c | 0x4d);
     is_indian
+        // Combining accents, Thai marks, joiners, variation selectors and skin tones.
         || matches!(c,
             '\u{300}'..='\u{36f}' | '\u{e47}'..='\u{e4e}' | '\u{200c}'..='\u{200d}'
             | '\u{fe00}'..='\u{fe0f}' | '\u{1f3fb}'..='\u{1f3ff}')
