@@ -1,5 +1,8 @@
 //! The frames of the server-to-server protocol.
 //!
+//! Each run of a server writes one *log* of numbered events, which these frames replicate. A
+//! *chain* is the rolling hash of a log up to some event.
+//!
 //! `Have` serves as Plumtree's IHAVE, the replication acknowledgement and the anti-entropy digest.
 //! `Want` serves as graft, gap repair and catch-up (Leitao, Pereira, Rodrigues: Epidemic Broadcast
 //! Trees, 2007). `docs/reference/protocol.md` has the table of kinds.
@@ -186,7 +189,7 @@ pub struct OffsetPong {
 pub struct FileClaims {
     /// These are whole and synced on the sender's disk.
     pub whole: Vec<FileKey>,
-    /// These no longer are: they were deleted or are damaged.
+    /// These are no longer whole, because they were deleted or are damaged.
     pub gone: Vec<FileKey>,
     /// A client is uploading these to the sender.
     pub receiving: Vec<FileKey>,
@@ -241,8 +244,10 @@ impl Hello {
     /// The known fields are malformed.
     pub fn decode(body: &[u8]) -> Result<Self, DecodeError> {
         let malformed = |_| DecodeError::Malformed(0);
-        let (first, rest) = postcard::take_from_bytes(body).map_err(malformed)?;
-        let (minor, origin, wall_ms, addr, disk_health) = first;
+        let (original_fields, rest) = postcard::take_from_bytes(body).map_err(malformed)?;
+        let (minor, origin, wall_ms, addr, disk_health) = original_fields;
+
+        // The sender's minor version tells which of the next two fields are present.
         let (common, rest) = match minor {
             0 => (None, rest),
             _ => postcard::take_from_bytes(rest).map_err(malformed)?,
@@ -251,7 +256,10 @@ impl Hello {
             ..ROSTERS_FROM => (None, &[][..]),
             _ => postcard::take_from_bytes(rest).map_err(malformed)?,
         };
+
+        // Servers up to 0.2.0 don't send the last two.
         let (admits_guests, roster_holders) = postcard::from_bytes(rest).unwrap_or_default();
+
         Ok(Self {
             minor,
             origin,
@@ -367,9 +375,9 @@ pub struct RawEphemeral {
 pub struct Want {
     /// The log.
     pub log: Log,
-    /// The first wanted.
+    /// The sequence number of the first wanted event.
     pub from: u64,
-    /// The last wanted; below `from` when nothing is missing yet.
+    /// The sequence number of the last. It is below `from` when nothing is missing yet.
     pub to: u64,
     /// Whether to push the log from now on.
     pub push: Push,
@@ -404,9 +412,9 @@ pub struct Leaving {}
 pub struct RolledBack {
     /// The log.
     pub log: Log,
-    /// Events of it that the disk announced once.
+    /// How many of the log's events the disk announced earlier.
     pub announced: u64,
-    /// Events of it that it holds now.
+    /// How many of them the disk holds now.
     pub held: u64,
 }
 
@@ -432,9 +440,9 @@ pub struct Range {
     pub log: Log,
     /// Sequence number of the first.
     pub base: u64,
-    /// In order; empty if the sender has none of them.
+    /// The events, in order. Empty if the sender has none of those that were requested.
     pub events: Vec<Arc<Event>>,
-    /// The chain at the last (0 if empty).
+    /// The hash chain at the last event, or 0 if there are no events.
     pub chain: u64,
     /// Whether this ends the response to the `Want`. Send another for more.
     pub done: bool,

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Code;
 
+/// Defines [`ErrorReason`] from rows of the form `number Variant "keyword" => Code, "meaning";`.
 macro_rules! reasons {
     ($($number:literal $reason:ident $keyword:literal => $code:ident, $meaning:literal;)+) => {
         /// Why a request was rejected.
@@ -58,8 +59,8 @@ macro_rules! reasons {
         }
 
         impl From<ErrorReason> for Code {
-            fn from(why: ErrorReason) -> Self {
-                match why {
+            fn from(reason: ErrorReason) -> Self {
+                match reason {
                     $(ErrorReason::$reason => Self::$code,)+
                     ErrorReason::Other => Self::Forbidden,
                 }
@@ -114,34 +115,37 @@ reasons! {
 }
 
 impl ErrorReason {
-    /// Whether it is more specific than its code.
+    /// Whether this reason is more specific than its [`Code`].
     pub fn is_finer(self) -> bool {
         Self::from(Code::from(self)) != self
     }
 
     /// The table of `docs/reference/errors.md`.
     pub fn table() -> String {
-        let row = |reason: &Self| {
-            let keyword = reason.word();
-            let code = Code::from(*reason);
-            format!("| `{keyword}` | {} | {} | `{code:?}` |", reason.meaning(), reason.number())
-        };
-        let head = ["| `why` | meaning | number | code |", "|---|---|---|---|"];
-        let rows = Self::ALL.iter().map(row);
-        head.into_iter().map(String::from).chain(rows).collect::<Vec<_>>().join("\n")
+        let mut table = String::from("| `why` | meaning | number | code |\n|---|---|---|---|");
+        for reason in Self::ALL {
+            table.push('\n');
+            table.push_str(&reason.table_row());
+        }
+        table
+    }
+
+    fn table_row(self) -> String {
+        let code = Code::from(self);
+        format!("| `{}` | {} | {} | `{code:?}` |", self.word(), self.meaning(), self.number())
     }
 }
 
 impl From<ErrorReason> for u16 {
-    fn from(code: ErrorReason) -> Self {
-        code.number()
+    fn from(reason: ErrorReason) -> Self {
+        reason.number()
     }
 }
 
 /// The reason implied by a rejection that has only a code.
 impl From<Code> for ErrorReason {
     fn from(code: Code) -> Self {
-        // The codes come first in the list.
+        // The list starts with one reason for each code, so the first match is the general one.
         let nearest = Self::ALL.iter().find(|reason| Code::from(**reason) == code);
         nearest.copied().unwrap_or(Self::Other)
     }

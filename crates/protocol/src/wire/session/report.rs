@@ -13,16 +13,16 @@ const DAY_MS: i64 = 86_400_000;
 /// The status of one queried server.
 #[derive(Clone, Debug, Serialize)]
 pub struct ServerReport {
-    /// Its name.
+    /// The server's name.
     pub server: String,
-    /// host:port.
+    /// The server's address, as `host:port`.
     pub address: String,
-    /// Its [state](super::ServerState), or `down`.
+    /// The server's [state](super::ServerState), or `down`.
     pub state: String,
-    /// Why it did not answer.
+    /// Why the server did not answer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// What it answered.
+    /// The server's answer, if it gave one.
     #[serde(flatten)]
     pub report: Option<Report>,
 }
@@ -30,24 +30,24 @@ pub struct ServerReport {
 /// What a server answered: see [`Status`].
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
-    /// Its disk.
+    /// The ID of the server's disk.
     pub disk: String,
     /// The health of its disk.
     pub standing: String,
-    /// Its run.
+    /// The ID of the server's current run.
     pub origin: String,
     /// Seconds since it started.
     pub uptime_s: u64,
-    /// Clients attached.
+    /// The number of attached clients.
     pub sessions: u32,
     /// Events that linked servers hold and that are not on its disk yet.
     pub lag: u64,
     /// Whole days until its certificate expires, negative if it has expired.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificate_days_left: Option<i64>,
-    /// Every other server.
+    /// The links to all other servers.
     pub links: Vec<LinkReport>,
-    /// What it holds on disk, by the log's origin.
+    /// How many events of each log are on its disk, by the log's origin.
     pub vector: BTreeMap<String, u64>,
     /// Each room's timeline.
     pub rooms: Vec<RoomReport>,
@@ -58,11 +58,11 @@ pub struct Report {
 pub struct LinkReport {
     /// The other server.
     pub server: String,
-    /// Its state.
+    /// The state of the link.
     pub state: String,
     /// Round trip in milliseconds, smoothed.
     pub rtt_ms: f64,
-    /// Events it holds that are not here yet.
+    /// How many events the other server holds that this one lacks.
     pub behind: u64,
 }
 
@@ -71,7 +71,7 @@ pub struct LinkReport {
 pub struct RoomReport {
     /// The room's name.
     pub room: String,
-    /// Messages shown in it.
+    /// The number of messages that the room shows.
     pub messages: u64,
     /// The room's checksum in hexadecimal.
     pub digest: String,
@@ -95,18 +95,6 @@ impl ServerReport {
 
 impl Report {
     fn of(status: &Status, now_ms: u64) -> Self {
-        let link = |link: &LinkStatus| LinkReport {
-            server: link.server.to_string(),
-            state: link.state.to_string(),
-            rtt_ms: ms(link.rtt_micros),
-            behind: link.behind,
-        };
-        let room = |room: &RoomDigest| RoomReport {
-            room: room.room.clone(),
-            messages: room.messages,
-            digest: format!("{:016x}", room.digest),
-        };
-
         let vector = status.vector.iter().map(|(log, upto)| (log.origin.to_string(), upto));
         Self {
             disk: status.disk.to_string(),
@@ -116,14 +104,31 @@ impl Report {
             sessions: status.sessions,
             lag: status.lag,
             certificate_days_left: status.certificate_ends_ms.map(|ms| days_left(ms, now_ms)),
-            links: status.links.iter().map(link).collect(),
+            links: status.links.iter().map(link_report).collect(),
             vector: vector.collect(),
-            rooms: status.rooms.iter().map(room).collect(),
+            rooms: status.rooms.iter().map(room_report).collect(),
         }
     }
 }
 
-/// Milliseconds, with no more digits than the microseconds have.
+fn link_report(link: &LinkStatus) -> LinkReport {
+    LinkReport {
+        server: link.server.to_string(),
+        state: link.state.to_string(),
+        rtt_ms: ms(link.rtt_micros),
+        behind: link.behind,
+    }
+}
+
+fn room_report(room: &RoomDigest) -> RoomReport {
+    RoomReport {
+        room: room.room.clone(),
+        messages: room.messages,
+        digest: format!("{:016x}", room.digest),
+    }
+}
+
+/// Converts microseconds to milliseconds, with at most three decimal places.
 fn ms(micros: u64) -> f64 {
     (Duration::from_micros(micros).as_secs_f64() * 1e6).round() / 1e3
 }

@@ -11,8 +11,8 @@ use crate::types::translatable::Text;
 pub const NICK_CHARS_MAX: usize = 32;
 /// The maximum length of a room's name, in characters.
 pub const ROOM_CHARS_MAX: usize = 64;
-/// The maximum length of a room reference in a request, in bytes. It equals that of the longest
-/// name.
+/// The maximum length of a room reference in a request, in bytes. This is the length of the longest
+/// room name, since a character takes up to four bytes.
 const ROOM_BYTES_MAX: usize = 4 * ROOM_CHARS_MAX;
 /// The maximum length of a topic or a kick reason, in bytes.
 pub const TOPIC_BYTES_MAX: usize = 1024;
@@ -81,7 +81,7 @@ pub fn validate_room(name: &str) -> Result<(), Text> {
             rest
         ));
     }
-    name_chars(name, "room")
+    reject_invisible_chars(name, "room")
 }
 
 /// Builds a reference that a request can use instead of a room's name to address the room by id,
@@ -97,11 +97,13 @@ pub fn by_id(room: RoomId, name: &str) -> String {
 /// Splits a room reference into its id, if it has one, and its name. A name has no spaces and never
 /// starts with `#`.
 pub fn id_and_name(room_ref: &str) -> (Option<RoomId>, &str) {
-    let by_id = room_ref.strip_prefix('#').and_then(|room_ref| room_ref.split_once(' '));
-    match by_id.map(|(room, name)| (room.parse::<RoomId>(), name)) {
-        Some((Ok(room), name)) => (Some(room), name),
-        _ => (None, room_ref),
+    if let Some(rest) = room_ref.strip_prefix('#')
+        && let Some((id, name)) = rest.split_once(' ')
+        && let Ok(room) = id.parse::<RoomId>()
+    {
+        return (Some(room), name);
     }
+    (None, room_ref)
 }
 
 /// Validates a nick.
@@ -137,12 +139,15 @@ pub fn validate_nick(nick: &str) -> Result<(), Text> {
     if nick.starts_with(['#', '@', '/', '-']) {
         return Err(text!("nick-bad-start", "a nick can't start with # @ / or -"));
     }
-    name_chars(nick, "nick")
+    reject_invisible_chars(nick, "nick")
 }
 
-fn name_chars(name: &str, label: &str) -> Result<(), Text> {
+/// Rejects spaces, control characters and invisible characters. `label` is the kind of name, for
+/// the error.
+fn reject_invisible_chars(name: &str, label: &str) -> Result<(), Text> {
     match name.chars().find(|c| is_invisible(*c)) {
-        // Programs keep their text, and the web app has a plainer one for this common mistake.
+        // A space is a common mistake, so it has its own code, for which the web app shows a
+        // plainer text. Programs get the same text as for any other invisible character.
         Some(' ') => Err(text!(
             "name-has-space",
             "a {label} name can't contain spaces, control characters or invisible characters (found U+0020)",
