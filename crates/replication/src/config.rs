@@ -1,4 +1,8 @@
 //! All server parameters and limits, with their units, defaults and rationale.
+//!
+//! Many of them tune the broadcast, which `docs/internals/broadcast.md` explains. A *feed* is a
+//! peer that pushes a log to this server, which *prunes* the feeds that it doesn't need. A `Have`
+//! frame announces what is on a server's disk, and a `Want` frame requests missing events.
 
 mod members;
 
@@ -19,7 +23,8 @@ pub use members::{LinkKind, Members};
 pub enum Feeds {
     /// Never prune: eager reliable broadcast (Cachin, Guerraoui, Rodrigues, algorithm 3.3).
     All,
-    /// This many (1: a tree; 2: a tree and one spare).
+    /// Keep this many feeds. With one, the feeds form a tree. With two, each server also has a
+    /// spare.
     Some(std::num::NonZeroU8),
 }
 
@@ -32,7 +37,7 @@ impl Feeds {
     pub fn max(self) -> usize {
         match self {
             Self::All => usize::MAX,
-            Self::Some(n) => usize::from(n.get()),
+            Self::Some(count) => usize::from(count.get()),
         }
     }
 }
@@ -65,12 +70,15 @@ pub enum LinkReliability {
     /// Frames arrive in order or the link goes down, as with QUIC.
     #[default]
     Reliable,
-    /// Frames are lost silently and links never go down, as with bare datagrams. Every frame is
-    /// accompanied by a `Have` for everything held. A standalone `Have` is sent after
-    /// [`Timing::have_tick`] if it has news, immediately to a peer that lacks what was announced
-    /// [`Timing::want_retry_min`] ago, and every [`Timing::ping_period`] to a peer that has not
-    /// confirmed it for [`Timing::suspect_after`]. Only available with the `models` feature. No
-    /// released program has such links.
+    /// Frames are lost silently and links never go down, as with bare datagrams. This needs the
+    /// `models` feature, and no released program has such links.
+    ///
+    /// Every frame is accompanied by a `Have` for everything held. A standalone `Have` is sent:
+    ///
+    /// - after [`Timing::have_tick`], if it has news
+    /// - immediately, to a peer that lacks what was announced [`Timing::want_retry_min`] ago
+    /// - every [`Timing::ping_period`], to a peer that has not confirmed it for
+    ///   [`Timing::suspect_after`]
     #[cfg(any(test, feature = "models"))]
     Lossy,
 }
@@ -90,7 +98,7 @@ pub struct ServerIdentity {
     pub origin: Origin,
     /// The previous run on this disk, and how much of its log the disk holds.
     pub prev: Option<(Origin, u64)>,
-    /// host:port.
+    /// The server's address, as `host:port`.
     pub addr: String,
 }
 
@@ -138,8 +146,8 @@ pub struct Timing {
     /// is piggybacked on any other frame. With the default of 100 ms and 50 servers, each sends 490
     /// of these frames a second.
     pub have_tick: Duration,
-    /// The same delay towards the log's own server. Its clients wait for the acknowledgement, so by
-    /// default it is sent immediately.
+    /// How long a `Have` to the log's own server is delayed. That server's clients wait for this
+    /// acknowledgement, so by default it is sent immediately.
     pub ack_tick: Duration,
     /// How long to wait before requesting an event that was announced but not pushed: 50 ms on a
     /// LAN, and twice the 99th percentile of the round trip on a WAN. Requesting at once would
@@ -149,7 +157,8 @@ pub struct Timing {
     pub gap_delay: Duration,
     /// How long to wait for a response before asking another link. The wait doubles, with jitter.
     pub want_retry_min: Duration,
-    /// The upper limit of that wait. Retries continue as long as a live link has the events.
+    /// The longest that the doubled wait becomes. Retries continue as long as a live link has the
+    /// events.
     pub want_retry_max: Duration,
     /// How often to compare digests with a random link.
     pub digest_period: Duration,
@@ -225,9 +234,9 @@ pub struct Limits {
     /// The maximum number of out-of-order events buffered per log. Beyond that, new ones are
     /// dropped and requested later.
     pub buffer_events: usize,
-    /// The same in bytes.
+    /// The maximum bytes of out-of-order events buffered per log.
     pub buffer_bytes: usize,
-    /// The same for all logs together.
+    /// The maximum bytes of out-of-order events buffered for all logs together.
     pub buffers_bytes: usize,
     /// How many of each log's newest events are cached for peers. Older ones are read from disk.
     pub tail_events: usize,
@@ -246,8 +255,8 @@ pub struct Limits {
     /// The maximum size of these requests in bytes. A request that is too long for its kind is
     /// rejected as invalid before it is queued.
     pub session_request_bytes: usize,
-    /// The same for all clients together. Beyond that, each client may queue one request, and more
-    /// are rejected as busy.
+    /// The maximum bytes of queued requests for all clients together. Beyond that, each client may
+    /// queue one request, and more are rejected as busy.
     pub requests_bytes: usize,
     /// The maximum bytes of unread responses for all clients together. Beyond that, the client that
     /// has been stalled longest is disconnected.
@@ -319,28 +328,31 @@ pub struct Limits {
 const FULL_MEMORY: u64 = 2 << 30;
 
 impl Limits {
-    /// Lowers the limits on queues and caches to their share of this much memory.
+    /// Fits the queues and caches to a machine with this much memory, by scaling their default
+    /// limits down in proportion. It never raises a limit.
     #[must_use]
     pub fn within_memory(mut self, bytes: u64) -> Self {
         if bytes >= FULL_MEMORY {
             return self;
         }
-        let usual = Self::default();
 
-        // Each keeps room for the largest thing that passes through it.
-        let least = usual.range_window_bytes * 2;
-        for (limit, usual) in [
-            (&mut self.buffer_bytes, usual.buffer_bytes),
-            (&mut self.buffers_bytes, usual.buffers_bytes),
-            (&mut self.tails_bytes, usual.tails_bytes),
-            (&mut self.live_queue_bytes, usual.live_queue_bytes),
-            (&mut self.requests_bytes, usual.requests_bytes),
-            (&mut self.answers_bytes, usual.answers_bytes),
-            (&mut self.lines_bytes, usual.lines_bytes),
-            (&mut self.unsaved_bytes, usual.unsaved_bytes),
-        ] {
-            let share = usize::try_from(usual as u64 * bytes / FULL_MEMORY);
-            *limit = share.unwrap_or(usual).max(least).min(*limit);
+        let defaults = Self::default();
+        // Every queue and cache keeps room for the largest thing that passes through it.
+        let minimum = defaults.range_window_bytes * 2;
+        let scalable = [
+            (&mut self.buffer_bytes, defaults.buffer_bytes),
+            (&mut self.buffers_bytes, defaults.buffers_bytes),
+            (&mut self.tails_bytes, defaults.tails_bytes),
+            (&mut self.live_queue_bytes, defaults.live_queue_bytes),
+            (&mut self.requests_bytes, defaults.requests_bytes),
+            (&mut self.answers_bytes, defaults.answers_bytes),
+            (&mut self.lines_bytes, defaults.lines_bytes),
+            (&mut self.unsaved_bytes, defaults.unsaved_bytes),
+        ];
+
+        for (limit, default) in scalable {
+            let scaled = usize::try_from(default as u64 * bytes / FULL_MEMORY).unwrap_or(default);
+            *limit = scaled.max(minimum).min(*limit);
         }
         self
     }

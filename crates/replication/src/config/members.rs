@@ -1,5 +1,8 @@
 //! The cluster's servers as replication and sessions see them, whether they come from a fixed list
 //! or from a roster.
+//!
+//! This answers who is at which site, who links with whom, and which servers form a quorum. While
+//! the voters change, there are two sets of them, and a quorum needs a majority of both.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,11 +30,12 @@ pub struct Members {
     pub me: ServerName,
     /// All servers, in the same order everywhere.
     pub all: Vec<ServerAddr>,
-    /// The same with the addresses for clients.
+    /// The servers of `all`, at the addresses that clients use.
     for_clients: Vec<ServerAddr>,
     /// The stage of each of `all`.
     stages: Vec<Stage>,
     voters: Vec<ServerName>,
+    /// The voters after the change that is in progress, if there is one.
     next_voters: Option<Vec<ServerName>>,
     /// The site of each server that is not at the main one.
     sites: BTreeMap<ServerName, ServerName>,
@@ -54,28 +58,25 @@ impl Members {
 
     /// The members of a roster.
     pub fn of(me: ServerName, view: &ClusterView) -> Self {
-        let list = |voters: &BTreeSet<ServerName>| voters.iter().cloned().collect();
+        let roster = &view.roster;
+        let for_clients = roster.members.iter().map(|member| ServerAddr {
+            name: member.name.clone(),
+            addr: view.client_address(member).to_owned(),
+        });
+        let sites = roster.members.iter().filter_map(|member| {
+            let site = view.site_name(member.disk)?;
+            Some((member.name.clone(), site))
+        });
+        let to_vec = |voters: &BTreeSet<ServerName>| voters.iter().cloned().collect();
+
         Self {
             me,
             all: view.servers(),
-            for_clients: view
-                .roster
-                .members
-                .iter()
-                .map(|member| ServerAddr {
-                    name: member.name.clone(),
-                    addr: view.client_address(member).to_owned(),
-                })
-                .collect(),
-            stages: view.roster.members.iter().map(|member| member.stage).collect(),
-            voters: list(&view.roster.voters),
-            next_voters: view.roster.next_voters.as_ref().map(list),
-            sites: view
-                .roster
-                .members
-                .iter()
-                .filter_map(|member| Some((member.name.clone(), view.site_name(member.disk)?)))
-                .collect(),
+            for_clients: for_clients.collect(),
+            stages: roster.members.iter().map(|member| member.stage).collect(),
+            voters: to_vec(&roster.voters),
+            next_voters: roster.next_voters.as_ref().map(to_vec),
+            sites: sites.collect(),
         }
     }
 
@@ -84,7 +85,7 @@ impl Members {
         self.all.iter().position(|server| server.name == self.me).unwrap_or(0)
     }
 
-    /// All but this one.
+    /// All servers except this one.
     pub fn others(&self) -> impl Iterator<Item = &ServerAddr> {
         self.all.iter().filter(move |server| server.name != self.me)
     }
@@ -99,12 +100,17 @@ impl Members {
         &self.for_clients
     }
 
-    /// The servers that this one's clients should use: those that are neither joining nor leaving, at its site if there are any.
+    /// The servers that this one's clients should use: those that are neither joining nor leaving.
+    /// If any of them is at this site, the ones at other sites are left out.
     pub fn serving(&self) -> impl Iterator<Item = &ServerAddr> {
-        let all = || self.for_clients.iter().zip(&self.stages);
-        let full = || all().filter(|(_, stage)| **stage == Stage::Full).map(|(server, _)| server);
-        let has_local = full().any(|server| !self.is_remote(&server.name));
-        full().filter(move |server| !has_local || !self.is_remote(&server.name))
+        let has_local = self.full_members().any(|server| !self.is_remote(&server.name));
+        self.full_members().filter(move |server| !has_local || !self.is_remote(&server.name))
+    }
+
+    /// The servers that are neither joining nor leaving, at the addresses for clients.
+    fn full_members(&self) -> impl Iterator<Item = &ServerAddr> {
+        let with_stages = self.for_clients.iter().zip(&self.stages);
+        with_stages.filter(|(_, stage)| **stage == Stage::Full).map(|(server, _)| server)
     }
 
     /// Whether any server is outside the main site.
@@ -127,17 +133,19 @@ impl Members {
         self.site(name).is_some() && !self.counts(name)
     }
 
-    /// Whether this server dials the other, and waits for it where it needs all servers.
+    /// Whether this server dials the named one, and waits for it in operations that need all
+    /// servers.
     pub fn relies_on(&self, name: &ServerName) -> bool {
         !self.is_remote(name) || !self.may_be_away(name)
     }
 
-    /// Whether the two should be linked. Sites without a vote reach each other through the voters.
+    /// Whether this server and the named one should be linked. Sites without a vote reach each
+    /// other through the voters.
     pub fn links_with(&self, name: &ServerName) -> bool {
         self.relies_on(name) || !self.may_be_away(&self.me)
     }
 
-    /// What kind of link this server has to the other.
+    /// What kind of link this server has to the named one.
     pub fn link_kind(&self, name: &ServerName) -> LinkKind {
         match self.site(&self.me).cmp(&self.site(name)) {
             Ordering::Equal => LinkKind::Local,
@@ -146,12 +154,13 @@ impl Members {
         }
     }
 
-    /// The servers whose disks and clocks count towards a quorum. During a change, the old ones.
+    /// The servers whose disks and clocks count towards a quorum. While the voters change, these
+    /// are the old ones.
     pub fn voters(&self) -> impl Iterator<Item = &ServerName> {
         self.voters.iter()
     }
 
-    /// Whether the server is a voter, or becomes one in the change that is open.
+    /// Whether the server is a voter, or becomes one in the change that is in progress.
     pub fn counts(&self, name: &ServerName) -> bool {
         self.voter_sets().any(|voters| voters.contains(name))
     }
@@ -167,14 +176,16 @@ impl Members {
         self.voter_sets().map(|voters| reached_by_majority(voters, &value)).min().unwrap_or(0)
     }
 
-    /// Whether these servers are a quorum. At most one side of a partition is.
+    /// Whether the servers that `includes` accepts are a quorum. At most one side of a partition
+    /// is.
     pub fn is_quorum(&self, includes: impl Fn(&ServerName) -> bool) -> bool {
         self.reached_by_quorum(|name| u64::from(includes(name))) > 0
     }
 
+    /// The voters and, during a change, the next voters.
     fn voter_sets(&self) -> impl Iterator<Item = &Vec<ServerName>> {
-        let next = self.next_voters.as_ref().filter(|_| !bug!(OldMajorityOnly));
-        let old = Some(&self.voters).filter(|_| next.is_none() || !bug!(NextMajorityOnly));
+        let next = if bug!(OldMajorityOnly) { None } else { self.next_voters.as_ref() };
+        let old = if next.is_some() && bug!(NextMajorityOnly) { None } else { Some(&self.voters) };
         old.into_iter().chain(next)
     }
 }
@@ -185,6 +196,8 @@ pub(crate) fn reached_by_majority<'a>(
     value: impl Fn(&ServerName) -> u64,
 ) -> u64 {
     let mut values: Vec<u64> = voters.into_iter().map(value).collect();
+
+    // In descending order, the middle value and those before it are a majority.
     values.sort_unstable_by(|a, b| b.cmp(a));
     values.get(values.len() / 2).copied().unwrap_or(0)
 }
