@@ -1,5 +1,8 @@
 //! The stored effect of annotations: one record per annotated message, on disk only.
 //!
+//! An *annotation* is an event that edits, deletes or reacts to a message. One that deletes is
+//! called a *tombstone*.
+//!
 //! A record depends only on which annotations and replies exist, not on their order of arrival. It
 //! holds no message text, only the key of the winning edit.
 //!
@@ -57,7 +60,7 @@ pub struct AnnotationRecord {
 pub struct StoredReaction {
     /// The change's ID.
     pub mid: Mid,
-    /// Its event.
+    /// The key of the change's event.
     pub key: Key,
     /// The user.
     pub account: AccountId,
@@ -77,7 +80,7 @@ fn beats(mid: Mid, key: Key, other_mid: Mid, other_key: Key) -> bool {
     if bug!(EditByStamp) {
         return key > other_key;
     }
-    (mid, other_key) > (other_mid, key)
+    mid > other_mid || (mid == other_mid && key < other_key)
 }
 
 impl AnnotationRecord {
@@ -91,6 +94,7 @@ impl AnnotationRecord {
     ) -> Vec<Superseded> {
         let mid = event.mid;
         match (kind, self.tombstone) {
+            // The earliest tombstone supersedes every other annotation.
             (AnnotationKind::Tombstone { .. }, held) if held.is_none_or(|held| key < held) => {
                 self.tombstone = Some(key);
                 self.clear().chain(held).map(|lost| (lost, key)).collect()
@@ -99,18 +103,21 @@ impl AnnotationRecord {
             (AnnotationKind::Reaction { emoji, added }, None) => {
                 self.react(StoredReaction { mid, key, account: event.actor, nick, emoji, added })
             }
-            (_, None) => match self.edit {
-                Some((held_mid, held_key)) if !beats(mid, key, held_mid, held_key) => {
-                    vec![(key, held_key)]
-                }
-                _ => self
-                    .edit
-                    .replace((mid, key))
-                    .map(|(_, lost)| (lost, key))
-                    .into_iter()
-                    .collect::<Vec<_>>(),
-            },
+            (_, None) => self.merge_edit(mid, key),
         }
+    }
+
+    fn merge_edit(&mut self, mid: Mid, key: Key) -> Vec<Superseded> {
+        let mut lost = Vec::new();
+        if let Some((held_mid, held_key)) = self.edit {
+            if !beats(mid, key, held_mid, held_key) {
+                return vec![(key, held_key)];
+            }
+            lost.push((held_key, key));
+        }
+
+        self.edit = Some((mid, key));
+        lost
     }
 
     fn react(&mut self, new: StoredReaction) -> Vec<Superseded> {
@@ -132,6 +139,7 @@ impl AnnotationRecord {
         let name = new.emoji.clone();
         self.reactions.insert(at, new);
 
+        // If the user is over the limit now, their newest reaction supersedes their oldest.
         let is_rival = |held: &StoredReaction| {
             held.account == account
                 && (MessageNote::share_limit(&held.emoji, &name) || bug!(ReactionsDisplaceNotes))
@@ -171,11 +179,12 @@ pub struct AnnotationReader<'a, S> {
     edits: BTreeMap<Key, Arc<Event>>,
     /// The accounts looked up so far, with the event that erased each, if any.
     erased: BTreeMap<AccountId, Option<Key>>,
+    /// How many voters are listed by name for each option of a poll.
     voters_named: usize,
 }
 
 impl<'a, S: StoreReader> AnnotationReader<'a, S> {
-    /// Reads what is on a disk.
+    /// Creates a reader of what is on disk, without any changes of a batch.
     pub const fn new(store: &'a S) -> Self {
         Self {
             store,
@@ -186,6 +195,7 @@ impl<'a, S: StoreReader> AnnotationReader<'a, S> {
         }
     }
 
+    /// Makes the reader list up to [`VOTERS_NAMED`] voters by name for each option of a poll.
     pub(super) fn naming_voters(self) -> Self {
         Self { voters_named: VOTERS_NAMED, ..self }
     }
@@ -204,7 +214,8 @@ impl<'a, S: StoreReader> AnnotationReader<'a, S> {
             btree_map::Entry::Vacant(entry) => entry,
         };
         let register = RegisterKey::Feature(ERASED_ACCOUNT, RoomId::cluster(), account.bits());
-        Ok(*entry.insert(self.store.register(&register)?.as_ref().and_then(Register::winner)))
+        let erasure = self.store.register(&register)?.as_ref().and_then(Register::winner);
+        Ok(*entry.insert(erasure))
     }
 
     /// The event that deleted a message, alone or with its author's account.
@@ -230,17 +241,23 @@ impl<'a, S: StoreReader> AnnotationReader<'a, S> {
         }
 
         let replies = self.count_replies(&record)?;
-        let edit = record.edit.map(|(_, key)| self.edit(key)).transpose()?.flatten();
+        let edit = match record.edit {
+            Some((_, key)) => self.edit(key)?,
+            None => None,
+        };
         let reactions = self.reactions(&record.reactions)?;
         let notes = self.notes(&record.reactions, edit.as_ref())?;
-        let ids = |all: Vector| all.iter().map(|(log, seq)| EventId { log, seq }).collect();
-        let access = record.access.map(|(by, all)| (by, ids(all)));
-        Ok(Some(
-            AnnotationsFields { is_deleted: false, edit, reactions, replies, access, notes }
-                .build(),
-        ))
+        let access = record.access.map(|(by, changes)| {
+            let ids = changes.iter().map(|(log, seq)| EventId { log, seq }).collect();
+            (by, ids)
+        });
+
+        let fields =
+            AnnotationsFields { is_deleted: false, edit, reactions, replies, access, notes };
+        Ok(Some(fields.build()))
     }
 
+    /// Counts the replies in a thread, except those of erased accounts.
     fn count_replies(&mut self, record: &AnnotationRecord) -> Result<u32, S::Error> {
         let mut replies: u32 = 0;
         for (account, count) in &record.replies {
@@ -253,7 +270,8 @@ impl<'a, S: StoreReader> AnnotationReader<'a, S> {
 
     /// The number of replies in a message's thread, even if the message was deleted.
     pub(super) fn reply_count(&mut self, message: &Identity) -> Result<u32, S::Error> {
-        self.record(message)?.map_or(Ok(0), |record| self.count_replies(&record))
+        let Some(record) = self.record(message)? else { return Ok(0) };
+        self.count_replies(&record)
     }
 
     /// The users who have replies in a message's thread.
@@ -270,13 +288,14 @@ impl<'a, S: StoreReader> AnnotationReader<'a, S> {
     }
 
     /// Groups reactions by emoji. Servers that could not reach each other may have accepted too many
-    /// different ones, so only the earliest are shown, and acknowledgements.
+    /// different emoji, so only the earliest are shown. Acknowledgements are always shown.
     fn reactions(&mut self, stored: &[StoredReaction]) -> Result<Vec<Reaction>, S::Error> {
         let mut groups: Vec<(&str, Vec<(AccountId, &str)>)> = Vec::new();
-        for reaction in stored
-            .iter()
-            .filter(|reaction| reaction.added && !MessageNote::is_name(&reaction.emoji))
-        {
+        for reaction in stored {
+            // Votes and link previews are stored as reactions too.
+            if !reaction.added || MessageNote::is_name(&reaction.emoji) {
+                continue;
+            }
             if self.erasure(reaction.account)?.is_some() {
                 continue;
             }
@@ -313,6 +332,8 @@ impl<'a, S: StoreReader> AnnotationReader<'a, S> {
             let event = MessageUpdate::new(*message, Annotations::deleted()).to_event(UPDATE, key);
             return Ok(Some(Line { origin: key.origin, event }));
         }
-        self.store.keys(message)?.first().map_or(Ok(None), |key| entry_at(self.store, *key))
+
+        let Some(key) = self.store.keys(message)?.first().copied() else { return Ok(None) };
+        entry_at(self.store, key)
     }
 }

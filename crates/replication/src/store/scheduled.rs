@@ -1,5 +1,13 @@
-//! Reminders and scheduled messages. They are flags in their users' [records](ActivityRecord), and three timelines list
-//! them by time. A key there has the due time in place of a timestamp, and names the flag's event.
+//! Indexes and reads *plans*, which are reminders and scheduled messages.
+//!
+//! A plan is a flag in its user's [record](ActivityRecord). Three timelines list plans by time:
+//!
+//! - `plans`: all plans of one user
+//! - `outgoing`: everyone's scheduled messages that are still to be sent
+//! - `alerts`: everyone's reminders, and the scheduled messages that could not be sent
+//!
+//! A plan's *position* there is the key of its flag's event, with the due time in place of the
+//! timestamp. A failure is listed in `alerts` at the unchanged key of the flag that reports it.
 
 use std::collections::BTreeSet;
 
@@ -25,9 +33,9 @@ pub const DUE_MAX: usize = 64;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum PlanQuery {
-    /// Those of a user. It also looks up a message.
+    /// A user's plans. If a message is given, it is looked up too.
     Of(AccountId, Option<Identity>),
-    /// Those that are due.
+    /// Everyone's plans that are due.
     Due {
         /// Scheduled messages after this position.
         outgoing: Key,
@@ -46,9 +54,11 @@ pub struct FoundPlans {
     pub scheduled: Vec<FoundScheduled>,
     /// The position of each reminder, and its user.
     pub reminders: Vec<(Key, AccountId, Identity)>,
-    /// The messages of the reminders and the one that was looked up, as far as they are here. A deleted one is an update.
+    /// The messages of the reminders and the one that was looked up, if this server has them. A
+    /// deleted one is an update.
     pub lines: Vec<Line>,
-    /// The last due positions that were read of scheduled messages, if there may be more, and of alerts.
+    /// The last due position that was read in `outgoing`, if more may be due there, and the last
+    /// that was read in `alerts`.
     pub last: (Option<Key>, Option<Key>),
     /// When the next plan is due.
     pub next_ms: Option<u64>,
@@ -60,9 +70,9 @@ pub struct FoundPlans {
 pub struct FoundScheduled {
     /// Its position in the timeline that was read.
     pub position: Key,
-    /// The message that it will be.
+    /// The identity that the message will have when it is sent.
     pub message: Identity,
-    /// What it says.
+    /// What will be sent.
     pub content: ScheduledMessage,
     /// The credential that scheduled it.
     pub login: Option<LoginClaims>,
@@ -71,10 +81,12 @@ pub struct FoundScheduled {
 }
 
 impl ActivityRecord {
+    /// The key of the flag that schedules the message.
     fn scheduled(&self) -> Option<Key> {
         self.flags.iter().find(|(flag, _)| *flag == Flag::Scheduled).map(|(_, key)| *key)
     }
 
+    /// Why the message was not sent, and the key of the flag that says so.
     fn failure(&self) -> Option<(NotSent, Key)> {
         self.flags.iter().find_map(|(flag, key)| match flag {
             Flag::NotSent(reason) => Some((*reason, *key)),
@@ -82,28 +94,33 @@ impl ActivityRecord {
         })
     }
 
-    /// Where the timelines list its plans.
+    /// The timelines that list this record's plans, each with the position there.
     fn positions(&self, account: AccountId, message: &Identity) -> BTreeSet<(RoomId, Key)> {
-        let at = |ms, key| Key { hlc: Hlc::at_ms(ms), ..key };
         let mut positions = BTreeSet::new();
         for (flag, key) in &self.flags {
             if let Flag::Reminder(_, Some(ms)) = flag {
-                positions.extend(
-                    [timeline::plans(account), timeline::alerts()]
-                        .map(|list| (list, at(*ms, *key))),
-                );
+                let due = due_at(*ms, *key);
+                positions.insert((timeline::plans(account), due));
+                positions.insert((timeline::alerts(), due));
             }
         }
 
-        if let Some(due) = self.scheduled().map(|key| at(message.mid.unix_ms(), key)) {
+        if let Some(key) = self.scheduled() {
+            // The time in a scheduled message's ID is when it is due.
+            let due = due_at(message.mid.unix_ms(), key);
             positions.insert((timeline::plans(account), due));
-            positions.insert(
-                self.failure()
-                    .map_or((timeline::outgoing(), due), |(_, key)| (timeline::alerts(), key)),
-            );
+            match self.failure() {
+                Some((_, failure_key)) => positions.insert((timeline::alerts(), failure_key)),
+                None => positions.insert((timeline::outgoing(), due)),
+            };
         }
         positions
     }
+}
+
+/// The position of a plan that is due at `ms`, and whose flag has this key.
+fn due_at(ms: u64, flag: Key) -> Key {
+    Key { hlc: Hlc::at_ms(ms), ..flag }
 }
 
 /// Adds the rows that follow from a change of a record.
@@ -123,8 +140,8 @@ pub(super) fn index(
     for (list, key) in after.difference(&before) {
         rows.push(Row::AddToTimeline(*list, *key));
         if *list == timeline::alerts() {
-            committed.first_alert =
-                Some(committed.first_alert.map_or(*key, |first| first.min(*key)));
+            let first = committed.first_alert.get_or_insert(*key);
+            *first = (*first).min(*key);
         }
     }
 }
@@ -139,16 +156,8 @@ impl PlanQuery {
                 store.keys_after(timeline::plans(account), Key::MIN, OWN_MAX)?
             }
             Self::Due { outgoing, alerts, now_ms } => {
-                let mut due = |list, after| {
-                    let mut keys = store.keys_after(list, after, DUE_MAX + 1)?;
-                    let count = keys.partition_point(|key| key.hlc.ms() <= now_ms).min(DUE_MAX);
-                    let next_ms = keys.get(count).map(|key| key.hlc.ms());
-                    found.next_ms = found.next_ms.into_iter().chain(next_ms).min();
-                    keys.truncate(count);
-                    Ok::<_, S::Error>(keys)
-                };
-                let outgoing = due(timeline::outgoing(), outgoing)?;
-                let alerts = due(timeline::alerts(), alerts)?;
+                let outgoing = read_due(store, timeline::outgoing(), outgoing, now_ms, &mut found)?;
+                let alerts = read_due(store, timeline::alerts(), alerts, now_ms, &mut found)?;
                 found.last = (outgoing.get(DUE_MAX - 1).copied(), alerts.last().copied());
                 [outgoing, alerts].concat()
             }
@@ -172,4 +181,24 @@ impl PlanQuery {
         found.lines = entries_of(store, messages)?;
         Ok(found)
     }
+}
+
+/// Reads up to [`DUE_MAX`] due positions of a timeline, and lowers `found.next_ms` to the time of
+/// the position that follows them.
+fn read_due<S: StoreReader>(
+    store: &S,
+    list: RoomId,
+    after: Key,
+    now_ms: u64,
+    found: &mut FoundPlans,
+) -> Result<Vec<Key>, S::Error> {
+    let mut keys = store.keys_after(list, after, DUE_MAX + 1)?;
+    let count = keys.partition_point(|key| key.hlc.ms() <= now_ms).min(DUE_MAX);
+    if let Some(next) = keys.get(count) {
+        let next_ms = next.hlc.ms();
+        found.next_ms = Some(found.next_ms.unwrap_or(next_ms).min(next_ms));
+    }
+
+    keys.truncate(count);
+    Ok(keys)
 }

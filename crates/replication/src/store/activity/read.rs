@@ -1,4 +1,9 @@
-//! Turns a user's records into items.
+//! Answers an [`ActivityQuery`], by turning a user's [records](ActivityRecord) into the items of
+//! their Activity: mentions, followed threads and saved messages.
+//!
+//! The lists of `lists.rs` yield *candidates*, newest first. Each is then *confirmed*, which checks
+//! that a message is visible, or counts a thread's unread replies. A *mark* is a message that the
+//! user has marked as unread. It makes its room or thread unread from there on.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,7 +29,7 @@ use crate::store::{StoreReader, Successor, is_before_cutoff};
 const FLAGGED_MAX: usize = 200_000;
 /// The most items of one conversation that are marked as read in one step.
 const CLEARED_MAX: usize = 1000;
-/// Counts of messages end at this number.
+/// Messages are counted only up to this number.
 pub(super) const COUNT_MAX: usize = 100;
 
 /// Reads a user's Activity. The caller checks their access to the rooms in the result.
@@ -68,7 +73,8 @@ impl Membership {
 pub enum Detail {
     /// Up to this many unread items of each conversation without their text, and what is saved or marked as unread.
     Unread(usize),
-    /// The same with a high limit, to mark them as read, and the newest messages of each conversation.
+    /// Many unread items, so that they can be marked as read, and the newest messages of each
+    /// conversation.
     Clearing,
     /// Items with their text.
     Page {
@@ -108,7 +114,7 @@ pub struct FoundActivity {
 /// An item of a user's Activity.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct FoundItem {
-    /// Why it is there.
+    /// Why the item is in the user's Activity.
     pub kind: ActivityKind,
     /// The message, or the thread's first message.
     pub message: Identity,
@@ -127,8 +133,10 @@ pub(super) struct Reading<'a, S> {
     pub(super) store: &'a S,
     pub(super) query: &'a ActivityQuery,
     pub(super) annotations: AnnotationReader<'a, S>,
+    /// The retention cutoffs that were looked up so far, in Unix milliseconds.
     cutoffs: BTreeMap<RoomId, u64>,
-    /// From which key each room or thread is marked as unread.
+    /// From which key each room or thread is marked as unread. A thread is identified by its first
+    /// message, and the room itself by `None`.
     pub(super) marks: BTreeMap<(RoomId, Option<MessageRef>), Key>,
 }
 
@@ -141,6 +149,7 @@ pub(in crate::store) fn answer<S: StoreReader>(
         Reading { store, query, annotations, cutoffs: BTreeMap::new(), marks: BTreeMap::new() };
     let mut found = FoundActivity::default();
     reading.read_marks(&mut found)?;
+
     match &query.detail {
         Detail::Unread(limit) => {
             reading.unread(*limit, &mut found)?;
@@ -148,24 +157,20 @@ pub(in crate::store) fn answer<S: StoreReader>(
         }
         Detail::Clearing => {
             reading.unread(CLEARED_MAX, &mut found)?;
-            for room in query.memberships.keys() {
-                let mut keys = Timeline::stored(*room).before(store, Key::MAX, COUNT_MAX)?;
-                let mut logs = BTreeSet::new();
-                keys.retain(|key| query.within.covers(key.event()) && logs.insert(key.event().log));
-                found.newest.extend(keys.into_iter().map(|key| (*room, key)));
-            }
+            reading.read_newest(&mut found)?;
         }
         Detail::Page { filter, before, limit } => {
             reading.page(*filter, *before, *limit, &mut found)?;
+
+            // Until older messages are indexed, the first use stays in the compaction queue.
             let queued = store.superseded(Some(just_before(query.first_use)), 1)?;
             found.is_indexing = matches!(queued[..], [(_, Successor::Activity(_))]);
-            return Ok(found);
         }
         Detail::Threads(roots) => {
-            for root in
-                query.room.iter().flat_map(|room| roots.iter().map(|root| root.in_room(*room)))
-            {
-                found.threads.push(reading.thread(root)?);
+            if let Some(room) = query.room {
+                for root in roots {
+                    found.threads.push(reading.thread(root.in_room(room))?);
+                }
             }
         }
     }
@@ -180,15 +185,19 @@ const fn item(kind: ActivityKind, message: Identity, key: Key, is_unread: bool) 
 impl<S: StoreReader> Reading<'_, S> {
     /// Whether a message is retained, and its author neither blocked nor erased.
     pub(super) fn is_visible(&mut self, message: &Identity) -> Result<bool, S::Error> {
-        let cutoff = match self.cutoffs.get(&message.room) {
-            Some(cutoff) => *cutoff,
-            None => {
-                *self.cutoffs.entry(message.room).or_insert(cutoff_ms(self.store, message.room)?)
-            }
-        };
+        let cutoff = self.cached_cutoff_ms(message.room)?;
         Ok(!is_before_cutoff(message.mid, cutoff)
             && !self.query.blocked.contains(&message.account)
             && self.annotations.erasure(message.account)?.is_none())
+    }
+
+    fn cached_cutoff_ms(&mut self, room: RoomId) -> Result<u64, S::Error> {
+        if let Some(cutoff) = self.cutoffs.get(&room) {
+            return Ok(*cutoff);
+        }
+        let cutoff = cutoff_ms(self.store, room)?;
+        self.cutoffs.insert(room, cutoff);
+        Ok(cutoff)
     }
 
     /// Whether an entry is from before the first use of Activity, and was read then.
@@ -206,12 +215,16 @@ impl<S: StoreReader> Reading<'_, S> {
         self.query.room.is_none_or(|room| room == message.room)
     }
 
+    /// Fills in `self.marks` and [`FoundActivity::marked_unread`].
     fn read_marks(&mut self, found: &mut FoundActivity) -> Result<(), S::Error> {
         for (message, key) in self.flagged(ActivityList::MarkedUnread(self.query.account))? {
-            let details =
-                entry_at(self.store, key)?.map(|entry| entry.event.details()).unwrap_or_default();
-            let root =
-                details.reply.filter(|_| details.attention.is_thread_only).map(|reply| reply.root);
+            let entry = entry_at(self.store, key)?;
+            let details = entry.map(|entry| entry.event.details()).unwrap_or_default();
+            // The mark belongs to a thread only if its message is not shown in the room.
+            let root = match details.reply {
+                Some(reply) if details.attention.is_thread_only => Some(reply.root),
+                _ => None,
+            };
             self.marks.insert((message.room, root), key);
 
             let later =
@@ -220,11 +233,22 @@ impl<S: StoreReader> Reading<'_, S> {
             let read = later
                 .into_iter()
                 .filter(|key| membership.is_none_or(|membership| membership.has_read(*key)));
-            found.marked_unread.push((
-                message,
-                key,
-                if root.is_some() { 0 } else { read.count().max(1) },
-            ));
+            let read_count = if root.is_some() { 0 } else { read.count().max(1) };
+            found.marked_unread.push((message, key, read_count));
+        }
+        Ok(())
+    }
+
+    /// Fills in [`FoundActivity::newest`].
+    fn read_newest(&self, found: &mut FoundActivity) -> Result<(), S::Error> {
+        for room in self.query.memberships.keys() {
+            // The keys are newest first, so the first that appears of each log is its last.
+            let mut logs = BTreeSet::new();
+            for key in Timeline::stored(*room).before(self.store, Key::MAX, COUNT_MAX)? {
+                if self.query.within.covers(key.event()) && logs.insert(key.event().log) {
+                    found.newest.push((*room, key));
+                }
+            }
         }
         Ok(())
     }
@@ -232,9 +256,9 @@ impl<S: StoreReader> Reading<'_, S> {
     /// Whether a reply is an item by itself, so that its thread doesn't count it too.
     fn is_unread_mention(&self, reply: &Identity) -> Result<bool, S::Error> {
         let own = self.record(reply)?;
-        let mention =
-            own.mention.or(self.store.activity(EVERYONE, reply)?.and_then(|record| record.mention));
-        Ok(mention.is_some() && !own.is_seen())
+        let everyone = self.store.activity(EVERYONE, reply)?;
+        let mentions_room = everyone.is_some_and(|record| record.mention.is_some());
+        Ok((own.mention.is_some() || mentions_room) && !own.is_seen())
     }
 
     /// The lists that have all items of a filter before a key.
@@ -251,8 +275,11 @@ impl<S: StoreReader> Reading<'_, S> {
             ActivityFilter::Threads => vec![threads],
             _ => vec![mentions, threads],
         };
-        wanted.into_iter().for_each(|list| lists.add(list, Key::MIN, before));
+        for list in wanted {
+            lists.add(list, Key::MIN, before);
+        }
 
+        // Items from a mark onwards are unread again, even if the user has seen them.
         if filter == ActivityFilter::Unread {
             for ((_, root), from) in &self.marks {
                 lists.add(if root.is_some() { threads } else { mentions }, *from, before);
@@ -267,12 +294,13 @@ impl<S: StoreReader> Reading<'_, S> {
         lists
     }
 
-    /// The item for an entry of a list, if it concerns the user. A thread counts as unread here if it may be.
+    /// The item for an entry of a list, if it concerns the user. A thread that may have unread
+    /// replies counts as unread, until [`Self::confirm`] has counted them.
     fn candidate(&self, listed: Listed) -> Result<Option<FoundItem>, S::Error> {
         let query = self.query;
         let Listed { key, is_thread, message } = listed;
         let membership = query.memberships.get(&message.room);
-        if !self.is_in_scope(&message) || is_thread && membership.is_none() {
+        if !self.is_in_scope(&message) || (is_thread && membership.is_none()) {
             return Ok(None);
         }
 
@@ -285,17 +313,27 @@ impl<S: StoreReader> Reading<'_, S> {
             return Ok(Some(FoundItem { newest_replies, ..thread }));
         }
 
+        if !query.within.covers(key.event()) {
+            return Ok(None);
+        }
+
+        // A mention of the whole room addresses those who had joined by then, except its author.
         let is_addressed = membership.is_some_and(|membership| key > membership.joined)
             && message.account != query.account;
-        let kind = record.mention.map(|(_, kind)| kind);
-        let kind = kind.or(is_addressed.then_some(ActivityKind::RoomMention));
-        let is_unread = self.marks.get(&(message.room, None)).is_some_and(|from| *from <= key)
-            || !record.is_seen() && !self.was_read_before(message.room, key);
-        let kind = kind.filter(|_| query.within.covers(key.event()));
-        Ok(kind.map(|kind| item(kind, message, key, is_unread)))
+        let kind = match record.mention {
+            Some((_, kind)) => kind,
+            None if is_addressed => ActivityKind::RoomMention,
+            None => return Ok(None),
+        };
+
+        let is_marked = self.marks.get(&(message.room, None)).is_some_and(|from| *from <= key);
+        let is_unread =
+            is_marked || (!record.is_seen() && !self.was_read_before(message.room, key));
+        Ok(Some(item(kind, message, key, is_unread)))
     }
 
-    /// Checks a candidate against the disk. Returns whether the user can see it.
+    /// Returns whether the user can see a candidate. For a thread, it also counts the unread
+    /// replies and corrects `is_unread`.
     fn confirm(&mut self, item: &mut FoundItem) -> Result<bool, S::Error> {
         if item.kind != ActivityKind::Thread {
             return self.is_visible(&item.message);
@@ -303,22 +341,30 @@ impl<S: StoreReader> Reading<'_, S> {
 
         item.new_replies = 0;
         for (_, reply) in self.unread_replies(&item.message, &item.newest_replies)? {
-            item.new_replies += usize::from(!self.is_unread_mention(&reply)?);
+            if !self.is_unread_mention(&reply)? {
+                item.new_replies += 1;
+            }
         }
         item.is_unread = item.new_replies > 0;
         Ok(true)
     }
 
+    /// Finds up to `limit` unread items of each conversation, newest first.
     fn unread(&mut self, limit: usize, found: &mut FoundActivity) -> Result<(), S::Error> {
         let mut counts: BTreeMap<RoomId, usize> = BTreeMap::new();
         let mut lists = self.lists(ActivityFilter::Unread, Key::MAX);
-        while let newest @ [_, ..] = &lists.take_newest(self.store)?[..] {
+        loop {
+            let newest = lists.take_newest(self.store)?;
+            if newest.is_empty() {
+                break;
+            }
+
             for listed in newest {
                 let count = counts.entry(listed.message.room).or_default();
                 if *count >= limit && found.next.is_some() {
                     continue;
                 }
-                let Some(mut item) = self.candidate(*listed)?.filter(|item| item.is_unread) else {
+                let Some(mut item) = self.candidate(listed)?.filter(|item| item.is_unread) else {
                     continue;
                 };
 
@@ -329,6 +375,8 @@ impl<S: StoreReader> Reading<'_, S> {
                     found.items.push(item);
                 }
             }
+
+            // A query for all conversations goes on, since the others may not be full yet.
             if self.query.room.is_some() && found.next.is_some() {
                 break;
             }
@@ -336,20 +384,19 @@ impl<S: StoreReader> Reading<'_, S> {
         Ok(())
     }
 
-    /// The messages that are here and in a list of flags, with their positions.
+    /// The visible messages in a list of saved or marked ones, with their positions, newest first.
     fn flagged(&mut self, list: ActivityList) -> Result<Vec<(Identity, Key)>, S::Error> {
         let mut found = Vec::new();
         let mut flagged = self.store.activity_list(list, Key::MAX, FLAGGED_MAX)?;
         flagged.retain(|(_, message)| self.is_in_scope(message));
 
         for (_, message) in &flagged {
-            let key = self
-                .store
-                .keys(message)?
-                .into_iter()
-                .find(|key| self.query.within.covers(key.event()));
-            if self.is_visible(message)? {
-                found.extend(key.map(|key| (*message, key)));
+            let keys = self.store.keys(message)?;
+            let key = keys.into_iter().find(|key| self.query.within.covers(key.event()));
+            if self.is_visible(message)?
+                && let Some(key) = key
+            {
+                found.push((*message, key));
             }
         }
         found.sort_unstable_by_key(|(_, key)| Reverse(*key));
@@ -361,6 +408,7 @@ impl<S: StoreReader> Reading<'_, S> {
         Ok(saved.map(|(message, key)| item(ActivityKind::Saved, message, key, false)).collect())
     }
 
+    /// Finds about `limit` items before a key, with their text.
     fn page(
         &mut self,
         filter: ActivityFilter,
@@ -369,10 +417,13 @@ impl<S: StoreReader> Reading<'_, S> {
         found: &mut FoundActivity,
     ) -> Result<(), S::Error> {
         let passes = |item: &FoundItem| item.is_unread || filter != ActivityFilter::Unread;
+        // The items come either from the saved messages or from the lists. The other source is
+        // empty.
         let (mut saved, mut lists) = match filter {
             ActivityFilter::Saved => (self.saved()?.into_iter(), Merged::default()),
             _ => (Vec::new().into_iter(), self.lists(filter, before)),
         };
+
         let mut roots = Vec::new();
         loop {
             // A mention and its thread can have the same key, and must not be on different pages.
@@ -398,7 +449,7 @@ impl<S: StoreReader> Reading<'_, S> {
                 }
 
                 let entry = match item.kind {
-                    // The mention in its newest reply stands for it.
+                    // A read thread is left out if its newest reply is listed as a mention.
                     ActivityKind::Thread if !item.is_unread && has_mention => None,
                     ActivityKind::Thread => {
                         roots.extend(self.root(&item.message)?);

@@ -1,12 +1,18 @@
-//! Plans the rows of the Activity index.
+//! Plans the rows of the Activity index, which has one [`ActivityRecord`] for each user and each
+//! message that concerns them.
+//!
+//! While a batch is planned, its messages and flags change records in memory. At the end,
+//! [`WriteBatch::write_activity`] brings those in line with deletions and threads, and writes them.
 //!
 //! Adding a message is idempotent, so the messages that an older version stored are indexed by adding them again.
 
 use std::collections::{BTreeMap, BTreeSet, btree_map};
+use std::ops::RangeInclusive;
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::attention::RoomMention;
 use chatty_protocol::types::event::{Body, Direct, Event, Identity};
+use chatty_protocol::types::flag::Flag;
 use chatty_protocol::types::id::{AccountId, Log};
 use chatty_protocol::types::message::MessageDetails;
 use chatty_protocol::types::time::Key;
@@ -15,17 +21,17 @@ use super::{ActivityKind, ActivityRecord, EVERYONE, THREADS};
 use crate::store::timeline::{self, Timeline};
 use crate::store::write_batch::WriteBatch;
 use crate::store::{Committed, Entry, Row, StoreReader, SweepAfter, scheduled};
-use chatty_protocol::types::flag::Flag;
 
 /// How many messages one step of indexing older data reads.
 const INDEX_STEP: usize = 512;
-/// How long after the first use of Activity a message's ID can be although an older version stored it.
+/// A message that an older version stored may have an ID from up to this long after the first use
+/// of Activity.
 const INDEX_MARGIN_MS: u64 = 3_600_000;
 
 /// What a batch changes in the index.
 #[derive(Default)]
 pub(in crate::store) struct ActivityChanges {
-    /// The records that it has looked at, as they were on disk and as they are now.
+    /// The records that the batch has loaded, each as it is on disk and as it is now.
     records: BTreeMap<(Identity, AccountId), (ActivityRecord, ActivityRecord)>,
     /// The threads that gain or lose replies.
     threads: BTreeMap<Identity, ThreadChanges>,
@@ -35,7 +41,7 @@ pub(in crate::store) struct ActivityChanges {
 
 #[derive(Default)]
 struct ThreadChanges {
-    /// The new replies, and whether each stays in the thread.
+    /// The new replies, and whether each is shown only in the thread.
     added: BTreeMap<Key, bool>,
     removed: BTreeSet<Key>,
 }
@@ -83,27 +89,24 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         }
 
         if message.mid.is_scheduled() {
-            // Its plan is over.
+            // Load the author's record, so that `settle` removes the flag that scheduled this.
             self.activity_mut(event.actor, message)?;
         }
 
-        let named = event
-            .trailing_fields()
-            .mentions
-            .into_iter()
-            .map(|account| (account, ActivityKind::Mention));
-
+        let mentions = event.trailing_fields().mentions;
+        let named = mentions.into_iter().map(|account| (account, ActivityKind::Mention));
         let urgent =
             attention.urgent_for.iter().map(|(account, _)| (*account, ActivityKind::Urgent));
         for (account, kind) in named.chain(urgent) {
             self.activity_mut(account, message)?.mention = is_added.then_some((key, kind));
+
             let Some(root) = root else { continue };
             let replies = &mut self.activity_mut(account, root)?.mentioned_in;
-            _ = if is_added {
-                replies.insert(message.into())
+            if is_added {
+                replies.insert(message.into());
             } else {
-                replies.remove(&message.into())
-            };
+                replies.remove(&message.into());
+            }
         }
 
         if attention.room_mention == Some(RoomMention::Channel) {
@@ -116,19 +119,30 @@ impl<S: StoreReader> WriteBatch<'_, S> {
             self.rows.push(row(timeline::urgent(), key));
         }
 
-        let Some(root) = root.filter(|_| is_added) else { return Ok(()) };
-        let newest =
-            self.activity_mut(THREADS, root)?.newest_replies.entry(key.event().log).or_insert(key);
-        *newest = key.max(*newest);
-        self.activity_mut(event.actor, root)?.has_replied = true;
+        if is_added && let Some(root) = root {
+            self.index_new_reply(key, event, root)?;
+        }
+        Ok(())
+    }
 
-        let parties = match (event.kind == Direct::KIND).then(|| event.body()).flatten() {
-            Some(Body::Direct(direct)) => [event.actor, direct.to],
+    /// Notes a new reply in the records of its thread, its author and the thread's parties.
+    fn index_new_reply(&mut self, key: Key, reply: &Event, root: Identity) -> Result<(), S::Error> {
+        let thread = self.activity_mut(THREADS, root)?;
+        let newest = thread.newest_replies.entry(key.event().log).or_insert(key);
+        *newest = key.max(*newest);
+
+        self.activity_mut(reply.actor, root)?.has_replied = true;
+
+        // The parties are both users of a direct conversation, or else the thread's first author.
+        let body = if reply.kind == Direct::KIND { reply.body() } else { None };
+        let parties = match body {
+            Some(Body::Direct(direct)) => [reply.actor, direct.to],
             _ => [root.account; 2],
         };
-        for account in parties.into_iter().filter(|account| ![EVERYONE, THREADS].contains(account))
-        {
-            self.activity_mut(account, root)?.is_party = true;
+        for account in parties {
+            if account != EVERYONE && account != THREADS {
+                self.activity_mut(account, root)?.is_party = true;
+            }
         }
         Ok(())
     }
@@ -156,6 +170,7 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         &mut self,
         account: AccountId,
     ) -> Result<(), S::Error> {
+        // Loading them is enough, since `settle` clears the records of a deleted account.
         for (message, stored) in self.store.activity_of(account, None, usize::MAX)? {
             self.activity
                 .records
@@ -175,11 +190,18 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         let found = self.store.identities(after.as_ref(), upto_ms, INDEX_STEP)?;
         for (message, _) in found.iter().filter(|(identity, _)| !identity.is_of_change()) {
             let (keys, first) = self.held_keys(*message)?;
-            if let (Some(key), Some(event), None) = (keys.first(), first, self.expiry(message)?) {
+            if self.expiry(message)?.is_none()
+                && let Some(key) = keys.first()
+                && let Some(event) = first
+            {
                 self.index_activity(*key, &event, &event.details(), true)?;
             }
         }
-        Ok(found.last().map(|(identity, _)| *identity).filter(|_| found.len() == INDEX_STEP))
+
+        if found.len() != INDEX_STEP {
+            return Ok(None);
+        }
+        Ok(found.last().map(|(identity, _)| *identity))
     }
 
     /// Adds the rows of everything that has changed, and reports whom that concerns. Call it last.
@@ -200,68 +222,93 @@ impl<S: StoreReader> WriteBatch<'_, S> {
             } else {
                 Vec::new()
             };
-            let all = (message, EVERYONE)..=(message, AccountId::new(u128::MAX));
             if accounts.is_empty()
                 && thread.is_none()
-                && self.activity.records.range(all.clone()).next().is_none()
+                && self.activity.records.range(records_about(message)).next().is_none()
             {
                 continue;
             }
 
+            // A change of the thread concerns its followers, and a removal concerns every record.
             let removal = self.annotations.deletion(&message)?.or(self.expiry(&message)?);
-            for (account, _) in
-                accounts.into_iter().filter(|(_, follows)| *follows || removal.is_some())
-            {
-                self.activity_mut(account, message)?;
+            for (account, follows) in accounts {
+                if follows || removal.is_some() {
+                    self.activity_mut(account, message)?;
+                }
             }
 
-            let has_replies = match thread {
-                Some(changes) => self.move_first_reply(message, changes)?,
-                None if removal.is_some() => {
-                    !Timeline::thread(&message).after(self.store, Key::MIN, 1)?.is_empty()
-                }
-                None => true,
-            };
-            let sent = match message.mid.is_scheduled() {
-                true => self.held_keys(message)?.0.first().copied(),
-                false => None,
-            };
+            let state = self.message_state(message, thread, removal)?;
+            self.write_activity_records(message, thread, &state, committed)?;
+        }
+        Ok(())
+    }
 
-            let state = MessageState {
-                removal,
-                sent,
-                has_replies,
-                newest_replies: self.activity_mut(THREADS, message)?.newest_replies.clone(),
-                repliers: match thread {
-                    Some(_) if self.expiry(&message)?.is_none() => {
-                        Some(self.annotations.repliers(&message)?)
-                    }
-                    _ => None,
-                },
-            };
+    /// Works out the state of a message after the batch. If its thread has changed, this also adds
+    /// the rows of [`Self::move_first_reply`].
+    fn message_state(
+        &mut self,
+        message: Identity,
+        thread: Option<&ThreadChanges>,
+        removal: Option<Key>,
+    ) -> Result<MessageState, S::Error> {
+        let has_replies = match thread {
+            Some(changes) => self.move_first_reply(message, changes)?,
+            None if removal.is_some() => {
+                !Timeline::thread(&message).after(self.store, Key::MIN, 1)?.is_empty()
+            }
+            None => true,
+        };
 
-            let records: Vec<_> = self.activity.records.extract_if(all, |_, _| true).collect();
-            for ((_, account), (stored, mut record)) in records {
-                self.settle(account, &mut record, &state)?;
-                if thread.is_some_and(|changes| !changes.added.is_empty()) && record.follows() {
-                    committed.thread_followers.entry(message).or_default().push(account);
-                }
+        let sent = if message.mid.is_scheduled() {
+            let (keys, _) = self.held_keys(message)?;
+            keys.first().copied()
+        } else {
+            None
+        };
 
-                // A message's deletion may change an item although its record stays the same.
-                if account != THREADS && (record != stored || thread.is_some()) {
-                    committed.activity.insert((account, message.room));
-                }
+        let newest_replies = self.activity_mut(THREADS, message)?.newest_replies.clone();
+        let repliers = if thread.is_some() && self.expiry(&message)?.is_none() {
+            Some(self.annotations.repliers(&message)?)
+        } else {
+            None
+        };
+        Ok(MessageState { removal, sent, has_replies, newest_replies, repliers })
+    }
 
-                if record != stored {
-                    scheduled::index(
-                        (account, &message),
-                        [&stored, &record],
-                        &mut self.rows,
-                        committed,
-                    );
-                    let record = Some(record).filter(|record| *record != ActivityRecord::default());
-                    self.rows.push(Row::Activity(account, message, record));
-                }
+    /// Settles the loaded records of one message, and adds the rows of those that have changed.
+    fn write_activity_records(
+        &mut self,
+        message: Identity,
+        thread: Option<&ThreadChanges>,
+        state: &MessageState,
+        committed: &mut Committed,
+    ) -> Result<(), S::Error> {
+        let has_new_replies = thread.is_some_and(|changes| !changes.added.is_empty());
+        let records: Vec<_> =
+            self.activity.records.extract_if(records_about(message), |_, _| true).collect();
+
+        for ((_, account), (stored, mut record)) in records {
+            self.settle(account, &mut record, state)?;
+            if has_new_replies && record.follows() {
+                committed.thread_followers.entry(message).or_default().push(account);
+            }
+
+            // A message's deletion may change an item although its record stays the same.
+            let is_changed = record != stored;
+            if account != THREADS && (is_changed || thread.is_some()) {
+                committed.activity.insert((account, message.room));
+            }
+
+            if is_changed {
+                scheduled::index(
+                    (account, &message),
+                    [&stored, &record],
+                    &mut self.rows,
+                    committed,
+                );
+                let is_empty = record == ActivityRecord::default();
+                let record = if is_empty { None } else { Some(record) };
+                self.rows.push(Row::Activity(account, message, record));
             }
         }
         Ok(())
@@ -276,23 +323,25 @@ impl<S: StoreReader> WriteBatch<'_, S> {
     ) -> Result<(), S::Error> {
         let deletion = self.account_deletion(account)?;
         if let Some(by) = deletion.or(state.removal).filter(|_| !bug!(FlagsOutliveMessage)) {
-            let is_all = deletion.is_some() || !state.has_replies;
-            for (_, key) in record.flags.extract_if(.., |(flag, _)| is_all || !flag.is_of_thread())
-            {
+            // A thread outlives its first message, and so do the flags that are about the thread.
+            let erases_all = deletion.is_some() || !state.has_replies;
+            let erased =
+                record.flags.extract_if(.., |(flag, _)| erases_all || !flag.is_of_thread());
+            for (_, key) in erased {
                 self.supersede(key, by);
             }
 
-            if is_all {
+            if erases_all {
                 *record = ActivityRecord::default();
                 return Ok(());
             }
         }
 
         if let Some(by) = state.sent {
-            for (_, key) in record
+            let obsolete = record
                 .flags
-                .extract_if(.., |(flag, _)| matches!(flag, Flag::Scheduled | Flag::NotSent(_)))
-            {
+                .extract_if(.., |(flag, _)| matches!(flag, Flag::Scheduled | Flag::NotSent(_)));
+            for (_, key) in obsolete {
                 self.supersede(key, by);
             }
         }
@@ -309,8 +358,8 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         Ok(())
     }
 
-    /// Lists a thread's first reply in its room if it stays in the thread, so that the thread is reachable without
-    /// its first message. Returns whether it has replies.
+    /// Lists a thread's first reply in its room if the reply is otherwise shown only in the thread.
+    /// This keeps the thread reachable without its first message. Returns whether it has replies.
     fn move_first_reply(
         &mut self,
         root: Identity,
@@ -319,31 +368,43 @@ impl<S: StoreReader> WriteBatch<'_, S> {
         let stored =
             Timeline::thread(&root).after(self.store, Key::MIN, changes.removed.len() + 1)?;
         let kept = stored.iter().find(|key| !changes.removed.contains(key));
-        let before = stored.first();
+        let old_first = stored.first();
+        let new_first = kept.into_iter().chain(changes.added.keys().next()).min();
 
-        let first = kept.into_iter().chain(changes.added.keys().next()).min();
-        if before != first {
+        if old_first != new_first {
             let listed = timeline::first_replies(root.room);
-            let stays_in_thread = |key: &Key| match changes.added.get(key) {
-                Some(is_thread_only) => Ok(*is_thread_only),
-                None => {
-                    Timeline::stored(timeline::thread_only(root.room)).contains(self.store, *key)
-                }
-            };
-            if let Some(key) = before
-                && stays_in_thread(key)?
+            if let Some(key) = old_first
+                && self.is_thread_only_reply(root, changes, *key)?
             {
                 self.rows.push(Row::RemoveFromTimeline(listed, *key));
             }
 
-            if let Some(key) = first
-                && stays_in_thread(key)?
+            if let Some(key) = new_first
+                && self.is_thread_only_reply(root, changes, *key)?
             {
                 self.rows.push(Row::AddToTimeline(listed, *key));
             }
         }
-        Ok(first.is_some())
+        Ok(new_first.is_some())
     }
+
+    /// Whether a reply, in this batch or on disk, is shown only in its thread.
+    fn is_thread_only_reply(
+        &self,
+        root: Identity,
+        changes: &ThreadChanges,
+        key: Key,
+    ) -> Result<bool, S::Error> {
+        match changes.added.get(&key) {
+            Some(is_thread_only) => Ok(*is_thread_only),
+            None => Timeline::stored(timeline::thread_only(root.room)).contains(self.store, key),
+        }
+    }
+}
+
+/// The range of [`ActivityChanges::records`] that has all accounts' records of a message.
+fn records_about(message: Identity) -> RangeInclusive<(Identity, AccountId)> {
+    (message, EVERYONE)..=(message, AccountId::new(u128::MAX))
 }
 
 /// A message and its thread after the batch.
@@ -354,6 +415,7 @@ struct MessageState {
     sent: Option<Key>,
     /// Whether its thread has replies. It is only looked up if the message is gone.
     has_replies: bool,
+    /// Each log's newest reply in its thread.
     newest_replies: BTreeMap<Log, Key>,
     /// Who has replies, if that may have changed and is known.
     repliers: Option<BTreeSet<AccountId>>,
