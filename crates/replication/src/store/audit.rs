@@ -25,7 +25,7 @@ pub struct AuditQuery {
     pub category: Option<AuditCategory>,
     #[doc(hidden)]
     pub user: Option<AccountId>,
-    /// The rooms whose private records the reader can see, unless they see all.
+    /// The rooms whose private records the reader can see, or `None` if they can see all.
     #[doc(hidden)]
     pub moderated: Option<BTreeSet<RoomId>>,
     #[doc(hidden)]
@@ -51,32 +51,42 @@ pub struct FoundRecords {
 impl AuditQuery {
     fn matches(&self, record: &AuditRecord) -> bool {
         let category = AuditAction::from_code(&record.action).map(AuditAction::category);
-        (self.category.is_none() || self.category == category)
-            && (self.user.is_none() || [record.actor, record.target].contains(&self.user))
-            && (record.private_room().zip(self.moderated.as_ref()))
-                .is_none_or(|(room, moderated)| moderated.contains(&room))
+        if self.category.is_some() && self.category != category {
+            return false;
+        }
+        if self.user.is_some() && self.user != record.actor && self.user != record.target {
+            return false;
+        }
+
+        let Some(room) = record.private_room() else { return true };
+        self.moderated.as_ref().is_none_or(|moderated| moderated.contains(&room))
     }
 
     pub(super) fn answer<S: StoreReader>(&self, store: &S) -> Result<FoundRecords, S::Error> {
         let cutoff = cutoff_ms(store, AUDIT_ROOM)?;
         let keys = store.keys_before(timeline::audit(), self.before, SCANNED_MAX)?;
-        let mut found =
-            FoundRecords { records: Vec::new(), next: keys.get(SCANNED_MAX - 1).copied() };
+        // If the scan has reached its limit, the next query continues from its last key.
+        let next = keys.get(SCANNED_MAX - 1).copied();
+        let mut found = FoundRecords { records: Vec::new(), next };
 
         let is_durable = |key: &Key| self.within.covers(key.event());
         for key in keys.into_iter().filter(is_durable) {
-            if let Some((identity, record)) =
-                entry_at(store, key)?.and_then(|entry| entry.event.audit_record())
-                && self.matches(&record)
-                && !is_before_cutoff(identity.mid, cutoff)
-                && store.keys(&identity)?.into_iter().find(is_durable) == Some(key)
-            {
-                if found.records.len() == self.limit {
-                    found.next = found.records.last().map(|(last, ..)| *last);
-                    break;
-                }
-                found.records.push((key, identity.mid, record));
+            let Some(entry) = entry_at(store, key)? else { continue };
+            let Some((identity, record)) = entry.event.audit_record() else { continue };
+            if !self.matches(&record) || is_before_cutoff(identity.mid, cutoff) {
+                continue;
             }
+
+            let first_copy = store.keys(&identity)?.into_iter().find(is_durable);
+            if first_copy != Some(key) {
+                continue;
+            }
+
+            if found.records.len() == self.limit {
+                found.next = found.records.last().map(|(last, ..)| *last);
+                break;
+            }
+            found.records.push((key, identity.mid, record));
         }
         Ok(found)
     }

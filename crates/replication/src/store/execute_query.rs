@@ -1,10 +1,13 @@
-//! Executes queries against a disk's contents.
+//! Executes a [`Query`] against a disk's contents, for both the database and the simulator's disk.
+//!
+//! Many queries have a version vector `within`, and return only the events that it covers. A key
+//! *fits* if its event may be returned.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use chatty_protocol::bugs::bug;
 use chatty_protocol::types::event::Event;
-use chatty_protocol::types::id::RoomId;
+use chatty_protocol::types::id::{AccountId, RoomId};
 use chatty_protocol::types::time::Key;
 use chatty_protocol::types::vector::Vector;
 use chatty_protocol::wire::session::Line;
@@ -20,23 +23,24 @@ use crate::store::scrub;
 const SCAN_BYTES: usize = 256 * 1024;
 /// The most urgent messages that are read, and the most open alerts.
 const URGENT_MAX: usize = 4096;
-/// The most of both that are looked at, in steps of that many.
+/// The search for those ends after this many steps of [`URGENT_MAX`] keys.
 const URGENT_STEPS_MAX: usize = 64;
+/// A page scans at most this many steps, each with as many keys as the page can hold.
+const PAGE_STEPS_MAX: usize = 10;
 
 /// Answers a query.
 ///
 /// # Errors
-/// Any error of the view.
+/// A read failed.
 pub fn answer<S: StoreReader>(store: &S, query: &Query) -> Result<Rows, S::Error> {
     Ok(match query {
         Query::Events { log, from, to, bytes_max } => {
             Rows::Events(store.events(*log, *from, *to, *bytes_max)?)
         }
         Query::Page { room, before, limit, within } => {
+            let fits = |key: Key| within.covers(key.event());
             let (entries, more) =
-                page(store, *room, Timeline::whole(*room), *before, *limit, |key| {
-                    within.covers(key.event())
-                })?;
+                page(store, *room, Timeline::whole(*room), *before, *limit, fits)?;
             Rows::Page(entries, more)
         }
         Query::Lines(messages) => Rows::Page(entries_of(store, messages.iter().copied())?, false),
@@ -64,20 +68,8 @@ pub fn answer<S: StoreReader>(store: &S, query: &Query) -> Result<Rows, S::Error
             since(store, cursor, news, rooms, *scan_max, *bytes_max)?
         }
         Query::Waiting { account, rooms, within, limit, bytes_max, scan_max } => {
-            let mut left = QueryBudget { keys: *scan_max, bytes: *bytes_max };
-            let share = |left: usize, nth: usize| left.div_ceil(rooms.len() - nth);
-            let mut waiting = Vec::new();
-            let mut cut = Vec::new();
-            for (nth, (room, seen)) in rooms.iter().enumerate() {
-                let unseen = |key: Key| within.covers(key.event()) && !seen.covers(key.event());
-                let of = QueryBudget { keys: share(left.keys, nth), bytes: share(left.bytes, nth) };
-                let found = newest(store, *room, unseen, *limit, of, &mut left)?;
-                let others = found.lines.into_iter().filter(|entry| entry.event.actor != *account);
-                waiting.extend(others);
-                cut.extend(found.cut_above.map(|key| (*room, key)));
-            }
-            waiting.sort_by_key(Line::key);
-            Rows::Waiting(waiting, cut)
+            let budget = QueryBudget { keys: *scan_max, bytes: *bytes_max };
+            waiting(store, *account, rooms, within, *limit, budget)?
         }
         Query::Scrub { at, within, rooms } => {
             Rows::Scrubbed(scrub::step(store, at, within, rooms)?)
@@ -95,9 +87,10 @@ pub(super) fn cutoff_ms<S: StoreReader>(store: &S, room: RoomId) -> Result<u64, 
     Ok(cutoff_of(store.register(&RegisterKey::Floor(room))?.as_ref()))
 }
 
+/// The event with this key as it is stored, without its annotations.
 pub(super) fn entry_at<S: StoreReader>(store: &S, key: Key) -> Result<Option<Line>, S::Error> {
     let entries = store.events(key.event().log, key.seq, key.seq, 1)?;
-    Ok(entries.into_iter().next().map(|e| Line { origin: key.origin, event: e.event }))
+    Ok(entries.into_iter().next().map(|entry| Line { origin: key.origin, event: entry.event }))
 }
 
 /// The newest urgent messages and open alerts, and whether open alerts were left out.
@@ -113,14 +106,19 @@ fn urgent<S: StoreReader>(store: &S, since_ms: u64, within: &Vector) -> Result<R
 
         for key in keys.into_iter().filter(|key| within.covers(key.event())) {
             let message = entry_at(store, key)?.and_then(|entry| entry.identity());
-            for entry in
-                entries_of(store, message)?.into_iter().filter(|entry| !entry.event.is_update())
-            {
-                if !entry.event.is_alert() {
-                    messages.extend(Some(entry).filter(|_| messages.len() < URGENT_MAX));
-                } else if alerts.len() <= URGENT_MAX && entry.event.details().open_alert().is_some()
-                {
-                    alerts.push(entry);
+            for entry in entries_of(store, message)? {
+                // A deleted message is read as an update.
+                if entry.event.is_update() {
+                    continue;
+                }
+
+                if entry.event.is_alert() {
+                    // One alert beyond the limit is kept, to tell whether any were left out.
+                    if alerts.len() <= URGENT_MAX && entry.event.details().open_alert().is_some() {
+                        alerts.push(entry);
+                    }
+                } else if messages.len() < URGENT_MAX {
+                    messages.push(entry);
                 }
             }
         }
@@ -151,31 +149,34 @@ pub(super) fn page<S: StoreReader>(
 
     let mut entries = Vec::new();
     let mut below = before;
-    for _ in 0..10 {
+    for _ in 0..PAGE_STEPS_MAX {
         if entries.len() >= limit {
             break;
         }
 
         let keys = timeline.before(store, below, limit)?;
-        let end = keys.len() < limit;
+        let is_last_step = keys.len() < limit;
         for key in keys {
             if entries.len() >= limit {
-                // This key does not fit in the page, so there is more.
+                // The page is full and this key is left over, so there is more.
                 entries.sort_by_key(Line::key);
                 return Ok((entries, true));
             }
 
             below = key;
-            let here = if fits(key) { Some(key) } else { previous_key(store, key, &fits)? };
-            if let Some(key) = here.filter(|key| *key < before)
+            let shown_at = if fits(key) { Some(key) } else { previous_key(store, key, &fits)? };
+            if let Some(key) = shown_at.filter(|key| *key < before)
                 && let Some(entry) = entry_at(store, key)?
                 && timeline.shows(store, &entry, cutoff)?
             {
-                entries.extend(Some(annotations.current(entry)?).filter(is_shown));
+                let entry = annotations.current(entry)?;
+                if is_shown(&entry) {
+                    entries.push(entry);
+                }
             }
         }
 
-        if end {
+        if is_last_step {
             entries.sort_by_key(Line::key);
             return Ok((entries, false));
         }
@@ -213,6 +214,37 @@ struct RoomEntries {
 /// How many keys are read at once when scanning for unread direct messages.
 const KEYS_STEP: usize = 256;
 
+/// Answers [`Query::Waiting`]: the entries from others that an account has not seen in these rooms.
+fn waiting<S: StoreReader>(
+    store: &S,
+    account: AccountId,
+    rooms: &[(RoomId, Vector)],
+    within: &Vector,
+    limit: usize,
+    mut left: QueryBudget,
+) -> Result<Rows, S::Error> {
+    let mut entries = Vec::new();
+    let mut cut = Vec::new();
+    for (nth, (room, seen)) in rooms.iter().enumerate() {
+        // The remaining rooms share equally what the earlier ones have left of the budget.
+        let rooms_left = rooms.len() - nth;
+        let share = QueryBudget {
+            keys: left.keys.div_ceil(rooms_left),
+            bytes: left.bytes.div_ceil(rooms_left),
+        };
+
+        let is_unseen = |key: Key| within.covers(key.event()) && !seen.covers(key.event());
+        let found = newest(store, *room, is_unseen, limit, share, &mut left)?;
+        entries.extend(found.lines.into_iter().filter(|entry| entry.event.actor != account));
+        if let Some(key) = found.cut_above {
+            cut.push((*room, key));
+        }
+    }
+
+    entries.sort_by_key(Line::key);
+    Ok(Rows::Waiting(entries, cut))
+}
+
 /// The newest entries of a room that `fits` accepts, up to `limit` and the room's share of bytes.
 /// One entry may exceed that share if the total budget allows. The scan stops at the room's share
 /// of keys. The first page of the room's history shows the rest.
@@ -233,10 +265,10 @@ fn newest<S: StoreReader>(
         let keys = Timeline::whole(room).before(store, below, step)?;
         keys_left -= keys.len().min(keys_left);
         left.keys -= keys.len().min(left.keys);
-        let end = keys.len() < step;
+        let is_last_step = keys.len() < step;
         below = keys.last().copied().unwrap_or(below);
         fitting.extend(keys.into_iter().filter(|key| fits(*key)));
-        if end {
+        if is_last_step {
             break;
         }
     }
@@ -259,6 +291,7 @@ fn newest<S: StoreReader>(
     Ok(found)
 }
 
+/// Answers [`Query::Since`]: what a reconnecting client has missed in its rooms after its cursor.
 fn since<S: StoreReader>(
     store: &S,
     cursor: &Vector,
@@ -298,6 +331,7 @@ fn since<S: StoreReader>(
                     continue;
                 }
 
+                // The client gets the updates that an annotation causes, but not the annotation.
                 let mut events = timeline_entry.event.updates(timeline_entry.key());
                 events.retain(|update| is_current(update) && !bug!(ReplaySkipsUpdates));
                 if timeline_entry.event.annotation().is_none() {
@@ -320,7 +354,7 @@ fn since<S: StoreReader>(
     Ok(Rows::Since(timeline_entries))
 }
 
-/// Returns a key below which nothing is missing.
+/// The answer for a client that is too far behind. It has a key below which nothing is missing.
 fn too_far<S: StoreReader>(store: &S, cursor: &Vector, within: &Vector) -> Result<Rows, S::Error> {
     // Timestamps increase within a log, so its first missing event bounds all the others.
     let mut least = Key::MAX;

@@ -1,4 +1,5 @@
-//! Replicated state as registers, each merged by a join.
+//! Replicated state other than messages. A *register* is one value, such as a room's topic, that
+//! events write and every server merges in the same way.
 //!
 //! An event is authorized once, by the server that accepts it. Replicas never check it again and
 //! only apply [`Register::merge`]. That is commutative, associative and idempotent, so any order of
@@ -24,6 +25,8 @@ use chatty_protocol::types::time::Key;
 use chatty_protocol::types::vector::Vector;
 use serde::{Deserialize, Serialize};
 
+/// Defines [`RegisterKey`] and [`Register`], from entries of the form
+/// `number Name(parts of the key) { fields of the value }`.
 macro_rules! registers {
     ($($(#[$doc:meta])* $number:literal $name:ident($($of:ty),*) { $($(#[$fdoc:meta])* $field:ident: $type:ty),* $(,)? })*) => {
         /// Identifies a register.
@@ -151,11 +154,11 @@ registers! {
 /// Whether an account is in a room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Membership {
-    /// It is a member.
+    /// The account is a member.
     Joined,
-    /// It left voluntarily.
+    /// The account left voluntarily.
     Left,
-    /// It was kicked.
+    /// The account was kicked.
     Kicked {
         /// The kicker's name at the time.
         by: String,
@@ -212,9 +215,9 @@ impl Register {
     pub fn merge(&mut self, other: &Self) -> bool {
         let wins = match (&mut *self, other) {
             (Self::Mark { seen }, Self::Mark { seen: more }) => {
-                let news = !seen.covers_all(more);
+                let is_changed = !seen.covers_all(more);
                 seen.join(more);
-                return news;
+                return is_changed;
             }
             (Self::Room { key, .. }, Self::Room { key: new, .. }) => new < key,
             (Self::Topic { key, .. }, Self::Topic { key: new, .. })
@@ -222,8 +225,8 @@ impl Register {
             | (Self::Role { key, .. }, Self::Role { key: new, .. })
             | (Self::Nick { key, .. }, Self::Nick { key: new, .. })
             | (Self::Keep { key, .. }, Self::Keep { key: new, .. }) => new > key,
-            (Self::Floor { ms, key }, Self::Floor { ms: new, key: other }) => {
-                new > ms || (new == ms && other < key)
+            (Self::Floor { ms, key }, Self::Floor { ms: new_ms, key: new_key }) => {
+                new_ms > ms || (new_ms == ms && new_key < key)
             }
             (
                 Self::Feature { key, merge, .. },
@@ -249,41 +252,21 @@ impl Register {
 
 /// The register that an event writes, and the value. `None` for messages and unknown kinds.
 pub fn write_of(log: Log, event: &Event) -> Option<(RegisterKey, Register)> {
+    // Most events are messages, whose decoding would copy the text.
     if event.kind == Msg::KIND {
-        return None; // the common case: skip decoding
+        return None;
     }
 
     let key = event.key(log.origin);
-    let room = event.room;
-    let actor = event.actor;
     if event.kind == Change::KIND {
-        let feature = Change::feature_of(&event.body);
-        if feature == FLAG || feature == AUDIT {
-            return None;
-        }
-        if feature == ANNOTATION {
-            let peer = event.annotation()?.2.peer?;
-            let low = actor.min(peer);
-            let high = actor.max(peer);
-            return Some((RegisterKey::Direct(room), Register::Direct { low, high }));
-        }
-
-        let Change { feature, about, merge, value, .. } = event.change()?;
-        // An image stays in its event.
-        let header = ImageChange::decode(feature, &value).map(|image| image.header.to_vec());
-        let value = header.unwrap_or(value);
-        let value = Register::Feature { key, merge, value, by: actor };
-        return Some((RegisterKey::Feature(feature, room, about), value));
+        return write_of_change(key, event);
     }
 
-    // Most events are messages, whose decoding would copy the text.
-    let write = match (event.kind != Msg::KIND).then(|| event.body())?? {
+    let room = event.room;
+    let actor = event.actor;
+    let write = match event.body()? {
         Body::Msg(_) => return None,
-        Body::Direct(body) => {
-            let low = actor.min(body.to);
-            let high = actor.max(body.to);
-            (RegisterKey::Direct(room), Register::Direct { low, high })
-        }
+        Body::Direct(body) => write_of_direct(room, actor, body.to),
         Body::Boot(boot) => (
             RegisterKey::Log(log),
             Register::Log {
@@ -319,6 +302,32 @@ pub fn write_of(log: Log, event: &Event) -> Option<(RegisterKey, Register)> {
         Body::Floor(cutoff) => (RegisterKey::Floor(room), Register::Floor { ms: cutoff.ms, key }),
     };
     Some(write)
+}
+
+/// Like [`write_of`], for a [`Change`] with this key.
+fn write_of_change(key: Key, event: &Event) -> Option<(RegisterKey, Register)> {
+    // Flags, audit records and annotations have their own indexes on disk.
+    let feature = Change::feature_of(&event.body);
+    if feature == FLAG || feature == AUDIT {
+        return None;
+    }
+    if feature == ANNOTATION {
+        // In a direct conversation, an annotation also tells who the parties are.
+        let (_, _, annotation) = event.annotation()?;
+        return Some(write_of_direct(event.room, event.actor, annotation.peer?));
+    }
+
+    let Change { feature, about, merge, value, .. } = event.change()?;
+    // An image stays in its event, and the register holds only its header.
+    let header = ImageChange::decode(feature, &value).map(|image| image.header.to_vec());
+    let value = header.unwrap_or(value);
+    let register = Register::Feature { key, merge, value, by: event.actor };
+    Some((RegisterKey::Feature(feature, event.room, about), register))
+}
+
+/// The write that records the two parties of a direct conversation.
+fn write_of_direct(room: RoomId, one: AccountId, other: AccountId) -> (RegisterKey, Register) {
+    (RegisterKey::Direct(room), Register::Direct { low: one.min(other), high: one.max(other) })
 }
 
 #[cfg(test)]

@@ -1,4 +1,7 @@
-//! Reads messages by identity, by ID, by thread, or forwards from a position.
+//! Reads the messages of a room that a [`Selection`] asks for: by identity, by ID, by thread, or as
+//! a page before or after a position.
+//!
+//! Pages have only events that the version vector `within` covers. The keys of those events *fit*.
 
 pub use chatty_protocol::types::selection::Selection;
 
@@ -17,7 +20,10 @@ use super::{StoreReader, is_retained};
 const SAME_ID_MAX: usize = 256;
 /// A forward page ends after this many bytes, so that it is never cut at its start.
 const FORWARD_BYTES: usize = 256 * 1024;
-/// How many keys are read at once in the search for the first unread message. It ends with a step that has none.
+/// A forward page scans at most this many keys for each message that it can hold.
+const SCANNED_PER_MESSAGE: usize = 10;
+/// How many keys are read at once in the search for the first unread message. The search goes
+/// backwards, and ends at a step without unread keys.
 const UNREAD_STEP: usize = 512;
 /// The most steps of that search, which is half a million messages.
 const UNREAD_STEPS_MAX: usize = 1024;
@@ -35,15 +41,8 @@ pub(super) fn select<S: StoreReader>(
         Selection::These(messages) => {
             (entries_of(store, messages.iter().map(|message| message.in_room(room)))?, false)
         }
-        Selection::WithIds(mid, last) | Selection::WithId(mid @ last) => {
-            let last_room = RoomId::new(u128::MAX);
-            let account = AccountId::new(u128::MAX);
-            let before = mid.bits().checked_sub(1).map(Mid::new);
-            let before = before.map(|mid| Identity { room: last_room, account, mid });
-            let found = store.identities(before.as_ref(), mid.unix_ms(), SAME_ID_MAX)?;
-            let found = found.into_iter().map(|(identity, _)| identity);
-            (entries_of(store, found.filter(|of| of.mid <= *last && of.room == room))?, false)
-        }
+        Selection::WithId(mid) => (entries_with_ids(store, room, *mid, *mid)?, false),
+        Selection::WithIds(first, last) => (entries_with_ids(store, room, *first, *last)?, false),
         Selection::After { key, limit } => {
             forward_page(store, room, Timeline::whole(room), *key, bounded(limit), fits)?
         }
@@ -59,17 +58,11 @@ pub(super) fn select<S: StoreReader>(
         Selection::FirstUnread { reader, since, seen, limit } => {
             let is_unread =
                 |key: Key| fits(key) && !seen.covers(key.event()) && !key.origin.is_import();
-            match first_unread(store, room, *reader, *since, is_unread)? {
-                Some(key) => forward_page(
-                    store,
-                    room,
-                    Timeline::room(room),
-                    just_before(key),
-                    bounded(limit),
-                    fits,
-                )?,
-                None => (Vec::new(), false),
-            }
+            let Some(first) = first_unread(store, room, *reader, *since, is_unread)? else {
+                return Ok((Vec::new(), false));
+            };
+            let above = just_before(first);
+            forward_page(store, room, Timeline::room(room), above, bounded(limit), fits)?
         }
         Selection::Thread { root, before, limit } => {
             let thread = Timeline::thread(&root.in_room(room));
@@ -78,6 +71,26 @@ pub(super) fn select<S: StoreReader>(
         _ => (Vec::new(), false),
     };
     Ok((entries, more))
+}
+
+/// The messages of a room with IDs from `first` to `last`, which must be of the same millisecond.
+fn entries_with_ids<S: StoreReader>(
+    store: &S,
+    room: RoomId,
+    first: Mid,
+    last: Mid,
+) -> Result<Vec<Line>, S::Error> {
+    // Start after the greatest possible identity with the preceding ID.
+    let previous_mid = first.bits().checked_sub(1).map(Mid::new);
+    let after = previous_mid.map(|mid| Identity {
+        room: RoomId::new(u128::MAX),
+        account: AccountId::new(u128::MAX),
+        mid,
+    });
+
+    let found = store.identities(after.as_ref(), first.unix_ms(), SAME_ID_MAX)?;
+    let messages = found.into_iter().map(|(identity, _)| identity);
+    entries_of(store, messages.filter(|message| message.mid <= last && message.room == room))
 }
 
 /// Selects the messages of several rooms as if they were one. A page ends where any room's own page does, so it has no
@@ -99,6 +112,8 @@ pub(super) fn select_merged<S: StoreReader>(
     let is_forward = matches!(selection, Selection::After { .. } | Selection::RoomAfter { .. });
     let mut entries = Vec::new();
     let mut more = false;
+
+    // The range of keys in which no room's page has left anything out.
     let mut from = Key::MIN;
     let mut to = Key::MAX;
     for room in earlier.iter().chain([&room]) {
@@ -117,14 +132,17 @@ pub(super) fn select_merged<S: StoreReader>(
 
     entries.retain(|entry| (from..=to).contains(&entry.key()));
     entries.sort_by_key(Line::key);
-    let count = entries.len();
-    let mut bytes = 0;
-    entries.retain(|entry| {
-        let fits = !is_forward || bytes < FORWARD_BYTES;
-        bytes += entry.event.cost();
-        fits
-    });
-    more |= entries.len() < count;
+
+    if is_forward {
+        let count = entries.len();
+        let mut bytes = 0;
+        entries.retain(|entry| {
+            let has_space = bytes < FORWARD_BYTES;
+            bytes += entry.event.cost();
+            has_space
+        });
+        more |= entries.len() < count;
+    }
     Ok((entries, more))
 }
 
@@ -155,6 +173,8 @@ fn first_unread<S: StoreReader>(
     is_unread: impl Fn(Key) -> bool,
 ) -> Result<Option<Key>, S::Error> {
     let mut below = Key::MAX;
+    // The oldest unread keys so far, in ascending order. Several are kept, since the first may turn
+    // out to be the reader's own message or an expired one.
     let mut oldest = Vec::new();
     for _ in 0..UNREAD_STEPS_MAX {
         let keys = store.keys_before(room, below, UNREAD_STEP)?;
@@ -172,9 +192,8 @@ fn first_unread<S: StoreReader>(
 
     let cutoff_ms = cutoff_ms(store, room)?;
     for key in oldest {
-        if entry_at(store, key)?.is_some_and(|entry| {
-            entry.event.actor != reader && is_retained(&entry.event, cutoff_ms)
-        }) {
+        let Some(entry) = entry_at(store, key)? else { continue };
+        if entry.event.actor != reader && is_retained(&entry.event, cutoff_ms) {
             return Ok(Some(key));
         }
     }
@@ -193,8 +212,9 @@ fn forward_page<S: StoreReader>(
 ) -> Result<(Vec<Line>, bool), S::Error> {
     let cutoff_ms = cutoff_ms(store, room)?;
     let mut annotations = AnnotationReader::new(store);
-    let keys = timeline.after(store, above, 10 * limit)?;
-    let is_cut = keys.len() == 10 * limit;
+    let scan_max = SCANNED_PER_MESSAGE * limit;
+    let keys = timeline.after(store, above, scan_max)?;
+    let is_cut = keys.len() == scan_max;
 
     let mut entries = Vec::new();
     let mut bytes = 0;
