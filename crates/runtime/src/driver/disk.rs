@@ -18,6 +18,7 @@ use chatty_core::store::{Batch, Query, Reader, Rows, Store, StoreError};
 use crate::inbox::{InboxEvent, InboxSender};
 use crate::store::guarded;
 
+/// The number of threads that answer queries other than searches.
 const READERS: usize = 2;
 /// The maximum number of waiting searches.
 const SEARCHES_MAX: usize = 64;
@@ -28,10 +29,11 @@ const RETRY_MAX: Duration = Duration::from_secs(5);
 
 /// How often to check the free space while idle.
 const SPACE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
-/// The shortest time between those checks. One after each write would compete with its delivery.
+/// The shortest time between checks of the free space. A check after each write would compete with
+/// the delivery of what was written.
 const SPACE_CHECK_GAP: Duration = Duration::from_millis(50);
 
-/// The store releases memory after an interval with fewer events than this.
+/// The store releases memory after a [`CALM_INTERVAL`] with fewer events than this.
 const CALM_EVENTS: usize = 500;
 const CALM_INTERVAL: Duration = Duration::from_secs(5);
 
@@ -60,25 +62,28 @@ impl Disk {
         let (reads, to_read) = mpsc::channel();
         let to_read = Arc::new(Mutex::new(to_read));
         let writing = Arc::new(Mutex::new(()));
+
         for _ in 0..READERS {
             let reader = store.reader();
             let to_read = to_read.clone();
             let sender = sender.clone();
             let writing = writing.clone();
-            let run = move || read(&reader, &to_read, &writing, &sender);
+            let run = move || run_reader(&reader, &to_read, &writing, &sender);
             thread::Builder::new().name("disk-read".into()).spawn(run)?;
         }
 
         let (searches, to_search) = mpsc::sync_channel(SEARCHES_MAX);
         let inbox = sender.clone();
-        let is_writing = writing.clone();
-        let run = move || read(&searcher, &Mutex::new(to_search), &is_writing, &inbox);
+        let search_writing = writing.clone();
+        let run = move || run_reader(&searcher, &Mutex::new(to_search), &search_writing, &inbox);
         thread::Builder::new().name("search".into()).spawn(run)?;
+
         let (writes, to_write) = mpsc::channel();
         let inbox = sender.clone();
         let sender = sender.clone();
-        let run = move || write(store, &to_write, &writing, &sender);
+        let run = move || run_writer(store, &to_write, &writing, &sender);
         let writer = thread::Builder::new().name("disk-write".into()).spawn(run)?;
+
         Ok(Self { writes, reads, searches, inbox, writer })
     }
 
@@ -87,7 +92,7 @@ impl Disk {
         self.writes.send((token, batch)).map_err(|_| ThreadGone)
     }
 
-    /// Queues a query. `ReadDone` follows.
+    /// Queues a query. `ReadDone` follows, with [`Rows::Busy`] if too many searches are waiting.
     pub(super) fn read(&self, token: ReadToken, query: Query) -> Result<(), ThreadGone> {
         if !matches!(query, Query::Search(_)) {
             return self.reads.send((token, query)).map_err(|_| ThreadGone);
@@ -112,12 +117,12 @@ impl Disk {
     }
 }
 
-fn lock<T>(what: &Mutex<T>) -> MutexGuard<'_, T> {
-    what.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The loop of a reader thread. `writing` is held from the start of a write until it is reported.
-fn read(
+fn run_reader(
     reader: &impl Reader,
     jobs: &Mutex<Receiver<Read>>,
     writing: &Mutex<()>,
@@ -144,36 +149,46 @@ fn read(
     }
 }
 
-/// Whether the disk had free space at the last report.
-struct FreeSpace(bool);
+/// Tells the driver when the disk runs out of space, and when it has space again.
+struct FreeSpace {
+    /// Whether the disk had free space at the last report.
+    has_space: bool,
+}
 
 impl FreeSpace {
     fn check(&mut self, store: &impl Store, inbox: &InboxSender) {
-        let room = store.check_space();
-        if room.is_ok() != self.0 {
-            self.0 = room.is_ok();
-            inbox.send(InboxEvent::Input(Input::DiskSpace(room)));
+        let space = store.check_space();
+        if space.is_ok() != self.has_space {
+            self.has_space = space.is_ok();
+            inbox.send(InboxEvent::Input(Input::DiskSpace(space)));
         }
     }
 }
 
-fn write(mut store: impl Store, jobs: &Receiver<Write>, writing: &Mutex<()>, inbox: &InboxSender) {
-    let mut room = FreeSpace(true);
-    let mut check_from = Instant::now();
-    let mut counted_from = Instant::now();
-    let mut events = 0;
+/// The loop of the writer thread. Between writes, it also watches the free space and releases the
+/// store's memory.
+fn run_writer(
+    mut store: impl Store,
+    jobs: &Receiver<Write>,
+    writing: &Mutex<()>,
+    inbox: &InboxSender,
+) {
+    let mut free_space = FreeSpace { has_space: true };
+    let mut next_space_check = Instant::now();
+    let mut interval_start = Instant::now();
+    let mut interval_events = 0;
     loop {
-        if counted_from.elapsed() >= CALM_INTERVAL {
-            if events < CALM_EVENTS {
+        if interval_start.elapsed() >= CALM_INTERVAL {
+            if interval_events < CALM_EVENTS {
                 store.release_memory();
             }
-            counted_from = Instant::now();
-            events = 0;
+            interval_start = Instant::now();
+            interval_events = 0;
         }
 
-        if Instant::now() >= check_from {
-            room.check(&store, inbox);
-            check_from = Instant::now() + SPACE_CHECK_GAP;
+        if Instant::now() >= next_space_check {
+            free_space.check(&store, inbox);
+            next_space_check = Instant::now() + SPACE_CHECK_GAP;
         }
 
         let (token, batch) = match jobs.recv_timeout(SPACE_CHECK_INTERVAL) {
@@ -181,24 +196,26 @@ fn write(mut store: impl Store, jobs: &Receiver<Write>, writing: &Mutex<()>, inb
             Err(RecvTimeoutError::Timeout) => continue,
             Err(RecvTimeoutError::Disconnected) => return,
         };
-        events += batch.entries.len();
+        interval_events += batch.entries.len();
 
+        // Retry I/O errors until the batch is written. The same error is not reported twice in a
+        // row.
         let mut last_error = String::new();
         let mut wait = RETRY_MIN;
         loop {
-            let held = lock(writing);
+            let writing_guard = lock(writing);
             match guarded("writing", || store.commit(&batch)) {
                 Ok(done) => {
                     inbox.send(InboxEvent::Input(Input::Persisted(token, done)));
                     break;
                 }
                 Err(StoreError::Io(reason)) => {
-                    drop(held);
+                    drop(writing_guard);
                     if reason != last_error {
                         last_error.clone_from(&reason);
                         inbox.send(InboxEvent::Input(Input::PersistFailed(token, reason)));
                     }
-                    room.check(&store, inbox);
+                    free_space.check(&store, inbox);
                     thread::sleep(wait);
                     wait = (wait * 2).min(RETRY_MAX);
                 }

@@ -1,4 +1,8 @@
 //! Link lifecycle in the driver: which connection becomes a link, and how closed links are logged.
+//!
+//! A *link* is an accepted connection to another server. A *run* is one process of a server, from
+//! its start to its end. If a second run of a linked server connects, either the server has
+//! restarted or its disk was copied. The new run therefore waits while the old one is pinged.
 
 use std::time::Duration;
 
@@ -14,8 +18,8 @@ use crate::transport::close::{self, CloseReason, DONE, DUPLICATE, DUPLICATE_DISK
 
 /// A link that closes sooner than this is logged once, however often that repeats.
 const SHORT_LIVED: Duration = Duration::from_secs(10);
-/// How long a refused connection stays open. Closing discards what the peer has not read, and it
-/// needs the roster in our hello.
+/// How long a refused connection stays open. Closing discards what the peer has not read, and the
+/// peer needs the roster in our hello.
 const REFUSAL_DELAY: Duration = Duration::from_millis(500);
 
 impl Driver {
@@ -39,10 +43,12 @@ impl Driver {
         }
 
         let Some((old, rival)) = self.links.rival(peer) else { return self.link(ready) };
+
+        // Another run of this server is linked. Find out whether it still responds.
         let now = self.clock.now().time;
-        let run = rival.origin;
+        let old_run = rival.origin;
         let round_trip = self.replica.round_trip(old);
-        match self.duplicate_checks.begin(now, run, round_trip, ready) {
+        match self.duplicate_checks.begin(now, old_run, round_trip, ready) {
             Ok(()) => self.handle(Input::Hint(old)),
             Err(ready) => {
                 let error = "another process with this server's identity connected first and is being checked";
@@ -51,13 +57,12 @@ impl Driver {
         }
     }
 
-    /// If the old run of a server responds, the new one is a copy.
+    /// Refuses a server's waiting new run if its old run has responded, since the new one must then
+    /// be using a copy of the disk.
     pub(super) fn on_pong(&mut self, link: LinkId, pong: Ping) {
         let Some((old, _)) = self.links.peer(link) else { return };
-        let Some(copy) = self.duplicate_checks.answered(old, Time::from_micros(pong.sent_micros))
-        else {
-            return;
-        };
+        let sent = Time::from_micros(pong.sent_micros);
+        let Some(copy) = self.duplicate_checks.answered(old, sent) else { return };
 
         let reason = duplicate_message(old, &copy.peer);
         close::close(&copy.connection, DUPLICATE_DISK, &reason);
@@ -67,6 +72,7 @@ impl Driver {
         );
     }
 
+    /// Makes a connection the link to its server, replacing any older link, if it is admitted.
     pub(super) fn link(&mut self, ready: PendingLink) {
         let settings = ready.settings;
         let round_trip = ready.connection.min_rtt();
@@ -79,7 +85,8 @@ impl Driver {
             self.handle(Input::LinkDown(old));
         }
 
-        if self.short_lived.get(&peer.slot) != Some(&peer.origin) {
+        let was_short_lived = self.short_lived.get(&peer.slot) == Some(&peer.origin);
+        if !was_short_lived {
             tracing::info!(
                 peer = %peer.slot, disk = %peer.server, run = %peer.origin, link = link.0, "linked"
             );
@@ -95,21 +102,21 @@ impl Driver {
 
     pub(super) fn on_link_lost(&mut self, link: LinkId, lost: &CloseReason) {
         // A link that was closed locally is already removed, and the replica knows.
-        if let Some((peer, _)) = self.links.peer(link) {
-            let server_name = peer.slot.clone();
-            if lost.code == Some(DUPLICATE_DISK) {
-                let line = format!("{} refused this server: {}", peer.slot, lost.reason);
-                self.log(Severity::Error, line);
-            }
-
-            self.log_link_end(link, "lost", &lost.reason);
-            if lost.code == Some(DUPLICATE) {
-                // The link was replaced, so log its replacement.
-                self.short_lived.remove(&server_name);
-            }
-            self.links.close(link, DONE, "");
-            self.handle(Input::LinkDown(link));
+        let Some((peer, _)) = self.links.peer(link) else { return };
+        let server_name = peer.slot.clone();
+        if lost.code == Some(DUPLICATE_DISK) {
+            let line = format!("{} refused this server: {}", peer.slot, lost.reason);
+            self.log(Severity::Error, line);
         }
+
+        self.log_link_end(link, "lost", &lost.reason);
+        if lost.code == Some(DUPLICATE) {
+            // The link was replaced. Forget that it was short-lived, so that the new one is logged.
+            self.short_lived.remove(&server_name);
+        }
+
+        self.links.close(link, DONE, "");
+        self.handle(Input::LinkDown(link));
     }
 
     /// Logs why a link closed. A link that keeps opening and closing, for example to a fenced
