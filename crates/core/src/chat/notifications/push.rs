@@ -221,7 +221,7 @@ impl Pushes {
         self.pages.wake(now);
     }
 
-    /// When the next scheduled push can be decided, or `None` if none waits or too many are in flight.
+    /// When the next push can be decided, or `None` if none waits or too many are in flight.
     fn next_push(&self) -> Option<Time> {
         if self.in_flight.len() >= IN_FLIGHT_MAX {
             return None;

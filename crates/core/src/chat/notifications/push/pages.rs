@@ -311,7 +311,7 @@ impl Check<'_> {
         }
     }
 
-    /// Notes that a subscription is owed a page, and builds the page if this server's turn has come.
+    /// Notes that a subscription is owed a page, and builds the page if it is this server's turn.
     fn take_turn(&mut self, target: Target, subscription: Subscription, due: &Due<'_>) {
         let pages = &self.pushes.pages;
         let new = Turn { owed_since: self.now, not_before: self.now };
