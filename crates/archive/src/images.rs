@@ -1,4 +1,5 @@
-//! Prepares images for a chat. Servers decode nothing, so uploads and imports have to.
+//! Prepares images for chat: measures them, makes thumbnails, removes metadata, and shrinks profile
+//! photos and custom emoji. Servers never decode images, so uploads and imports do this work.
 
 mod orientation;
 mod pixels;
@@ -32,22 +33,27 @@ pub enum Kind {
 /// What clients show of an attachment before they load it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Preview {
-    /// Its upright size, if it is an image.
+    /// The width and height once the image is turned upright. `None` if it is not an image.
     pub dimensions: Option<Dimensions>,
     /// An upright thumbnail, if it is a common kind of JPEG that is too large to be shown itself.
     pub thumbnail: Option<Vec<u8>>,
 }
 
-/// Describes an attachment.
+/// Measures an attachment, and makes a thumbnail if it is a large JPEG.
 pub fn preview(image: impl Into<Bytes>) -> Preview {
     let image: Bytes = image.into();
     let orientation = Orientation::of(&image);
     let dimensions = dimensions(&image, orientation);
-    let large = dimensions.filter(|size| size.width.max(size.height) as usize > THUMBNAIL_SIDE);
-    let thumbnail = large.and_then(|_| {
-        Pixels::of_jpeg(&image, THUMBNAIL_SIDE)?.shrunk(THUMBNAIL_SIDE, orientation)?.to_jpeg()
-    });
+
+    let is_large =
+        dimensions.is_some_and(|size| size.width.max(size.height) as usize > THUMBNAIL_SIDE);
+    let thumbnail = if is_large { jpeg_thumbnail(&image, orientation) } else { None };
     Preview { dimensions, thumbnail }
+}
+
+fn jpeg_thumbnail(image: &[u8], orientation: Orientation) -> Option<Vec<u8>> {
+    let pixels = Pixels::of_jpeg(image, THUMBNAIL_SIDE)?;
+    pixels.shrunk(THUMBNAIL_SIDE, orientation)?.to_jpeg()
 }
 
 fn dimensions(image: &[u8], orientation: Orientation) -> Option<Dimensions> {
@@ -82,14 +88,22 @@ pub fn fit(image: &[u8], kind: Kind) -> Result<Vec<u8>, &'static str> {
         Kind::Emoji => EMOJI_SIDES,
     };
     let largest = Pixels::decode(&image, sides[0])?.shrunk(sides[0], Orientation::of(&image));
-    let encode = |side: &usize| {
-        let small = largest.as_ref()?.shrunk(*side, Orientation::UPRIGHT)?;
-        if small.is_opaque() { small.to_jpeg() } else { Some(small.to_png()) }
-    };
-    let mut candidates = sides.iter().filter_map(encode);
-    candidates
-        .find(|small| check_image(small).is_ok())
-        .ok_or("the image can't be made small enough")
+
+    for &side in sides {
+        if let Some(largest) = &largest
+            && let Some(small) = encode_shrunk(largest, side)
+            && check_image(&small).is_ok()
+        {
+            return Ok(small);
+        }
+    }
+    Err("the image can't be made small enough")
+}
+
+/// Shrinks an upright image, and encodes it as a JPEG, or as a PNG if it has transparency.
+fn encode_shrunk(upright: &Pixels, side: usize) -> Option<Vec<u8>> {
+    let small = upright.shrunk(side, Orientation::UPRIGHT)?;
+    if small.is_opaque() { small.to_jpeg() } else { Some(small.to_png()) }
 }
 
 #[cfg(test)]

@@ -1,5 +1,7 @@
 //! Decodes, shrinks and encodes images, in bounded time and memory.
 
+use std::ops::Range;
+
 use bytes::Bytes;
 use chatty_protocol::types::file::sniff;
 use img_parts::png::{Png, PngChunk};
@@ -34,14 +36,25 @@ pub(super) struct Pixels {
     pub(super) bytes: Vec<u8>,
     /// 1 for grey, 3 for RGB, or [`RGBA`].
     channels: usize,
+    /// The width and the height.
     pub(super) size: (usize, usize),
+    /// The ICC colour profile of a JPEG.
     profile: Option<Vec<u8>>,
 }
 
 /// A size of the same shape whose longer side is at most `side`.
 fn within(size: (usize, usize), side: usize) -> (usize, usize) {
-    let longer = size.0.max(size.1).max(side);
-    ((size.0 * side).div_ceil(longer), (size.1 * side).div_ceil(longer))
+    let (width, height) = size;
+    let longer = width.max(height).max(side);
+    ((width * side).div_ceil(longer), (height * side).div_ceil(longer))
+}
+
+/// The rows or columns of the original that row or column `at` covers, when a side of `large`
+/// pixels is shrunk to `small`.
+fn covered(at: usize, small: usize, large: usize) -> Range<usize> {
+    let start = at * large / small;
+    let end = ((at + 1) * large).div_ceil(small);
+    start..end
 }
 
 impl Pixels {
@@ -98,16 +111,14 @@ impl Pixels {
 
         let size = decoder.dimensions().filter(|size| size.0 * size.1 <= LOSSLESS_PIXELS_MAX)?;
         let bytes = decoder.decode_raw().ok()?;
-        Some(match decoder.colorspace()?.num_components() {
-            2 => {
-                let pixels = bytes.as_chunks().0.iter();
-                Self::rgba(
-                    pixels.flat_map(|&[grey, alpha]| [grey, grey, grey, alpha]).collect(),
-                    size,
-                )
-            }
-            channels => Self { bytes, channels, size, profile: None },
-        })
+        let channels = decoder.colorspace()?.num_components();
+        if channels == 2 {
+            // The encoders here can't write grey with transparency, so it becomes RGBA.
+            let pixels = bytes.as_chunks().0.iter();
+            let rgba = pixels.flat_map(|&[grey, alpha]| [grey, grey, grey, alpha]).collect();
+            return Some(Self::rgba(rgba, size));
+        }
+        Some(Self { bytes, channels, size, profile: None })
     }
 
     fn of_gif(image: &[u8]) -> Option<Self> {
@@ -122,37 +133,53 @@ impl Pixels {
 
     /// Shrinks the longer side to at most `side` by averaging, and turns the image upright.
     pub(super) fn shrunk(&self, side: usize, orientation: Orientation) -> Option<Self> {
-        let covered = |at: usize, small: usize, large: usize| {
-            at * large / small..((at + 1) * large).div_ceil(small)
-        };
-        let size = within(self.size, side);
+        let (small_width, small_height) = within(self.size, side);
+        let (width, height) = orientation.upright_size(small_width, small_height);
         let channels = self.channels;
-        let (width, height) = orientation.upright_size(size.0, size.1);
-        let mut bytes = Vec::with_capacity(width * height * channels);
-        for (x, y) in (0..height).flat_map(|y| (0..width).map(move |x| (x, y))) {
-            let (x, y) = orientation.stored_position(x, y, size.0, size.1);
-            let columns = covered(x, size.0, self.size.0);
-            let rows = covered(y, size.1, self.size.1);
-            let mut sums = [0_u64; 3];
-            let mut weight = 0_u64;
-            for row in rows.clone() {
-                let at = |column: usize| (row * self.size.0 + column) * channels;
-                for pixel in self.bytes.get(at(columns.start)..at(columns.end))?.chunks(channels) {
-                    // The colour of a transparent pixel must not darken its neighbours.
-                    let alpha = pixel.get(RGBA - 1).map_or(1, |alpha| u64::from(*alpha));
-                    weight += alpha;
-                    for (sum, value) in sums.iter_mut().zip(pixel) {
-                        *sum += u64::from(*value) * alpha;
-                    }
-                }
-            }
 
-            bytes.extend(sums.iter().take(channels).map(|sum| (sum / weight.max(1)) as u8));
-            if channels == RGBA {
-                bytes.push(weight.checked_div((rows.len() * columns.len()) as u64)? as u8);
+        let mut bytes = Vec::with_capacity(width * height * channels);
+        for upright_y in 0..height {
+            for upright_x in 0..width {
+                let (x, y) =
+                    orientation.stored_position(upright_x, upright_y, small_width, small_height);
+                let columns = covered(x, small_width, self.size.0);
+                let rows = covered(y, small_height, self.size.1);
+                self.push_average(columns, rows, &mut bytes)?;
             }
         }
         Some(Self { bytes, channels, size: (width, height), profile: self.profile.clone() })
+    }
+
+    /// Appends one pixel to `out`: the average of a rectangle. Returns `None` if the image lacks
+    /// those pixels.
+    fn push_average(
+        &self,
+        columns: Range<usize>,
+        rows: Range<usize>,
+        out: &mut Vec<u8>,
+    ) -> Option<()> {
+        let channels = self.channels;
+        let mut sums = [0_u64; 3];
+        let mut weight = 0_u64;
+        for row in rows.clone() {
+            let start = (row * self.size.0 + columns.start) * channels;
+            let end = (row * self.size.0 + columns.end) * channels;
+            for pixel in self.bytes.get(start..end)?.chunks(channels) {
+                // The colour of a transparent pixel must not darken its neighbours.
+                let alpha = pixel.get(RGBA - 1).map_or(1, |alpha| u64::from(*alpha));
+                weight += alpha;
+                for (sum, value) in sums.iter_mut().zip(pixel) {
+                    *sum += u64::from(*value) * alpha;
+                }
+            }
+        }
+
+        out.extend(sums.iter().take(channels).map(|sum| (sum / weight.max(1)) as u8));
+        if channels == RGBA {
+            let area = (rows.len() * columns.len()) as u64;
+            out.push(weight.checked_div(area)? as u8);
+        }
+        Some(())
     }
 
     pub(super) fn is_opaque(&self) -> bool {
@@ -177,11 +204,15 @@ impl Pixels {
     /// Encodes an RGBA image. `zune_png` has an encoder too, but it doesn't compress.
     pub(super) fn to_png(&self) -> Vec<u8> {
         let [width, height] = [self.size.0, self.size.1].map(|side| (side as u32).to_be_bytes());
-        // Eight bits for each of four channels. Each row starts with the filter "none".
+        // Eight bits per channel, colour type 6 (RGBA), default compression and filters, and no
+        // interlacing.
         let header = [&width[..], &height, &[8, 6, 0, 0, 0]].concat();
+
+        // Each row starts with a zero, which selects the filter "none".
         let rows = self.bytes.chunks(self.size.0 * RGBA).flat_map(|row| [&[0], row].concat());
         let data =
             miniz_oxide::deflate::compress_to_vec_zlib(&rows.collect::<Vec<_>>(), DEFLATE_LEVEL);
+
         let mut image = b"\x89PNG\r\n\x1a\n".to_vec();
         for (kind, contents) in [(b"IHDR", header), (b"IDAT", data), (b"IEND", Vec::new())] {
             image.extend(PngChunk::new(*kind, contents.into()).encoder().bytes());
