@@ -1,4 +1,5 @@
-//! Mattermost's bulk export: one JSON Lines file, and a folder with the files that it names.
+//! Reads Mattermost's bulk export for an import. The export is one JSON Lines file, and a folder
+//! with the files that its lines name.
 //!
 //! - `directory.rs`: teams, channels, users and emoji
 //! - `identity.rs`: IDs for the server and its posts, which the export lacks
@@ -29,12 +30,14 @@ use post::Thread;
 const DATA_FOLDER: &str = "data";
 /// Where an export that is not a ZIP file has its emoji.
 const EMOJI_FOLDER: &str = "exported_emoji";
-/// Chooses between JSON files in the same folder. Only in a ZIP file is the name fixed.
+/// How the name of the JSON Lines file may end, best first. The order decides between several files
+/// in one folder. The name is fixed only in a ZIP file.
 const FILE_ENDINGS: [&str; 3] = ["import.jsonl", ".jsonl", ".json"];
 const NO_VERSION: &str = r#"it must have one JSON object per line, and its first line must look like {"type":"version","version":1}; pass the file from `mmctl export download`, or use `import slack` or `import chatty`"#;
 
 /// What is needed to read a server's posts.
 pub(crate) struct BulkExport {
+    /// The name of the JSON Lines file.
     file: String,
     names: Names,
     ids: PostIds,
@@ -44,8 +47,8 @@ pub(crate) struct BulkExport {
 }
 
 impl BulkExport {
-    /// Reads everything but the posts' contents. That takes a pass over all lines, because emoji and
-    /// direct conversations come after the posts.
+    /// Reads everything but the posts' contents. That takes a pass over all lines, because emoji
+    /// and direct conversations come after the posts.
     pub(crate) fn open(
         source: &mut Source,
         path: &Path,
@@ -60,7 +63,9 @@ impl BulkExport {
             let line: Value = json::parse(record).unwrap_or_default();
             let kind = text(&line, "type");
             if kind == "version" || !has_version {
-                return check_version(&line, std::mem::replace(&mut has_version, true));
+                let is_repeated = has_version;
+                has_version = true;
+                return check_version(&line, is_repeated);
             }
 
             if let Some(thread) = Thread::of(&line) {
@@ -82,6 +87,7 @@ impl BulkExport {
             Ok(())
         };
 
+        // `split` can't stop early, so the lines after the first error are ignored.
         let mut result = Ok(());
         source.read(&file, |bytes| {
             json::split(bytes, Layout::Lines, |number, record| {
@@ -142,17 +148,24 @@ impl Reader for BulkExport {
     }
 }
 
+/// Checks the line that must come first, and only once.
 fn check_version(line: &Value, is_repeated: bool) -> Result<(), String> {
-    match line["version"].as_u64().filter(|_| line["type"] == "version") {
-        _ if is_repeated => Err("it joins several exports; import them one by one".into()),
+    if is_repeated {
+        return Err("it joins several exports; import them one by one".into());
+    }
+    if line["type"] != "version" {
+        return Err(NO_VERSION.into());
+    }
+
+    match line["version"].as_u64() {
         Some(1) => Ok(()),
         Some(version) => Err(format!("it has format version {version}; upgrade chatty to read it")),
         None => Err(NO_VERSION.into()),
     }
 }
 
-/// Makes the folder of the JSON Lines file the root, and returns the file's name. Users' attachments
-/// may look like exports, but are in deeper folders.
+/// Makes the folder of the JSON Lines file the root, and returns the file's name. Users'
+/// attachments may look like exports, but are in deeper folders.
 fn find_lines(source: &mut Source, path: &Path) -> Result<String, Error> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     if source.list_single_file(&name, &[DATA_FOLDER, EMOJI_FOLDER])? {
@@ -164,7 +177,9 @@ fn find_lines(source: &mut Source, path: &Path) -> Result<String, Error> {
         .filter_map(|path| {
             let name = path.rsplit('/').next().filter(|name| !name.starts_with('.'))?;
             let ending = FILE_ENDINGS.iter().position(|ending| name.ends_with(ending))?;
-            Some(((path.matches('/').count(), ending), path, name))
+            // The outermost file wins, and then the one with the best ending.
+            let depth = path.matches('/').count();
+            Some(((depth, ending), path, name))
         })
         .collect();
     candidates.sort_unstable();
@@ -174,7 +189,7 @@ fn find_lines(source: &mut Source, path: &Path) -> Result<String, Error> {
             return Err(source
                 .invalid("it has no import.jsonl; pass the file from `mmctl export download`"));
         }
-        [(rank, one, _), (same, other, _), ..] if rank == same => {
+        [(rank, one, _), (other_rank, other, _), ..] if rank == other_rank => {
             return Err(source.invalid(format!(
                 "it holds several JSON files ({one:?}, {other:?}); pass one, or for Slack's export use `import slack`"
             )));
@@ -185,7 +200,8 @@ fn find_lines(source: &mut Source, path: &Path) -> Result<String, Error> {
     Ok(name)
 }
 
-/// Where a file that a line names is in the export.
+/// Converts a path in a line to a path in the export. The file is in [`DATA_FOLDER`], or else in a
+/// folder beside it, such as [`EMOJI_FOLDER`].
 fn file_path(source: &Source, path: &str) -> String {
     let in_data =
         format!("{DATA_FOLDER}/{}", path.trim_start_matches("./").trim_start_matches('/'));
@@ -198,7 +214,7 @@ fn time(object: &Value, key: &str) -> Option<u64> {
     object[key].as_u64().filter(|ms| *ms > 0)
 }
 
-/// The name of a user, a team or a channel, in which case doesn't matter.
+/// The name of a user, a team or a channel, in lower case, because such names are case-insensitive.
 fn name(object: &Value, key: &str) -> String {
     text(object, key).to_lowercase()
 }

@@ -1,4 +1,5 @@
-//! The lines that describe teams, channels, users and emoji.
+//! Collects the teams, channels, users and emoji of a Mattermost export, and adds them to the
+//! [`Catalog`], which holds everything about an export except its messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,10 +19,11 @@ use crate::slack::{first_text, list, text};
 struct Team {
     /// Whether every user of the server may join.
     is_open: bool,
-    /// Without guests and deactivated users.
+    /// The members' usernames, without guests and deactivated users.
     members: BTreeSet<String>,
 }
 
+/// The usernames of a channel's members. The export lists them in the users' lines.
 #[derive(Default)]
 struct Members {
     all: Vec<String>,
@@ -34,13 +36,14 @@ struct Channel {
     room: Room,
 }
 
-/// Collects these lines, in any order.
+/// Collects the lines that are not posts. They may come in any order.
 #[derive(Default)]
 pub(super) struct Directory {
     teams: BTreeMap<String, Team>,
     channels: Vec<Channel>,
     /// By the channel's ID.
     members: BTreeMap<String, Members>,
+    /// The direct conversations, by ID.
     conversations: BTreeMap<String, Room>,
     users: BTreeMap<String, User>,
     emoji: BTreeMap<String, Emoji>,
@@ -51,20 +54,22 @@ fn has_role(object: &Value, role: &str) -> bool {
     text(object, "roles").split_whitespace().any(|other| other == role)
 }
 
-/// The users in a list, which has names or objects. Notes to oneself name their user twice.
+/// The distinct usernames in a list, whose entries are either names or objects. A conversation with
+/// oneself lists its user twice.
 pub(super) fn usernames(object: &Value, key: &str) -> BTreeSet<String> {
     let names =
         list(object, key).iter().filter_map(|entry| entry.as_str().or(entry["username"].as_str()));
     names.filter(|name| !name.is_empty()).map(str::to_lowercase).collect()
 }
 
-/// The texts of those of these fields that have one.
+/// Joins the texts of two fields, leaving out any that is empty.
 fn joined(object: &Value, keys: [&str; 2], separator: &str) -> String {
     let texts = keys.into_iter().map(|key| text(object, key).trim());
     texts.filter(|text| !text.is_empty()).collect::<Vec<_>>().join(separator)
 }
 
 impl Directory {
+    /// The number of teams, rooms, users and emoji so far.
     pub(super) fn size(&self) -> usize {
         let rooms = self.channels.len().max(self.members.len()) + self.conversations.len();
         self.teams.len() + rooms + self.users.len() + self.emoji.len()
@@ -89,7 +94,9 @@ impl Directory {
             "user" | "bot" => {
                 self.add_memberships(&id, object);
                 let is_guest = has_role(object, "system_guest");
-                self.guests.extend(is_guest.then(|| id.clone()));
+                if is_guest {
+                    self.guests.insert(id.clone());
+                }
                 self.add_user(source, id, kind == "bot", object);
                 return is_guest.then_some(crate::GUEST_NOTE);
             }
@@ -114,6 +121,7 @@ impl Directory {
         }
     }
 
+    /// The direct conversation of these members, which is added if it is new.
     fn conversation(&mut self, members: &BTreeSet<String>) -> &mut Room {
         self.conversations.entry(direct_id(members)).or_insert_with_key(|id| Room {
             id: id.clone(),
@@ -169,8 +177,8 @@ impl Directory {
         for team in list(user, "teams") {
             let team_name = name(team, "name");
             for channel in list(team, "channels") {
-                let members =
-                    self.members.entry(channel_id(&team_name, &name(channel, "name"))).or_default();
+                let room_id = channel_id(&team_name, &name(channel, "name"));
+                let members = self.members.entry(room_id).or_default();
                 members.all.push(id.to_owned());
                 if channel["favorite"] == true {
                     members.favourite_of.push(id.to_owned());
@@ -186,8 +194,11 @@ impl Directory {
         }
     }
 
-    /// chatty has no teams, so a channel stays public only if the other teams could have read it, and
-    /// gets its team's name if another team has a channel with the same name. Returns the channels that it made private.
+    /// Puts the channels of all teams together, because chatty has no teams.
+    ///
+    /// A channel gets its team's name as a prefix if another team has a channel of the same name.
+    /// A public channel becomes private if its team is *closed*, which means that some users are
+    /// not members and can't join. Returns the IDs of the channels that became private.
     fn merge_teams(&mut self) -> BTreeSet<String> {
         let mut closed = BTreeSet::new();
         let everyone: BTreeSet<_> = self.teams.values().flat_map(|team| &team.members).collect();
@@ -209,7 +220,8 @@ impl Directory {
         closed
     }
 
-    /// Fills the catalog, and returns what texts can refer to, and the channels of closed teams.
+    /// Fills the catalog. Returns the names that messages can refer to, and the IDs of the public
+    /// channels of closed teams.
     pub(super) fn finish(mut self, catalog: &mut Catalog) -> (Names, BTreeSet<String>) {
         let closed = self.merge_teams();
         let is_public = |room: &Room| room.kind == RoomKind::Public || closed.contains(&room.id);

@@ -25,17 +25,18 @@ const ALIASES: [(&str, &str); 5] = [
     ("za", "flag-za"),
 ];
 
-/// What texts can refer to.
+/// The users, channels and emoji that a message or a topic can refer to.
 pub(super) struct Names {
     pub(super) users: BTreeSet<String>,
     /// The names of the channels that are public in their teams, by ID.
     pub(super) channels: BTreeMap<String, String>,
-    /// The custom ones.
+    /// The names of the custom emoji.
     pub(super) emoji: BTreeSet<String>,
 }
 
 impl Names {
-    /// Converts a text of this team, and adds the users whom it mentions. Code and URLs stay as they are.
+    /// Converts a text that was written in `team`, and adds the users whom it mentions to
+    /// `mentions`. Code and URLs stay as they are.
     pub(super) fn convert(&self, text: &str, team: &str, mentions: &mut Vec<String>) -> String {
         let marks = ['@', '~', ':'];
         if !text.contains(marks) {
@@ -47,8 +48,10 @@ impl Names {
         let mut copied = 0;
         let mut url_end = 0;
         for (at, mark) in text.match_indices(marks) {
+            // Drop the code spans that end before this mark.
             while code.next_if(|range| range.end <= at).is_some() {}
-            if at < copied.max(url_end) || code.peek().is_some_and(|range| range.contains(&at)) {
+            let is_in_code = code.peek().is_some_and(|range| range.contains(&at));
+            if at < copied || at < url_end || is_in_code {
                 continue;
             }
 
@@ -60,16 +63,14 @@ impl Names {
                     None
                 }
                 ":" => self.emoji_at(before, rest),
+                // This mark is inside a word, as in an email address, or is doubled, as in `~~`.
                 _ if before.ends_with(|c: char| c.is_ascii_alphanumeric())
                     || before.ends_with(mark) =>
                 {
                     None
                 }
                 "@" => self.mention_at(rest, mentions),
-                _ => names_at(rest).find_map(|name| {
-                    let room = self.channels.get(&channel_id(team, &name))?;
-                    Some((format!("#{room}"), 1 + name.len()))
-                }),
+                _ => self.channel_at(rest, team),
             };
 
             if let Some((replacement, length)) = replacement {
@@ -88,32 +89,48 @@ impl Names {
         Some(mention)
     }
 
+    /// The `~channel` at the start of a text as a `#room`, and its length there.
+    fn channel_at(&self, text: &str, team: &str) -> Option<(String, usize)> {
+        names_at(text).find_map(|name| {
+            let room = self.channels.get(&channel_id(team, &name))?;
+            Some((format!("#{room}"), 1 + name.len()))
+        })
+    }
+
     /// The emoji at the start of a text, and its length there.
     fn emoji_at(&self, before: &str, text: &str) -> Option<(String, usize)> {
         let name = emoji::name_at(text)?;
         let (code, after) = text.split_at(name.len() + 2);
-        let found = self.emoji(name).filter(|_| !emoji::is_in_identifier(before, name, after))?;
+        let found = self.emoji(name)?;
+        if emoji::is_in_identifier(before, name, after) {
+            return None;
+        }
         Some((found, code.len()))
     }
 
-    /// A standard emoji's characters, or a custom one's `:name:`. The standard names are Slack's, apart
-    /// from skin tones.
+    /// A standard emoji's characters, or a custom one's `:name:`. The standard names are Slack's,
+    /// apart from skin tones.
     pub(super) fn emoji(&self, name: &str) -> Option<String> {
         let name = name.to_ascii_lowercase();
         if self.emoji.contains(&name) {
             return Some(format!(":{name}:"));
         }
 
-        let (base, tones) =
-            split_tone(&name).map_or((name.as_str(), String::new()), |(rest, last)| {
+        // An emoji of two people can end with two skin tones.
+        let (base, tones) = match split_tone(&name) {
+            Some((rest, last)) => {
                 let (base, first) = split_tone(rest).unwrap_or((rest, last));
                 (base, format!("::skin-tone-{first}-{last}"))
-            });
+            }
+            None => (name.as_str(), String::new()),
+        };
         let base = ALIASES.iter().find(|(alias, _)| *alias == base).map_or(base, |(_, name)| *name);
         emoji::by_name(&format!("{base}{tones}")).map(str::to_owned)
     }
 }
 
+/// Splits the last skin tone off an emoji's name. Returns the rest, and Slack's number for the
+/// tone.
 fn split_tone(name: &str) -> Option<(&str, u8)> {
     SKIN_TONES.into_iter().find_map(|(ending, tone)| Some((name.strip_suffix(ending)?, tone)))
 }

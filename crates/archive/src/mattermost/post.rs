@@ -1,4 +1,5 @@
-//! Converts posts. A line has a whole thread.
+//! Converts Mattermost's posts to chatty's messages. One line of the export holds a whole thread: a
+//! post and all its replies.
 
 use std::collections::BTreeSet;
 
@@ -16,20 +17,21 @@ use crate::read::source::Source;
 use crate::record::{File, Message, Reaction, Record, Timestamp};
 use crate::slack::{first_text, list, payload_text, text};
 
-/// Starts the ID of a webhook's author. No username has a space.
+/// The prefix of the author ID of a webhook's messages. No username has a space, so such an ID
+/// can't be a user's.
 pub(super) const WEBHOOK_PREFIX: &str = "webhook ";
 const YEAR_MS: u64 = 365 * 24 * 60 * 60 * 1000;
 
 /// A post with its replies.
 pub(super) struct Thread<'a> {
     pub(super) room: String,
-    /// Empty unless it is in a direct conversation.
+    /// The members of a direct conversation. Empty for a thread in a channel.
     pub(super) members: BTreeSet<String>,
     pub(super) root: &'a Value,
 }
 
 impl<'a> Thread<'a> {
-    /// `None` if the line has another type.
+    /// The thread in a line, or `None` if the line is not a post.
     pub(super) fn of(line: &'a Value) -> Option<Self> {
         let kind = text(line, "type");
         let root = &line[kind];
@@ -40,9 +42,12 @@ impl<'a> Thread<'a> {
             }
             "direct_post" => {
                 let mut members = usernames(root, "channel_members");
-                // Nobody else is known to have been allowed to read it.
+                // Without a list of members, only the author is known to have had access.
                 if members.is_empty() {
-                    members.extend(Some(name(root, "user")).filter(|author| !author.is_empty()));
+                    let author = name(root, "user");
+                    if !author.is_empty() {
+                        members.insert(author);
+                    }
                 }
                 Some(Self { room: direct_id(&members), members, root })
             }
@@ -58,7 +63,8 @@ impl<'a> Thread<'a> {
         let root_id = export.ids.of(self, self.root);
         let root = self.message(export, source, self.root, &mut out.notes);
 
-        // A reply can be dated before it, and is then imported first.
+        // Replies carry the root's author and time, because a reply that is dated before the root
+        // is imported first.
         let start = root.as_ref().ok().map(|root| (root.author.clone(), root.time));
         out.records.push(root.map(Record::Message));
 
@@ -88,30 +94,29 @@ impl<'a> Thread<'a> {
         }
 
         let mut mentions = Vec::new();
-        let body = export.names.convert(
-            &simplify(&body(post, notes)),
-            &name(self.root, "team"),
-            &mut mentions,
-        );
+        let markdown = simplify(&body(post, notes));
+        let team = name(self.root, "team");
+        let body = export.names.convert(&markdown, &team, &mut mentions);
         if !list(post, "flagged_by").is_empty() {
             notes.push("message not added to the saved messages of those who had saved it");
         }
 
-        let files =
-            list(post, "attachments").iter().map(|file| text(file, "path")).map(|path| File {
-                name: path.rsplit(['/', '\\']).next().unwrap_or_default().to_owned(),
-                path: Some(file_path(source, path)),
-                ..File::default()
-            });
+        let paths = list(post, "attachments").iter().map(|file| text(file, "path"));
+        let files = paths.map(|path| File {
+            name: path.rsplit(['/', '\\']).next().unwrap_or_default().to_owned(),
+            path: Some(file_path(source, path)),
+            ..File::default()
+        });
 
         let webhook = webhook_name(&post["props"]);
+        let author = match &webhook {
+            Some(webhook_name) => format!("{WEBHOOK_PREFIX}{webhook_name}"),
+            None => name(post, "user"),
+        };
         Ok(Message {
             room: self.room.clone(),
             id: export.ids.of(self, post),
-            author: webhook.as_ref().map_or_else(
-                || name(post, "user"),
-                |webhook_name| format!("{WEBHOOK_PREFIX}{webhook_name}"),
-            ),
+            author,
             name: webhook.unwrap_or_default(),
             time: Timestamp(sent),
             text: body,
@@ -127,41 +132,52 @@ impl<'a> Thread<'a> {
 
 /// Fails if a post is not to be imported.
 fn check(post: &Value) -> Result<(), Malformed> {
-    let lists = ["replies", "attachments", "reactions"].map(|key| (key, post[key].is_array()));
-    let mut fields = lists.into_iter().chain([("message", post["message"].is_string())]);
-    if let Some((key, _)) = fields.find(|(key, is_right)| !is_right && !post[key].is_null()) {
-        return Err(("malformed", format!("{key} has the wrong type")));
+    for key in ["replies", "attachments", "reactions", "message"] {
+        let value = &post[key];
+        let has_right_type = if key == "message" { value.is_string() } else { value.is_array() };
+        if !has_right_type && !value.is_null() {
+            return Err(("malformed", format!("{key} has the wrong type")));
+        }
     }
-
-    let is_membership = |action: &str| {
-        ["join_", "guest_join_", "leave_", "add_", "remove_"]
-            .iter()
-            .any(|prefix| action.starts_with(prefix))
-    };
 
     let kind = text(post, "type");
     let reason = match kind.strip_prefix("system_") {
         None if kind == "burn_on_read" => "meant to be deleted once read",
         // A user wrote the text of an automatic reply.
         None | Some("auto_responder") => return Ok(()),
+        // A notice that has replies is kept as the start of their thread.
         Some(_) if !list(post, "replies").is_empty() => return Ok(()),
-        Some(action) if is_membership(action) => "notice that someone joined or left",
+        Some(action) if is_membership_change(action) => "notice that someone joined or left",
         Some(_) => "notice about the channel",
     };
     Err((reason, String::new()))
 }
 
-/// A webhook posts as the user who created it, but is shown under this name.
+fn is_membership_change(action: &str) -> bool {
+    let prefixes = ["join_", "guest_join_", "leave_", "add_", "remove_"];
+    prefixes.iter().any(|prefix| action.starts_with(prefix))
+}
+
+/// The name that a webhook's post is shown under, or `None` for other posts. The post's `user` is
+/// the webhook's creator.
 fn webhook_name(props: &Value) -> Option<String> {
     let is_webhook = props["from_webhook"] == "true" || props["from_webhook"] == true;
+    if !is_webhook {
+        return None;
+    }
+
     let name = first_text(props, &["override_username", "webhook_display_name"]);
-    is_webhook.then(|| nick(if name.is_empty() { "webhook" } else { name }))
+    Some(nick(if name.is_empty() { "webhook" } else { name }))
 }
 
 /// The user who created the webhook of a message. Version 0.3.0 took them for its author.
 pub(super) fn webhook_creator(message: &Message) -> Option<&str> {
-    let (_, user) =
-        message.id.split_once('-').filter(|_| message.author.starts_with(WEBHOOK_PREFIX))?;
+    if !message.author.starts_with(WEBHOOK_PREFIX) {
+        return None;
+    }
+
+    // The ID is `TIME-USER`, which `/NUMBER` or `#PART` may follow.
+    let (_, user) = message.id.split_once('-')?;
     user.split(['/', '#']).next()
 }
 
@@ -170,16 +186,16 @@ fn body(post: &Value, notes: &mut Vec<&'static str>) -> String {
     let kind = text(post, "type");
     let message = text(post, "message");
     let props = &post["props"];
-    let mut parts = vec![match message.strip_prefix('*').and_then(|rest| rest.strip_suffix('*')) {
+    let starred = message.strip_prefix('*').and_then(|rest| rest.strip_suffix('*'));
+    let main_text = match starred {
         Some(action) if kind == "me" => format!("/me {action}"),
         _ => message.to_owned(),
-    }];
+    };
 
-    parts.extend(
-        list(props, "attachments")
-            .iter()
-            .map(|attachment| attachment_text(attachment.clone(), notes)),
-    );
+    let mut parts = vec![main_text];
+    for attachment in list(props, "attachments") {
+        parts.push(attachment_text(attachment.clone(), notes));
+    }
     parts.push(text(props, "card").to_owned());
     if kind.starts_with("custom_") || !list(props, "app_bindings").is_empty() {
         notes.push("plugin's post imported as its text only");
@@ -190,11 +206,6 @@ fn body(post: &Value, notes: &mut Vec<&'static str>) -> String {
 
 /// An attachment has Slack's layout, but its texts are Markdown already.
 fn attachment_text(mut attachment: Value, notes: &mut Vec<&'static str>) -> String {
-    let mark_as_markdown = |object: &mut Value, key: &str| {
-        if let Some(value) = object.get_mut(key).filter(|value| value.is_string()) {
-            *value = json!({"type": "markdown", "text": value.take()});
-        }
-    };
     if !list(&attachment, "actions").is_empty() {
         notes.push("buttons and menus imported as their labels only");
     }
@@ -204,9 +215,23 @@ fn attachment_text(mut attachment: Value, notes: &mut Vec<&'static str>) -> Stri
 
     mark_as_markdown(&mut attachment, "pretext");
     mark_as_markdown(&mut attachment, "text");
-    items(&mut attachment, "fields").for_each(|field| mark_as_markdown(field, "value"));
-    items(&mut attachment, "actions").for_each(|action| *action = text(action, "name").into());
+    for field in items(&mut attachment, "fields") {
+        mark_as_markdown(field, "value");
+    }
+    for action in items(&mut attachment, "actions") {
+        *action = text(action, "name").into();
+    }
     payload_text(&json!({"attachments": [attachment]}))
+}
+
+/// Wraps a string field in a text object of the type `markdown`, so that it is not read as Slack's
+/// markup.
+fn mark_as_markdown(object: &mut Value, key: &str) {
+    if let Some(value) = object.get_mut(key)
+        && value.is_string()
+    {
+        *value = json!({"type": "markdown", "text": value.take()});
+    }
 }
 
 fn items<'a>(object: &'a mut Value, key: &str) -> impl Iterator<Item = &'a mut Value> {
