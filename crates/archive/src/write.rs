@@ -1,4 +1,7 @@
-//! Writes an export's folder.
+//! Writes an export in chatty's own format: a folder with one JSON Lines file of records, and the
+//! files that those records refer to.
+//!
+//! The caller fetches rooms, messages and profiles from a server, and passes them to a [`Writer`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -20,12 +23,13 @@ use serde::Serialize;
 use crate::additions::{Additions, ExportedContent, VOTE_EMOJI};
 use crate::record::{self, FILES_FOLDER, RECORDS_FILE, Record, RoomKind, Timestamp, VERSION};
 
-/// The name of the records until the export is complete, so that half of one is never imported.
+/// The name of the records file until the export is complete, so that an incomplete export is never
+/// imported.
 const PARTIAL_RECORDS: &str = "export.jsonl.partial";
 /// The name of the file that is being written.
 const PARTIAL_FILE: &str = "file.partial";
 
-/// What no export has.
+/// What every export leaves out.
 const ALWAYS_LEFT_OUT: [&str; 4] = [
     "credentials, invitations, apps and webhooks",
     "administrators, moderators, user groups and the end dates of external members",
@@ -33,6 +37,7 @@ const ALWAYS_LEFT_OUT: [&str; 4] = [
     "scheduled messages, reminders, saved messages and read positions",
 ];
 
+// Descriptions of what only some exports leave out.
 const ALERTS: &str = "alerts' cards, which become text";
 const SUSPENSIONS: &str = "who is suspended, so check the list before you send invitations";
 
@@ -50,7 +55,7 @@ pub struct ExportSummary {
     pub messages: u64,
     /// Messages whose file is in the export.
     pub files: u64,
-    /// Messages whose file is not, and photos and emoji that could not be read.
+    /// Messages whose file is missing, and photos and emoji that could not be read.
     pub missing_files: u64,
     /// Reactions that are left out because their user is unknown.
     pub missing_reactions: u64,
@@ -79,7 +84,8 @@ pub struct NewFile {
 }
 
 impl NewFile {
-    /// Opens it for writing. Only one can be open at a time.
+    /// Opens the file for writing. Only one can be open at a time, because all new files share a
+    /// temporary name.
     ///
     /// # Errors
     /// It can't be created.
@@ -87,7 +93,7 @@ impl NewFile {
         File::create(&self.partial)
     }
 
-    /// Writes it at once, and adds it to the export.
+    /// Writes the whole file, and adds it to the export.
     ///
     /// # Errors
     /// The write failed.
@@ -103,7 +109,9 @@ impl NewFile {
     /// It can't be synced or renamed.
     pub fn finish(self, file: &File) -> io::Result<()> {
         file.sync_data()?;
-        self.path.parent().map_or(Ok(()), fs::create_dir_all)?;
+        if let Some(folder) = self.path.parent() {
+            fs::create_dir_all(folder)?;
+        }
         fs::rename(self.partial, self.path)
     }
 }
@@ -113,11 +121,13 @@ pub struct Writer {
     folder: PathBuf,
     /// The export's records. It starts with the header, the emoji and the users.
     records: BufWriter<File>,
-    /// The rooms and messages, which follow once all their users are known.
+    /// A temporary file of rooms and messages. It is appended to `records` at the end, because the
+    /// users come first and are not all known until then.
     history: BufWriter<File>,
     users: BTreeMap<AccountId, record::User>,
     /// The pinned messages of the last room.
     pins: Vec<MessageRef>,
+    /// The users who are external members.
     external: BTreeSet<AccountId>,
     has_left_out_buttons: bool,
     has_left_out_alerts: bool,
@@ -193,32 +203,34 @@ impl Writer {
         let name = room.name.clone().filter(|_| !details.is_direct);
         let mut additions = Additions { section: details.section, ..Additions::default() };
         let (has_writers, has_restricted_users) = details.restrictions;
-        additions.left_out.extend(has_writers.then(|| "who can post".into()));
-        additions
-            .left_out
-            .extend(has_restricted_users.then(|| "who is banned or read-only".into()));
+        if has_writers {
+            additions.left_out.push("who can post".into());
+        }
+        if has_restricted_users {
+            additions.left_out.push("who is banned or read-only".into());
+        }
         self.pins = details.pins;
         self.summary.rooms += 1;
 
-        write(
-            &mut self.history,
-            &additions,
-            &Record::Room(record::Room {
-                id: room.id.to_string(),
-                kind: match (&name, room.is_public) {
-                    (None, _) => RoomKind::Direct,
-                    (Some(_), true) => RoomKind::Public,
-                    (Some(_), false) => RoomKind::Private,
-                },
-                name: name.unwrap_or_default(),
-                topic: room.topic.clone(),
-                owner: room.founder.map(|founder| founder.to_string()),
-                members,
-                archived: details.is_archived,
-                default: details.is_default,
-                favourite_of: details.favourite_of.iter().map(AccountId::to_string).collect(),
-            }),
-        )
+        let kind = if name.is_none() {
+            RoomKind::Direct
+        } else if room.is_public {
+            RoomKind::Public
+        } else {
+            RoomKind::Private
+        };
+        let record = record::Room {
+            id: room.id.to_string(),
+            kind,
+            name: name.unwrap_or_default(),
+            topic: room.topic.clone(),
+            owner: room.founder.map(|founder| founder.to_string()),
+            members,
+            archived: details.is_archived,
+            default: details.is_default,
+            favourite_of: details.favourite_of.iter().map(AccountId::to_string).collect(),
+        };
+        write(&mut self.history, &additions, &Record::Room(record))
     }
 
     /// Where to write an attachment before its message. `None` if the export already has it.
@@ -231,13 +243,17 @@ impl Writer {
         self.missing(&thumbnail_path(file)?)
     }
 
+    /// A new file at this path in the export, or `None` if the file already exists.
     fn missing(&self, path: &str) -> Option<NewFile> {
-        let path = Some(self.folder.join(path)).filter(|path| !path.exists())?;
+        let path = self.folder.join(path);
+        if path.exists() {
+            return None;
+        }
         Some(NewFile { partial: self.folder.join(PARTIAL_FILE), path })
     }
 
-    /// Writes a message as a server sends it, and ignores other events. A server names only the first
-    /// users of each reaction, so the others are looked for among `candidates`.
+    /// Writes a message as a server sends it, and ignores other events. A server names only the
+    /// first users of each reaction, so the others are looked for among `candidates`.
     ///
     /// # Errors
     /// The write failed.
@@ -251,31 +267,17 @@ impl Writer {
         let details = event.details();
         let annotations = details.annotations.clone().unwrap_or_default();
         let notes = annotations.notes;
+
+        // A poll's votes are also written as reactions, for programs that don't know polls.
         let votes = VOTE_EMOJI.into_iter().zip(&notes.votes);
         let mut reactions: Vec<_> =
             votes.map(|(emoji, voters)| self.reaction(emoji, voters, candidates)).collect();
-        let content = match Content::new(event.message_kind(), &text) {
-            Content::Text(text) => Kind::Text.mark_for(text).map(|_| ExportedContent::Text),
-            Content::Poll(_) => Some(ExportedContent::Poll {
-                votes: reactions.iter().map(|vote| vote.users.clone()).collect(),
-                closed: notes.is_closed,
-            }),
-            Content::Forward { original, .. } => Some(ExportedContent::Forward {
-                room: original.room.to_string(),
-                message: message_id(original.into()),
-            }),
-            Content::Call => Some(ExportedContent::Call),
-            // Its text has its content and its state, and it must not page again.
-            Content::Alert { .. } => None,
-        };
+        let content = exported_content(event, &text, &reactions, notes.is_closed);
 
         reactions.retain(|vote| !vote.users.is_empty());
-        reactions.extend(
-            annotations
-                .reactions
-                .iter()
-                .map(|reaction| self.reaction(&reaction.emoji, reaction, candidates)),
-        );
+        for reaction in &annotations.reactions {
+            reactions.push(self.reaction(&reaction.emoji, reaction, candidates));
+        }
 
         let mut additions =
             Additions { content, preview: notes.preview.map(|page| *page), ..Additions::default() };
@@ -319,6 +321,7 @@ impl Writer {
         write(&mut self.history, &additions, &Record::Message(message))
     }
 
+    /// Converts a reaction, and looks among `candidates` for the users whom the server didn't name.
     fn reaction(
         &mut self,
         emoji: &str,
@@ -330,7 +333,8 @@ impl Writer {
             if users.len() == reaction.count() {
                 break;
             }
-            if reaction.includes(candidate.0) && users.iter().all(|user| user.0 != candidate.0) {
+            let account = candidate.0;
+            if reaction.includes(account) && users.iter().all(|(named, _)| *named != account) {
                 users.push(candidate.clone());
             }
         }
@@ -338,12 +342,16 @@ impl Writer {
         record::Reaction { emoji: emoji.into(), users: self.user_ids(&users) }
     }
 
+    /// Describes an attachment, and counts it as saved or as missing.
     fn file(&mut self, file: &Attachment) -> record::File {
         let is_saved = |path: &String| self.folder.join(path).exists();
         let path = Some(file_path(file)).filter(is_saved);
         let thumbnail = thumbnail_path(file).filter(is_saved);
-        self.summary.files += u64::from(path.is_some());
-        self.summary.missing_files += u64::from(path.is_none());
+        if path.is_some() {
+            self.summary.files += 1;
+        } else {
+            self.summary.missing_files += 1;
+        }
 
         let (width, height) = file.dimensions.map(|size| (size.width, size.height)).unzip();
         let name = file.name.clone();
@@ -387,7 +395,10 @@ impl Writer {
     /// The write failed.
     pub fn profile(&mut self, user: ExportedUser, photo: Option<Vec<u8>>) -> io::Result<()> {
         let profile = user.profile;
-        self.external.extend(user.is_external.then_some(profile.account));
+        if user.is_external {
+            self.external.insert(profile.account);
+        }
+
         let photo = if profile.photo.is_some() { self.image(photo)? } else { None };
         if let Some(record) = self.users.get_mut(&profile.account) {
             record.bot |= user.is_bot;
@@ -407,11 +418,8 @@ impl Writer {
     /// The write failed.
     pub fn emoji(&mut self, name: String, image: Option<Vec<u8>>) -> io::Result<()> {
         let Some(path) = self.image(image)? else { return Ok(()) };
-        write(
-            &mut self.records,
-            &Additions::default(),
-            &Record::Emoji(record::Emoji { name, path, ..Default::default() }),
-        )
+        let emoji = record::Emoji { name, path, ..Default::default() };
+        write(&mut self.records, &Additions::default(), &Record::Emoji(emoji))
     }
 
     /// Saves a photo or an emoji and returns its path, or counts it as missing.
@@ -425,7 +433,9 @@ impl Writer {
             sniff(&image).and_then(|media_type| media_type.strip_prefix("image/")).unwrap_or("bin");
         let hash = short_hash(blake3::hash(&image).as_bytes());
         let path = format!("{FILES_FOLDER}/images/{hash}.{extension}");
-        self.missing(&path).map_or(Ok(()), |new| new.save(&image))?;
+        if let Some(new_file) = self.missing(&path) {
+            new_file.save(&image)?;
+        }
         Ok(Some(path))
     }
 
@@ -435,14 +445,13 @@ impl Writer {
     /// The write failed.
     pub fn finish(mut self) -> io::Result<ExportSummary> {
         for (account, user) in self.users {
-            let additions = Additions {
-                external: self.external.contains(&account),
-                left_out: std::mem::take(&mut self.lacks_suspensions)
-                    .then(|| SUSPENSIONS.to_owned())
-                    .into_iter()
-                    .collect(),
-                ..Additions::default()
-            };
+            let external = self.external.contains(&account);
+            let mut additions = Additions { external, ..Additions::default() };
+            // Only the first user's record carries this note.
+            if self.lacks_suspensions {
+                self.lacks_suspensions = false;
+                additions.left_out.push(SUSPENSIONS.to_owned());
+            }
             write(&mut self.records, &additions, &Record::User(user))?;
         }
 
@@ -451,7 +460,7 @@ impl Writer {
         io::copy(&mut history, &mut self.records)?;
         self.records.into_inner()?.sync_data()?;
 
-        // It exists only if the last file could not be completed.
+        // The partial file exists only if the last file could not be completed.
         let _ = fs::remove_file(self.folder.join(PARTIAL_FILE));
         fs::rename(self.folder.join(PARTIAL_RECORDS), self.folder.join(RECORDS_FILE))?;
         File::open(&self.folder)?.sync_all()?;
@@ -459,6 +468,33 @@ impl Writer {
     }
 }
 
+/// The kind of a message as the export records it, or `None` for ordinary text. `votes` and
+/// `is_closed` matter only for a poll.
+fn exported_content(
+    event: &Event,
+    text: &str,
+    votes: &[record::Reaction],
+    is_closed: bool,
+) -> Option<ExportedContent> {
+    match Content::new(event.message_kind(), text) {
+        // Text needs a kind only if it would otherwise be taken for another, such as a poll.
+        Content::Text(text) => Kind::Text.mark_for(text).map(|_| ExportedContent::Text),
+        Content::Poll(_) => Some(ExportedContent::Poll {
+            votes: votes.iter().map(|vote| vote.users.clone()).collect(),
+            closed: is_closed,
+        }),
+        Content::Forward { original, .. } => Some(ExportedContent::Forward {
+            room: original.room.to_string(),
+            message: message_id(original.into()),
+        }),
+        Content::Call => Some(ExportedContent::Call),
+        // An alert's text has its content and its state. It is exported as plain text, so that
+        // importing it doesn't page anyone again.
+        Content::Alert { .. } => None,
+    }
+}
+
+/// Writes one line of the export: a record, with its additions as further keys.
 fn write(to: &mut impl Write, additions: &Additions, record: &Record) -> io::Result<()> {
     #[derive(Serialize)]
     struct Line<'a> {
@@ -471,7 +507,7 @@ fn write(to: &mut impl Write, additions: &Additions, record: &Record) -> io::Res
     to.write_all(b"\n")
 }
 
-/// Two authors may use the same MID.
+/// A message's ID in the export. It includes the author, because two authors may use the same mid.
 fn message_id(message: MessageRef) -> String {
     format!("{}/{}", message.author, message.mid)
 }

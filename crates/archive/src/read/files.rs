@@ -1,4 +1,5 @@
-//! Finds the files that records refer to, in the export or in the download cache.
+//! Finds the attachments, photos and emoji images that an export's records refer to. Each is in the
+//! export itself or in the download cache, a folder of the files that the export only links to.
 
 use std::collections::BTreeMap;
 
@@ -9,32 +10,43 @@ use crate::record::Message;
 /// A file that the export only links to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Download {
-    /// Its address, which may contain a token.
+    /// The file's URL, which may contain a token.
     pub url: String,
-    /// What to call it in a report.
+    /// What to call the file in a report.
     pub name: String,
-    /// Its size in bytes, if the export says.
+    /// The file's size in bytes, if the export says.
     pub size: Option<u64>,
 }
 
 /// The name of an address's file in the cache. The query is ignored, because each export has
 /// another token there.
 pub(super) fn cache_name(url: &str) -> String {
-    blake3::hash(url.split('?').next().unwrap_or_default().as_bytes()).to_hex().to_string()
+    let without_query = url.split('?').next().unwrap_or_default();
+    blake3::hash(without_query.as_bytes()).to_hex().to_string()
 }
 
-/// The path and the size of a file.
+/// Looks for a file at `path` in the export, and then for the download of `url` in the cache.
+/// Returns the path and the size of what it finds.
 fn find(source: &Source, path: Option<&str>, url: Option<&str>) -> Option<(String, u64)> {
-    let with_size = |path: String| source.size(&path).map(|size| (path, size));
-    path.and_then(|path| with_size(path.to_owned()))
-        .or_else(|| with_size(format!("{CACHE_PREFIX}{}", cache_name(url?))))
+    if let Some(path) = path
+        && let Some(size) = source.size(path)
+    {
+        return Some((path.to_owned(), size));
+    }
+
+    let cached = format!("{CACHE_PREFIX}{}", cache_name(url?));
+    let size = source.size(&cached)?;
+    Some((cached, size))
 }
 
 /// Gives each of [`Message::files`] its path and size, or no path if it is missing.
 pub(super) fn locate(source: &Source, message: &mut Message) {
     for file in message.file.iter().chain(&message.files) {
-        file.path.iter().chain(&file.thumbnail).for_each(|path| source.mark_used(path));
+        for path in file.path.iter().chain(&file.thumbnail) {
+            source.mark_used(path);
+        }
     }
+
     for file in &mut message.files {
         let (path, size) = find(source, file.path.as_deref(), file.url.as_deref()).unzip();
         file.path = path;
@@ -42,7 +54,7 @@ pub(super) fn locate(source: &Source, message: &mut Message) {
     }
 }
 
-/// Lists a missing file, if it has an address.
+/// Adds a missing file to `downloads`, if it has a URL.
 pub(super) fn add_download(
     downloads: &mut BTreeMap<String, Download>,
     url: Option<&str>,

@@ -1,4 +1,7 @@
-//! The time and the position of every message in an export.
+//! An index with the time and the position of every message in an export.
+//!
+//! It lets an import read messages in time order without holding them all in memory. They are read
+//! one *window* at a time: a run of consecutive entries whose messages fit in memory together.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,7 +9,8 @@ use crate::record::Message;
 
 /// The maximum number of messages in an export. Each takes 48 bytes here.
 pub(crate) const MESSAGES_MAX: usize = 50_000_000;
-/// How many bytes of messages are in memory at once. It is small in tests, so that they cross windows.
+/// How many bytes of messages are in memory at once. It is small in tests, so that they cross
+/// windows.
 const WINDOW_BYTES: usize = if cfg!(test) { 4 << 10 } else { 48 << 20 };
 /// What a message takes besides its text and its lists of users, roughly.
 const MESSAGE_OVERHEAD_BYTES: usize = size_of::<Message>() + 400;
@@ -15,15 +19,16 @@ fn bytes_in_memory(message: &Message) -> usize {
     let users =
         message.reactions.iter().flat_map(|reaction| &reaction.users).chain(&message.mentions);
     let strings = users.chain(&message.reply_to).chain(&message.thread).chain([&message.text]);
-    MESSAGE_OVERHEAD_BYTES
-        + strings.map(|string| size_of::<String>() + string.capacity()).sum::<usize>()
+    let string_bytes: usize = strings.map(|string| size_of::<String>() + string.capacity()).sum();
+    MESSAGE_OVERHEAD_BYTES + string_bytes
 }
 
 /// Where a record is.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Position {
+    /// The file's index among the files that hold messages.
     pub(super) file: u32,
-    /// Its line, or its position from 1.
+    /// The record's line, or its position in a JSON array, counted from 1.
     pub(super) number: u32,
 }
 
@@ -35,14 +40,16 @@ fn fingerprint(room: &str, id: &str) -> Fingerprint {
     hash.as_bytes().first_chunk().copied().unwrap_or_default()
 }
 
-/// A message with all its parts. Entries sort by time, and then by position.
+/// Stands for one message, with all the parts that it is split into. Entries sort by time, and then
+/// by position.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Entry {
     time_ms: u64,
     pub(super) position: Position,
-    /// Its index among what the reader made of the record.
+    /// The message's index within its record, which can hold a whole thread.
     pub(super) item: u32,
     fingerprint: Fingerprint,
+    /// About how much memory the parts take.
     bytes: u32,
     parts: u32,
 }
@@ -80,10 +87,13 @@ impl Index {
             return Ok(());
         };
 
-        self.replied_to
-            .extend(reply_to.iter().chain(thread).map(|id| (fingerprint(room, id), None)));
-        let bytes = parts.iter().map(bytes_in_memory).sum();
-        let [bytes, parts] = [bytes, parts.len()].map(|n| u32::try_from(n).unwrap_or(u32::MAX));
+        for parent in reply_to.iter().chain(thread) {
+            self.replied_to.insert(fingerprint(room, parent), None);
+        }
+
+        let bytes: usize = parts.iter().map(bytes_in_memory).sum();
+        let bytes = u32::try_from(bytes).unwrap_or(u32::MAX);
+        let parts = u32::try_from(parts.len()).unwrap_or(u32::MAX);
         let fingerprint = fingerprint(room, id);
         self.entries.push(Entry { time_ms: time.0, position, item, fingerprint, bytes, parts });
         Ok(())
@@ -110,10 +120,12 @@ impl Index {
         }
     }
 
+    /// The number of messages, counting each part as one.
     pub(super) fn messages(&self) -> u64 {
         self.entries.iter().map(|entry| u64::from(entry.parts)).sum()
     }
 
+    /// The entry of a message that has replies, if the export has that message.
     pub(super) fn parent(&self, room: &str, id: &str) -> Option<&Entry> {
         let at = (*self.replied_to.get(&fingerprint(room, id))?)?;
         self.entries.get(at as usize)
@@ -123,15 +135,17 @@ impl Index {
         self.replied_to.contains_key(&fingerprint(room, id))
     }
 
-    /// The entries from this one on that fit in memory together.
+    /// The window that starts at entry `from`. It ends with the entry that reaches
+    /// [`WINDOW_BYTES`].
     pub(super) fn window(&self, from: usize) -> &[Entry] {
         let rest = self.entries.get(from..).unwrap_or_default();
         let mut bytes = 0;
-        let fits = |entry: &&Entry| {
-            let fits = bytes < WINDOW_BYTES;
+        for (count, entry) in rest.iter().enumerate() {
+            if bytes >= WINDOW_BYTES {
+                return &rest[..count];
+            }
             bytes += entry.bytes as usize;
-            fits
-        };
-        &rest[..rest.iter().take_while(fits).count()]
+        }
+        rest
     }
 }

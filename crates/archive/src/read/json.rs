@@ -1,5 +1,7 @@
-//! Splits a file into JSON records without parsing them, so that a bad one costs only itself and a
-//! long file needs little memory.
+//! Splits an export's files into JSON records, and parses the records one at a time.
+//!
+//! Splitting needs no parser, so a malformed record doesn't affect the others, and a long file
+//! needs little memory.
 
 use std::io::{self, BufRead, BufReader, Read};
 
@@ -8,7 +10,8 @@ use serde_json::Value;
 
 /// The maximum size of a record. A room with 100,000 members fits.
 pub(crate) const RECORD_BYTES_MAX: usize = 8 << 20;
-/// The most that a parsed record may take in memory. An object takes a hundred times the bytes of `{"a":0}`.
+/// The most that a parsed record may take in memory. An object takes a hundred times the bytes of
+/// `{"a":0}`.
 const PARSED_BYTES_MAX: usize = 64 << 20;
 const BUFFER_BYTES: usize = 64 << 10;
 
@@ -21,8 +24,10 @@ pub(crate) enum Layout {
     Array,
 }
 
-/// Calls `visit` with each record and its number: its line, or its position from 1. A record above
-/// [`RECORD_BYTES_MAX`] is cut a byte after it. Malformed JSON is passed on for the parser to reject.
+/// Calls `visit` with each record and its number: its line, or its position in the array, from 1.
+///
+/// A record that is too long is cut to one byte more than [`RECORD_BYTES_MAX`], so that [`parse`]
+/// rejects it. Malformed JSON is also passed on for `parse` to reject.
 pub(crate) fn split(
     file: &mut dyn Read,
     layout: Layout,
@@ -40,7 +45,8 @@ pub(crate) fn split(
             Layout::Array => nesting.is_separator(*byte),
         });
         let length = separator.unwrap_or(buffer.len());
-        record.extend(&buffer[..length.min(RECORD_BYTES_MAX + 1 - record.len())]);
+        let space_left = RECORD_BYTES_MAX + 1 - record.len();
+        record.extend(&buffer[..length.min(space_left)]);
         file.consume(length + usize::from(separator.is_some()));
 
         if separator.is_some() || is_end {
@@ -48,7 +54,10 @@ pub(crate) fn split(
             if !is_blank {
                 visit(number, &record);
             }
-            number += u64::from(!is_blank || layout == Layout::Lines);
+            // A blank line still has a line number.
+            if !is_blank || layout == Layout::Lines {
+                number += 1;
+            }
             record.clear();
         }
 
@@ -65,7 +74,7 @@ pub(crate) fn whole(file: &mut dyn Read) -> io::Result<Vec<u8>> {
     Ok(record)
 }
 
-/// A position in a JSON text.
+/// Tracks how deeply a position in a JSON text is nested, and whether it is inside a string.
 #[derive(Default)]
 struct Nesting {
     depth: usize,
@@ -97,13 +106,13 @@ impl Nesting {
 fn decode(file: &mut dyn Read) -> io::Result<Box<dyn BufRead + '_>> {
     let mut head = Vec::new();
     (&mut *file).take(3).read_to_end(&mut head)?;
-    let (mark, unit): (usize, Option<ToUnit>) = match head.as_slice() {
+    let (mark_length, unit): (usize, Option<ToUnit>) = match head.as_slice() {
         [0xef, 0xbb, 0xbf] => (3, None),
         [0xff, 0xfe, ..] => (2, Some(u16::from_le_bytes)),
         [0xfe, 0xff, ..] => (2, Some(u16::from_be_bytes)),
         _ => (0, None),
     };
-    let rest = io::Cursor::new(head.split_off(mark)).chain(file);
+    let rest = io::Cursor::new(head.split_off(mark_length)).chain(file);
     let rest = BufReader::with_capacity(BUFFER_BYTES, rest);
     Ok(match unit {
         Some(unit) => Box::new(BufReader::new(Utf16 { bytes: rest, unit })),
@@ -111,6 +120,7 @@ fn decode(file: &mut dyn Read) -> io::Result<Box<dyn BufRead + '_>> {
     })
 }
 
+/// Reads a UTF-16 code unit in the file's byte order.
 type ToUnit = fn([u8; 2]) -> u16;
 
 /// Reads UTF-16 as UTF-8, a character at a time. A buffer must hold at least four bytes.
@@ -125,14 +135,21 @@ impl<R: BufRead> Read for Utf16<R> {
             return Ok(0);
         }
 
-        let mut next = || -> io::Result<u16> {
-            let mut bytes = [0; 2];
-            self.bytes.read_exact(&mut bytes).map(|()| (self.unit)(bytes))
-        };
-        let first = next()?;
-        let second = if (0xd800..0xdc00).contains(&first) { Some(next()?) } else { None };
+        let first = self.next_unit()?;
+        let is_high_surrogate = (0xd800..0xdc00).contains(&first);
+        let second = if is_high_surrogate { Some(self.next_unit()?) } else { None };
+
         let decoded = char::decode_utf16([first].into_iter().chain(second)).next();
-        Ok(decoded.and_then(Result::ok).unwrap_or('\u{fffd}').encode_utf8(buffer).len())
+        let character = decoded.and_then(Result::ok).unwrap_or(char::REPLACEMENT_CHARACTER);
+        Ok(character.encode_utf8(buffer).len())
+    }
+}
+
+impl<R: BufRead> Utf16<R> {
+    fn next_unit(&mut self) -> io::Result<u16> {
+        let mut bytes = [0; 2];
+        self.bytes.read_exact(&mut bytes)?;
+        Ok((self.unit)(bytes))
     }
 }
 
@@ -150,27 +167,32 @@ pub(crate) fn parse<T: DeserializeOwned>(record: &[u8]) -> Result<T, Malformed> 
 
     let text = str::from_utf8(record).map_err(|_| ("not UTF-8", String::new()))?;
     serde_json::from_str(text)
-        .or_else(|_| {
-            let value = serde_json::from_str(&without_lone_surrogates(text))?;
-            serde_json::from_value(without_nulls(value))
-        })
+        .or_else(|_| parse_repaired(text))
         .map_err(|error| ("malformed", error.to_string()))
+}
+
+/// Parses a record after repairing the faults that other programs commonly leave in it.
+fn parse_repaired<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
+    let value = serde_json::from_str(&without_lone_surrogates(text))?;
+    serde_json::from_value(without_nulls(value))
 }
 
 /// About how much memory a record takes as a [`Value`], besides its texts.
 fn parsed_bytes(record: &[u8]) -> usize {
     let mut nesting = Nesting::default();
-    let cost = |byte: &u8| {
-        nesting.is_separator(*byte);
-        match byte {
+    let mut total = 0;
+    for &byte in record {
+        // Only the state matters here: punctuation inside a string costs nothing.
+        nesting.is_separator(byte);
+        total += match byte {
             _ if nesting.is_in_string => 0,
             b'{' => 640,
             b'[' => 128,
             b',' => 64,
             _ => 0,
-        }
-    };
-    record.iter().map(cost).sum()
+        };
+    }
+    total
 }
 
 /// Converters often write `null` for a key that has no value.
@@ -189,6 +211,7 @@ fn without_lone_surrogates(json: &str) -> String {
     while let Some(at) = rest.find('\\') {
         let (before, escape) = rest.split_at(at);
         let (replacement, length) = match (unit(escape), escape.get(6..).and_then(unit)) {
+            // A complete pair is kept. Each `\uXXXX` has six bytes.
             (Some(0xd800..=0xdbff), Some(0xdc00..=0xdfff)) => (&escape[..12], 12),
             (Some(0xd800..=0xdfff), _) => ("\u{fffd}", 6),
             _ if escape.starts_with("\\\\") => ("\\\\", 2),

@@ -35,6 +35,7 @@ fn valid_name(name: &str, chars_max: usize, fallback: &str) -> String {
     if name.is_empty() { fallback.to_owned() } else { name.chars().take(chars_max).collect() }
 }
 
+/// Makes a room's name, topic and members valid. Calls `note` if that loses something.
 pub(super) fn room(room: &mut Room, note: &mut dyn FnMut(&'static str)) {
     room.name = match room.kind {
         RoomKind::Direct => String::new(),
@@ -52,7 +53,8 @@ fn keep_first_of_each(ids: &mut Vec<String>) {
     ids.retain(|id| seen.insert(id.clone()));
 }
 
-/// The message, followed by further ones for the rest of a long text and for its files.
+/// Makes a message valid, and returns its *parts*: the message itself, followed by further messages
+/// for the rest of a long text and for its files. Calls `note` for each change to report.
 pub(super) fn message(mut message: Message, note: &mut dyn FnMut(&'static str)) -> Vec<Message> {
     if !message.name.is_empty() {
         message.name = nick(&message.name);
@@ -62,21 +64,7 @@ pub(super) fn message(mut message: Message, note: &mut dyn FnMut(&'static str)) 
     message.thread.take_if(|root| *root == message.id);
     keep_first_of_each(&mut message.mentions);
     message.mentions.truncate(MENTIONS_MAX);
-
-    let mut emojis = BTreeSet::new();
-    message.reactions.retain_mut(|reaction| {
-        keep_first_of_each(&mut reaction.users);
-        let problem = if check_reaction(&reaction.emoji).is_err() {
-            "reaction left out: a custom or unknown emoji"
-        } else if emojis.len() >= EMOJI_PER_MESSAGE_MAX {
-            "reaction left out: more than 20 different emoji"
-        } else {
-            emojis.insert(reaction.emoji.clone());
-            return !reaction.users.is_empty();
-        };
-        note(problem);
-        false
-    });
+    keep_valid_reactions(&mut message, note);
 
     let files = split_files(&mut message, note);
     let mut parts = split_long(message, note);
@@ -84,13 +72,31 @@ pub(super) fn message(mut message: Message, note: &mut dyn FnMut(&'static str)) 
     parts
 }
 
+fn keep_valid_reactions(message: &mut Message, note: &mut dyn FnMut(&'static str)) {
+    let mut emojis = BTreeSet::new();
+    message.reactions.retain_mut(|reaction| {
+        keep_first_of_each(&mut reaction.users);
+        if check_reaction(&reaction.emoji).is_err() {
+            note("reaction left out: a custom or unknown emoji");
+            return false;
+        }
+        if emojis.len() >= EMOJI_PER_MESSAGE_MAX {
+            note("reaction left out: more than 20 different emoji");
+            return false;
+        }
+
+        emojis.insert(reaction.emoji.clone());
+        !reaction.users.is_empty()
+    });
+}
+
 /// The length of the text that precedes a file's caption.
 fn label_bytes(file: &File) -> usize {
     "[file: , ] ".len() + file.name.len() + format_size(file.size).len()
 }
 
-/// Names the missing files in the text, and returns a part for each of the others. Only the very first
-/// may share the message, so that no file's identity depends on which others are missing.
+/// Names the missing files in the text, and returns a part for each of the other files. Only file
+/// number 1 may stay in the message itself, so that no file's ID depends on which ones are missing.
 fn split_files(message: &mut Message, note: &mut dyn FnMut(&'static str)) -> Vec<Message> {
     for file in message.file.iter_mut().chain(&mut message.files) {
         file.name = safe_name(&file.name);
@@ -110,7 +116,8 @@ fn split_files(message: &mut Message, note: &mut dyn FnMut(&'static str)) -> Vec
     }
 
     let mut parts = Vec::new();
-    let numbered = (1 + usize::from(message.file.is_some())..).zip(files);
+    let first_number = if message.file.is_some() { 2 } else { 1 };
+    let numbered = (first_number..).zip(files);
     for (number, file) in numbered.filter(|(_, file)| file.path.is_some()) {
         // A label would move the cuts in a long text, whose parts may already have been imported.
         if number == 1 && label_bytes(&file) + message.text.len() <= TEXT_BYTES_MAX {
@@ -122,6 +129,7 @@ fn split_files(message: &mut Message, note: &mut dyn FnMut(&'static str)) -> Vec
     parts
 }
 
+/// Splits a message whose text is too long into several.
 fn split_long(mut message: Message, note: &mut dyn FnMut(&'static str)) -> Vec<Message> {
     let label = message.file.as_ref().map_or(0, label_bytes);
     if label + message.text.len() <= TEXT_BYTES_MAX {
@@ -145,7 +153,11 @@ fn split_long(mut message: Message, note: &mut dyn FnMut(&'static str)) -> Vec<M
 /// Splits off at most `bytes_max` bytes, after a line or a word if one ends in their second half.
 fn split_text(text: &str, bytes_max: usize) -> (&str, &str) {
     let head = &text[..text.floor_char_boundary(bytes_max)];
-    let after = |c: char| head.rfind(c).filter(|at| *at > bytes_max / 2).map(|at| at + 1);
-    let end = after('\n').or_else(|| after(' ')).filter(|_| head.len() < text.len());
+    if head.len() == text.len() {
+        return (text, "");
+    }
+
+    let end_after = |c: char| head.rfind(c).filter(|at| *at > bytes_max / 2).map(|at| at + 1);
+    let end = end_after('\n').or_else(|| end_after(' '));
     text.split_at(end.unwrap_or(head.len()))
 }

@@ -1,4 +1,5 @@
-//! The first pass over an export: checks every record, completes the catalog and builds the index.
+//! The first pass over an export. It checks every record, completes the [`Catalog`] of users and
+//! rooms, and builds the [`Index`] from which the messages are later read in time order.
 
 use std::collections::{HashMap, HashSet};
 
@@ -10,7 +11,7 @@ use crate::record::{self, Message, Record, RoomKind};
 
 /// How much of a parser's error is shown.
 const DETAIL_CHARS_MAX: usize = 200;
-/// How many different losses are named.
+/// How many different things that the export lacks are reported by name.
 const LOSSES_MAX: usize = 32;
 const OLD_EXPORT: &str = "not in an export from before 0.5.0: who is an external member, so everyone becomes a full member; export again with this version";
 
@@ -41,18 +42,24 @@ impl<'a> Scan<'a> {
         }
     }
 
-    /// Copies the records that have messages to `spool`.
+    /// Scans all files. Records that have messages are also copied to `spool`, the temporary file
+    /// from which they are read again.
     pub(super) fn run(mut self, mut spool: Option<&mut Spool>) -> Result<Index, Error> {
         let input = self.input;
         for (file, _) in (0..).zip(&input.files) {
+            // `split` can't stop early, so the records after the first error are ignored.
             let mut result = Ok(());
             input.split(file, |position, record| {
-                if result.is_ok() {
-                    result = match (self.add_record(position, record), &mut spool) {
-                        (Err(problem), _) => Err(input.source.invalid(problem)),
-                        (Ok(true), Some(spool)) => spool.push(position, record),
-                        (Ok(_), _) => Ok(()),
-                    };
+                if result.is_err() {
+                    return;
+                }
+                match self.add_record(position, record) {
+                    Ok(has_message) => {
+                        if has_message && let Some(spool) = &mut spool {
+                            result = spool.push(position, record);
+                        }
+                    }
+                    Err(problem) => result = Err(input.source.invalid(problem)),
                 }
             })?;
             result?;
@@ -77,7 +84,8 @@ impl<'a> Scan<'a> {
             } else {
                 return true;
             };
-            catalog.notes.add(note, || if room.name.is_empty() { id } else { &room.name }.clone());
+            let label = if room.name.is_empty() { id } else { &room.name };
+            catalog.notes.add(note, || label.clone());
             false
         });
 
@@ -90,34 +98,26 @@ impl<'a> Scan<'a> {
         Ok(index)
     }
 
-    /// Returns whether the record has a message to import. Fails if the whole export must be refused.
+    /// Returns whether the record has a message to import. Fails if the whole export must be
+    /// refused.
     fn add_record(&mut self, position: Position, record: &[u8]) -> Result<bool, String> {
         let mut parsed = self.input.parse(position, record);
         let mut has_message = false;
         for (item, record) in (0..).zip(parsed.records) {
-            let catalog = &mut *self.catalog;
-            if catalog.users.len() + catalog.rooms.len() + catalog.emoji.len() > CATALOG_MAX {
+            let size =
+                self.catalog.users.len() + self.catalog.rooms.len() + self.catalog.emoji.len();
+            if size > CATALOG_MAX {
                 return Err(format!(
                     "it has over {CATALOG_MAX} users and rooms; export it in parts"
                 ));
             }
 
-            for what in parsed.additions.left_out.iter().take(LOSSES_MAX) {
-                let what: String =
-                    what.chars().filter(|c| !c.is_control()).take(DETAIL_CHARS_MAX).collect();
-                if self.losses.len() < LOSSES_MAX {
-                    self.losses.insert(what.clone());
-                }
+            self.note_losses(&parsed.additions.left_out, &record, position);
 
-                let what = if self.losses.contains(&what) { &what } else { "other things" };
-                catalog.notes.add(&format!("not in the export: {what}"), || match &record {
-                    Ok(Record::Room(room)) => normalize::room_name(&room.name),
-                    _ => self.input.describe(position),
-                });
-            }
-
+            let catalog = &mut *self.catalog;
             match record {
                 Ok(Record::Export(header)) => {
+                    // Since 0.5.0, chatty's header always lists what the export leaves out.
                     if header.source.starts_with("chatty:") && parsed.additions.left_out.is_empty()
                     {
                         catalog.notes.add(OLD_EXPORT, || self.input.describe(position));
@@ -140,7 +140,9 @@ impl<'a> Scan<'a> {
                     }
                     catalog.add_room(room);
                 }
-                Ok(Record::Emoji(emoji)) => drop(catalog.emoji.insert(emoji.name.clone(), emoji)),
+                Ok(Record::Emoji(emoji)) => {
+                    catalog.emoji.insert(emoji.name.clone(), emoji);
+                }
                 Ok(Record::Message(message)) => match self.check_message(&message) {
                     Ok(()) => {
                         let parts = self.add_message(message, &mut parsed.notes);
@@ -156,12 +158,38 @@ impl<'a> Scan<'a> {
             }
         }
 
-        for note in parsed.notes.into_iter().filter(|_| has_message) {
-            self.catalog.notes.add(note, || self.input.describe(position));
+        if has_message {
+            for note in parsed.notes {
+                self.catalog.notes.add(note, || self.input.describe(position));
+            }
         }
         Ok(has_message)
     }
 
+    /// Reports what the export says that it has left out of a record.
+    fn note_losses(
+        &mut self,
+        left_out: &[String],
+        record: &Result<Record, Malformed>,
+        position: Position,
+    ) {
+        for what in left_out.iter().take(LOSSES_MAX) {
+            let what: String =
+                what.chars().filter(|c| !c.is_control()).take(DETAIL_CHARS_MAX).collect();
+            if self.losses.len() < LOSSES_MAX {
+                self.losses.insert(what.clone());
+            }
+
+            // These texts come from the export, so the number of different ones must be bounded.
+            let what = if self.losses.contains(&what) { what.as_str() } else { "other things" };
+            self.catalog.notes.add(&format!("not in the export: {what}"), || match record {
+                Ok(Record::Room(room)) => normalize::room_name(&room.name),
+                _ => self.input.describe(position),
+            });
+        }
+    }
+
+    /// Fails with the reason if a message is to be skipped.
     fn check_message(&mut self, message: &Message) -> Result<(), &'static str> {
         let is_id = |id: &String| (1..=normalize::ID_BYTES_MAX).contains(&id.len());
         let room =
@@ -175,10 +203,13 @@ impl<'a> Scan<'a> {
 
         let active = self.active_rooms.entry(room.id.clone());
         let is_selected = *active.or_insert_with(|| self.selection.contains(room));
-        is_selected.then_some(()).ok_or("its conversation was not selected")
+        if !is_selected {
+            return Err("its conversation was not selected");
+        }
+        Ok(())
     }
 
-    /// Adds what a message refers to to the catalog, and returns its parts.
+    /// Adds a message's users and missing files to the catalog, and returns the message's parts.
     fn add_message(&mut self, message: Message, notes: &mut Vec<&'static str>) -> Vec<Message> {
         let catalog = &mut *self.catalog;
         catalog.entries += 1;
@@ -190,7 +221,7 @@ impl<'a> Scan<'a> {
         }
 
         let parts = normalize::message(message, &mut |note| notes.push(note));
-        for first in parts.iter().take(1) {
+        if let Some(first) = parts.first() {
             let reactors = first.reactions.iter().flat_map(|reaction| &reaction.users);
             for user in reactors.chain(&first.mentions) {
                 catalog.mention_user(user, "", false);

@@ -1,4 +1,4 @@
-//! Which conversations to import.
+//! The operator's choice of which conversations to import from an export.
 
 use std::collections::BTreeMap;
 
@@ -16,6 +16,8 @@ pub struct Selection {
     pub without_direct: bool,
 }
 
+/// Whether `name` is the room's name or ID.
+///
 /// Mattermost's IDs look like `team/name-in-url`, and the team may be left out.
 fn is_named(room: &Room, name: &str) -> bool {
     let id = name.trim().trim_start_matches(['#', '~']);

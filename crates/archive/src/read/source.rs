@@ -36,12 +36,13 @@ struct Entry {
     is_used: AtomicBool,
 }
 
+/// Lists an export's files, reads them by name, and remembers which ones the import has used.
 pub(crate) struct Source {
     path: PathBuf,
     zip: Option<Mutex<ZipArchive<BufReader<File>>>>,
     /// By their [normalized](normalize) paths.
     files: BTreeMap<String, Entry>,
-    /// What is not in `files`.
+    /// Counts what was left out of `files`, such as symbolic links.
     unlisted: Tally,
     /// Whether some names are not UTF-8, as in a ZIP file that Windows has made.
     pub(crate) has_legacy_names: bool,
@@ -93,11 +94,13 @@ impl Source {
         Ok(true)
     }
 
+    /// Adds the files in the download cache, if that folder exists.
     pub(super) fn list_cache(&mut self, folder: &Path) -> Result<(), Error> {
         if folder.is_dir() { self.list_folder(folder, CACHE_PREFIX, 1) } else { Ok(()) }
     }
 
-    /// Symbolic links are left out, so that an export can't publish other files of this machine.
+    /// Lists a folder's files under `prefix`, down to `depth` levels. Symbolic links are left out,
+    /// so that an export can't publish other files from the computer that imports it.
     fn list_folder(&mut self, folder: &Path, prefix: &str, depth: usize) -> Result<(), Error> {
         for entry in fs::read_dir(folder).map_err(Error::io(folder))? {
             let entry = entry.map_err(Error::io(folder))?;
@@ -157,7 +160,8 @@ impl Source {
         Ok(())
     }
 
-    /// Makes the folder that holds a file of this name the root. Returns whether there is one.
+    /// Makes the outermost folder that holds a file named `marker` the root, and drops the files
+    /// outside it. Returns whether there is such a folder.
     pub(crate) fn enter_folder_of(&mut self, marker: &str) -> Result<bool, Error> {
         let folders = self.files.keys().filter_map(|name| name.strip_suffix(marker));
         let folders = folders.filter(|folder| folder.is_empty() || folder.ends_with('/'));
@@ -167,7 +171,7 @@ impl Source {
 
         let root = match folders.as_slice() {
             [] => return Ok(false),
-            [(depth, one), (same, other), ..] if depth == same => {
+            [(depth, one), (other_depth, other), ..] if depth == other_depth => {
                 let problem = format!("it holds several exports ({one:?}, {other:?}); choose one");
                 return Err(self.invalid(problem));
             }
@@ -193,13 +197,15 @@ impl Source {
         self.files.contains_key(&normalize(name))
     }
 
+    /// Looks up a file, and marks it as used.
     fn use_entry(&self, name: &str) -> Option<&Entry> {
-        self.files
-            .get(&normalize(name))
-            .inspect(|entry| entry.is_used.store(true, Ordering::Relaxed))
+        let entry = self.files.get(&normalize(name))?;
+        entry.is_used.store(true, Ordering::Relaxed);
+        Some(entry)
     }
 
-    /// Keeps a file out of [`Self::note_unused`], as reading it or its size does.
+    /// Marks a file as used, so that [`Self::note_unused`] doesn't report it. Reading a file or
+    /// asking for its size also marks it.
     pub(crate) fn mark_used(&self, name: &str) {
         self.use_entry(name);
     }
@@ -221,7 +227,8 @@ impl Source {
         name: &str,
         read: impl FnOnce(&mut dyn Read) -> io::Result<T>,
     ) -> Result<T, Error> {
-        let result = match (self.use_entry(name).map(|entry| &entry.location), &self.zip) {
+        let location = self.use_entry(name).map(|entry| &entry.location);
+        let result = match (location, &self.zip) {
             (Some(Location::Disk(path)), _) => {
                 File::open(path).and_then(|mut file| read(&mut file))
             }
@@ -240,7 +247,7 @@ impl Source {
     }
 }
 
-/// Whether macOS or Windows left this file there.
+/// Whether a file is one that macOS or Windows creates by itself, such as `.DS_Store`.
 pub(crate) fn is_metadata(path: &str) -> bool {
     let name = path.rsplit('/').next().unwrap_or_default();
     name.starts_with("._") || [".DS_Store", "Thumbs.db"].contains(&name)
@@ -251,7 +258,8 @@ pub(crate) fn normalize(name: &str) -> String {
     composed(name.replace('\\', "/").trim_start_matches("./"))
 }
 
-/// A ZIP entry that fails if it is longer than its header says, on which the limit relies.
+/// Reads a ZIP entry, and fails if it is longer than its header declares. The check of
+/// [`Limits::expanded_bytes`] relies on the declared sizes.
 struct Declared<R> {
     entry: R,
     left: u64,
