@@ -1,13 +1,14 @@
-//! Slack's formats. Webhook payloads and exported messages have the same shape.
+//! Converts between Slack's formats and chatty's. Webhook payloads and exported messages have the
+//! same shape, so apps and imports share this code.
 //!
-//! - `mrkdwn.rs`: its markup
-//! - `to_mrkdwn.rs`: chatty's Markdown in that markup
-//! - `layout.rs`: blocks and attachments as text
-//! - `blocks.rs`, `controls.rs`: the same as clients draw them
-//! - `rich_text.rs`: the blocks of its editor
-//! - `files.rs`: the text that describes a file
-//! - `emoji.rs`: its names for emoji
-//! - `export.rs`: the files of a workspace's export
+//! - `mrkdwn.rs`: converts Slack's markup, *mrkdwn*, to chatty's Markdown
+//! - `to_mrkdwn.rs`: converts the other way
+//! - `layout.rs`: flattens blocks and attachments to text
+//! - `blocks.rs`, `controls.rs`: convert blocks and attachments to layouts that clients draw
+//! - `rich_text.rs`: converts the blocks that Slack's editor writes
+//! - `files.rs`: describes a message's files in text
+//! - `emoji.rs`: looks up Slack's names for emoji
+//! - `export.rs`: reads a workspace's export
 
 mod blocks;
 mod controls;
@@ -66,7 +67,7 @@ pub(crate) fn first_text<'a>(object: &'a Value, keys: &[&str]) -> &'a str {
     keys.iter().map(|key| text(object, key)).find(|text| !text.is_empty()).unwrap_or_default()
 }
 
-/// A field's elements. None if it is missing or not an array.
+/// A field's elements. Empty if it is missing or not an array.
 pub(crate) fn list<'a>(object: &'a Value, key: &str) -> &'a [Value] {
     object[key].as_array().map_or(&[], Vec::as_slice)
 }

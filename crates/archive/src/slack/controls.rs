@@ -1,4 +1,5 @@
-//! Turns Slack's buttons, menus and input fields into controls.
+//! Converts Slack's buttons, menus and input fields to the [`Control`]s that chatty's clients draw.
+//! `blocks.rs` converts the blocks around them.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +10,7 @@ use super::blocks::{Drawing, InvalidBlocks, require};
 use super::mrkdwn::{Converter, Names, unescape};
 use super::{first_text, list, text};
 
-/// Slack allows 100 groups of 100. That many wouldn't fit anywhere.
+/// The most options of one control. Slack allows 100 groups of 100, but that many wouldn't fit.
 const OPTIONS_MAX: usize = 1000;
 /// The keys that can have a control's initial values.
 const INITIAL_KEYS: [&str; 12] = [
@@ -31,9 +32,9 @@ const INITIAL_KEYS: [&str; 12] = [
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Directory {
-    /// Their names.
+    /// The name for each Slack ID.
     pub names: BTreeMap<String, String>,
-    /// chatty's IDs for them.
+    /// chatty's ID for each Slack ID.
     pub ids: BTreeMap<String, String>,
 }
 
@@ -79,31 +80,39 @@ fn safe_url(object: &Value) -> String {
     if is_safe { url.to_owned() } else { String::new() }
 }
 
+/// A string or a number as text.
 fn scalar(value: &Value) -> Option<String> {
     value.as_str().map(str::to_owned).or_else(|| value.as_number().map(ToString::to_string))
 }
 
-/// An option's label is plain in a client, so the marks that Slack allows in a checkbox's are left out.
+/// An option's label as plain text. Slack allows markup in a checkbox's label, but clients don't
+/// format it, so the marks are removed.
 fn option_label(value: &Value) -> String {
     let label = plain_label(value);
     if value["type"] == "mrkdwn" { label.replace(['*', '`'], "") } else { label }
 }
 
+/// A control's options. An option in a group gets the group's label as its description.
 fn choices(element: &Value) -> Vec<Choice> {
-    let grouped = list(element, "option_groups").iter().flat_map(|group| {
-        list(group, "options").iter().map(move |option| (option, &group["label"]))
-    });
-    let all = list(element, "options")
-        .iter()
-        .map(|option| (option, &option["description"]))
-        .chain(grouped);
-    all.map(|(option, description)| Choice {
+    let mut choices = Vec::new();
+    for option in list(element, "options") {
+        choices.push(choice(option, &option["description"]));
+    }
+    for group in list(element, "option_groups") {
+        for option in list(group, "options") {
+            choices.push(choice(option, &group["label"]));
+        }
+    }
+    choices
+}
+
+fn choice(option: &Value, description: &Value) -> Choice {
+    Choice {
         label: option_label(&option["text"]),
         value: scalar(&option["value"]).unwrap_or_default(),
         description: option_label(description),
         url: safe_url(option),
-    })
-    .collect()
+    }
 }
 
 /// Blocks and the older attachments have different names for some fields.
@@ -111,6 +120,7 @@ fn first_present<'a>(object: &'a Value, [key, older_key]: [&str; 2]) -> &'a Valu
     object.get(key).unwrap_or(&object[older_key])
 }
 
+/// The question that a user must confirm before the control acts. Empty if there is none.
 fn question(element: &Value) -> String {
     let confirm = &element["confirm"];
     let question =
@@ -122,6 +132,7 @@ fn question(element: &Value) -> String {
 }
 
 impl Drawing<'_> {
+    /// Converts a list of elements. `path` is the list's position in the payload.
     pub(super) fn controls(
         &mut self,
         elements: &[Value],
@@ -136,6 +147,7 @@ impl Drawing<'_> {
                 continue;
             }
 
+            // One `feedback_buttons` element becomes two buttons.
             for key in ["positive_button", "negative_button"] {
                 require(
                     element[key].is_object(),
@@ -188,6 +200,7 @@ impl Drawing<'_> {
 
         let limit =
             |keys: &[&str]| keys.iter().find_map(|key| scalar(&element[*key])).unwrap_or_default();
+        let confirm = &element["confirm"];
         let mut control = Control {
             kind,
             path,
@@ -201,11 +214,8 @@ impl Drawing<'_> {
             is_primary: element["style"] == "primary",
             is_dangerous: element["style"] == "danger",
             question: question(element),
-            accept_label: plain_label(first_present(&element["confirm"], ["confirm", "ok_text"])),
-            decline_label: plain_label(first_present(
-                &element["confirm"],
-                ["deny", "dismiss_text"],
-            )),
+            accept_label: plain_label(first_present(confirm, ["confirm", "ok_text"])),
+            decline_label: plain_label(first_present(confirm, ["deny", "dismiss_text"])),
             url: safe_url(element),
             is_required: false,
             is_reported: true,
@@ -215,12 +225,16 @@ impl Drawing<'_> {
         Ok(control)
     }
 
-    /// Leaves out the values that the control doesn't offer.
+    /// Sets a control's initial values, leaving out those that the control doesn't allow.
     fn set_initial(&mut self, control: &mut Control, element: &Value) {
         let given = INITIAL_KEYS.iter().map(|key| &element[*key]).filter(|value| !value.is_null());
-        for value in given
-            .flat_map(|value| value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice))
-        {
+        // Each key holds either one value or an array of them.
+        let values = given.flat_map(|value| match value.as_array() {
+            Some(array) => array.as_slice(),
+            None => std::slice::from_ref(value),
+        });
+
+        for value in values {
             let mut initial = match scalar(value).or_else(|| scalar(&value["value"])) {
                 Some(initial) => initial,
                 None => self.converter.element(value),

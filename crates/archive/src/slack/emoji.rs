@@ -1,4 +1,5 @@
-//! Slack's names for emoji. Webhooks' senders also use GitHub's shortcodes and Unicode's names.
+//! Converts between emoji and Slack's names for them, and finds `:name:` codes in text. GitHub's
+//! shortcodes and Unicode's names are accepted too, because webhooks' senders use them.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -8,7 +9,8 @@ use emojis::Emoji;
 /// The longest name of an emoji, in bytes.
 const NAME_BYTES_MAX: usize = 100;
 const TONE_PREFIX: &str = "::skin-tone-";
-/// Slack numbers these from 2.
+/// Slack's number for the first of [`SKIN_TONES`].
+const FIRST_TONE_NUMBER: usize = 2;
 const SKIN_TONES: [char; 5] = ['🏻', '🏼', '🏽', '🏾', '🏿'];
 /// Slack's own images that have a close equivalent.
 const ALIASES: [(&str, &str); 2] = [("simple_smile", "🙂"), ("thumbsup_all", "👍")];
@@ -27,7 +29,8 @@ fn snake_case(name: &str) -> String {
     name.to_lowercase().replace([' ', '-'], "_")
 }
 
-/// The emoji with a name such as `tada`, `flag-jp`, `+1::skin-tone-3` or `handshake::skin-tone-2-5`.
+/// The emoji with a name such as `tada`, `flag-jp`, `+1::skin-tone-3` or
+/// `handshake::skin-tone-2-5`.
 pub(crate) fn by_name(name: &str) -> Option<&'static str> {
     let (name, tones) = split_tones(name);
     let emoji = (BY_SLACK_NAME.get(name).copied())
@@ -41,12 +44,19 @@ pub(crate) fn by_name(name: &str) -> Option<&'static str> {
 pub(super) fn name_of(text: &str) -> Option<String> {
     let emoji = emojis::get(text)?;
     let base = emoji.skin_tones().and_then(|mut all| all.next()).unwrap_or(emoji);
-    let is_slacks =
+
+    // Skip any shortcode that Slack uses for a different emoji.
+    let means_same_in_slack =
         |name: &&str| BY_SLACK_NAME.get(name).is_none_or(|emoji| emojis::get(emoji) == Some(base));
-    let name =
-        base.shortcodes().find(is_slacks).map_or_else(|| snake_case(base.name()), str::to_owned);
-    let tone = SKIN_TONES.iter().position(|tone| text.contains(*tone));
-    Some(tone.map_or_else(|| name.clone(), |at| format!("{name}{TONE_PREFIX}{}", at + 2)))
+    let name = match base.shortcodes().find(means_same_in_slack) {
+        Some(shortcode) => shortcode.to_owned(),
+        None => snake_case(base.name()),
+    };
+
+    match SKIN_TONES.iter().position(|tone| text.contains(*tone)) {
+        Some(index) => Some(format!("{name}{TONE_PREFIX}{}", index + FIRST_TONE_NUMBER)),
+        None => Some(name),
+    }
 }
 
 /// A name without its skin tones, and their numbers.
@@ -54,9 +64,14 @@ pub(super) fn split_tones(name: &str) -> (&str, &str) {
     name.split_once(TONE_PREFIX).unwrap_or((name, ""))
 }
 
+/// The skin tone with one of Slack's numbers.
+fn tone(number: &str) -> Option<char> {
+    let index = number.parse::<usize>().ok()?.checked_sub(FIRST_TONE_NUMBER)?;
+    SKIN_TONES.get(index).copied()
+}
+
+/// The variant of an emoji with the skin tones in `numbers`, such as `3`, or `2-5` for two people.
 fn with_tones(emoji: &str, numbers: &str) -> Option<&'static str> {
-    let tone =
-        |number: &str| SKIN_TONES.get(number.parse::<usize>().ok()?.checked_sub(2)?).copied();
     let (first, last) = numbers.split_once('-').unwrap_or((numbers, numbers));
     let wanted = (Some(tone(first)?), Some(tone(last)?));
     emojis::get(emoji)?.skin_tones()?.map(Emoji::as_str).find(|variant| {
@@ -65,8 +80,10 @@ fn with_tones(emoji: &str, numbers: &str) -> Option<&'static str> {
     })
 }
 
+/// The flag for a name such as `flag-jp`, which Unicode spells in regional indicator letters.
 fn flag(name: &str) -> Option<String> {
-    let letter = |c: u8| char::from_u32(0x1f1e6 + u32::from(c.checked_sub(b'a')?));
+    const INDICATOR_A: u32 = 0x1f1e6;
+    let letter = |c: u8| char::from_u32(INDICATOR_A + u32::from(c.checked_sub(b'a')?));
     name.strip_prefix("flag-")?.bytes().map(letter).collect()
 }
 
@@ -77,16 +94,22 @@ pub(super) fn by_code_points(hex: &str) -> Option<String> {
 
 /// The name, with its skin tones, in the `:name:` that starts a text.
 pub(crate) fn name_at(text: &str) -> Option<&str> {
-    let length = |text: &str| {
-        let is_in_name = |byte: &u8| byte.is_ascii_alphanumeric() || b"_+-".contains(byte);
-        text.bytes().take(NAME_BYTES_MAX).take_while(is_in_name).count()
-    };
     let text = text.strip_prefix(':')?;
-    let mut end = Some(length(text)).filter(|end| *end > 0)?;
+    let mut end = name_length(text);
+    if end == 0 {
+        return None;
+    }
+
     if let Some(tones) = text[end..].strip_prefix(TONE_PREFIX) {
-        end += TONE_PREFIX.len() + length(tones);
+        end += TONE_PREFIX.len() + name_length(tones);
     }
     text[end..].starts_with(':').then(|| &text[..end])
+}
+
+/// How many bytes at the start of a text can belong to an emoji's name.
+fn name_length(text: &str) -> usize {
+    let is_in_name = |byte: &u8| byte.is_ascii_alphanumeric() || b"_+-".contains(byte);
+    text.bytes().take(NAME_BYTES_MAX).take_while(is_in_name).count()
 }
 
 /// Whether a `:name:` between these texts belongs to an address, a time or a path, as in

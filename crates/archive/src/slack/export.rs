@@ -1,5 +1,7 @@
-//! A workspace's export: lists of users and channels, and a folder for each channel with a file for
-//! each day. Enterprise Grid repeats that layout for each workspace, in `teams/NAME/`.
+//! Reads a Slack workspace's export for an import.
+//!
+//! The export has lists of users and channels, and a folder for each channel with one file of
+//! messages for each day. Enterprise Grid repeats that layout for each workspace, in `teams/NAME/`.
 
 mod channels;
 mod custom_emoji;
@@ -53,26 +55,15 @@ impl Workspace {
         let folders = workspace_folders(source);
         let is_grid = folders.len() > 1 || source.contains(USER_LISTS[0]);
         let uploads = Uploads::new(source);
-        let mut users = Users::default();
-        for folder in &folders {
-            for file in USER_LISTS {
-                read_list(source, &format!("{folder}{file}"), catalog, |id, user| {
-                    users.add_listed(id, user, &uploads)
-                })?;
-            }
-            note_ignored_lists(source, folder, catalog)?;
-        }
-
-        if users.len() == 0 {
-            return Err(source.invalid(
-                "its users.json is missing or lists no users; download the export again",
-            ));
-        }
+        let mut users = read_users(source, &folders, &uploads, catalog)?;
 
         let days: Vec<_> =
             source.names().filter(|path| is_day(path, &folders)).map(str::to_owned).collect();
         let (channels, rooms) = Channels::load(source, &folders, &days, catalog)?;
-        rooms.iter().flat_map(|room| &room.owner).for_each(|user| users.count_channel_of(user));
+        for creator in rooms.iter().flat_map(|room| &room.owner) {
+            users.count_channel_of(creator);
+        }
+
         let names = Names { emoji: custom_emoji::load(source, catalog)?, ..Names::default() };
         let mut workspace = Self { names, channels, uploads, days, guests: BTreeSet::new() };
         survey::run(&workspace, source, &mut users, catalog)?;
@@ -87,18 +78,21 @@ impl Workspace {
         Ok(workspace)
     }
 
+    /// Records the names of the public channels, and adds all rooms to the catalog.
     fn add_rooms(&mut self, rooms: Vec<Room>, catalog: &mut Catalog) {
+        // As in the catalog, only the first description of a room counts.
         let mut seen = BTreeSet::new();
-        let public = rooms
-            .iter()
-            .filter(|room| seen.insert(room.id.clone()) && room.kind == RoomKind::Public);
+        let first_descriptions = rooms.iter().filter(|room| seen.insert(room.id.clone()));
+        let public = first_descriptions.filter(|room| room.kind == RoomKind::Public);
         self.names.channels = public.map(|room| (room.id.clone(), room.name.clone())).collect();
+
         for room in rooms {
-            catalog
-                .add_room(Room { topic: Converter::new(&self.names).mrkdwn(&room.topic), ..room });
+            let topic = Converter::new(&self.names).mrkdwn(&room.topic);
+            catalog.add_room(Room { topic, ..room });
         }
     }
 
+    /// Reports the folders whose messages are skipped, and the files that are empty.
     fn note_unread_days(&self, source: &Source, catalog: &mut Catalog) {
         let skipped = self.days.iter().filter(|day| self.channels.room_of(day).is_err());
         let folders: BTreeSet<_> = skipped.map(|day| folder_of(day)).collect();
@@ -136,7 +130,31 @@ impl Reader for Workspace {
     }
 }
 
-/// Makes the outermost folder that has a list the root.
+/// Reads the users of all workspace folders, and reports the lists there that are not imported.
+fn read_users(
+    source: &Source,
+    folders: &BTreeSet<&str>,
+    uploads: &Uploads,
+    catalog: &mut Catalog,
+) -> Result<Users, Error> {
+    let mut users = Users::default();
+    for folder in folders {
+        for file in USER_LISTS {
+            read_list(source, &format!("{folder}{file}"), catalog, |id, user| {
+                users.add_listed(id, user, uploads)
+            })?;
+        }
+        note_ignored_lists(source, folder, catalog)?;
+    }
+
+    if users.len() == 0 {
+        return Err(source
+            .invalid("its users.json is missing or lists no users; download the export again"));
+    }
+    Ok(users)
+}
+
+/// Makes the outermost folder that has a list of users or channels the root of the export.
 fn enter_root(source: &mut Source) -> Result<(), Error> {
     let lists = source.names().filter_map(|path| {
         let list = USER_LISTS
@@ -152,7 +170,8 @@ fn enter_root(source: &mut Source) -> Result<(), Error> {
     source.enter_folder_of(list).map(drop)
 }
 
-/// The root, which is empty, and each `teams/NAME/` that has a list of users or channels.
+/// The folders of the workspaces: the root, whose path is empty, and each `teams/NAME/` that has a
+/// list of users or channels.
 fn workspace_folders(source: &Source) -> BTreeSet<&str> {
     let is_list = |path: &&str| {
         matches!(
@@ -168,8 +187,8 @@ fn folder_of(path: &str) -> &str {
     path.trim_end_matches(|c| c != '/')
 }
 
-/// Whether it is a file of messages. One with a date for its name counts in any folder, so that its
-/// messages are at least counted.
+/// Whether a file holds messages. A file that is named after a date counts even outside a channel's
+/// folder, so that its messages are at least reported as skipped.
 fn is_day(path: &str, workspaces: &BTreeSet<&str>) -> bool {
     let Some((folder, name)) = path.strip_suffix(".json").and_then(|stem| stem.rsplit_once('/'))
     else {
@@ -213,7 +232,7 @@ fn read_list(
     })
 }
 
-/// The list may be missing.
+/// Calls `visit` with the number and the bytes of each entry of a list, if the export has the list.
 fn split_list(source: &Source, path: &str, visit: impl FnMut(u64, &[u8])) -> Result<(), Error> {
     if !source.contains(path) {
         return Ok(());

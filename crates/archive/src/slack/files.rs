@@ -1,4 +1,4 @@
-//! Describes a message's files in text.
+//! Describes the files of a Slack message in Markdown: links, previews and captions.
 
 use serde_json::Value;
 
@@ -10,18 +10,18 @@ pub(super) fn file_name(file: &Value) -> String {
     unescape(first_text(file, &["name", "title"]))
 }
 
-/// Whether it is a document of another service, such as Google Drive.
+/// Whether a file is a document of another service, such as Google Drive.
 pub(super) fn is_external(file: &Value) -> bool {
     file["is_external"] == true || file["mode"] == "external"
 }
 
-/// An address, unless it is missing or a path in the export.
+/// The URL to download, or `None` if `url` is empty or is a path in the export.
 pub(super) fn download_url(url: &str) -> Option<String> {
     url.contains("://").then(|| url.to_owned())
 }
 
-/// A line that links to a file. An address on Slack's file hosts is never used, because it carries a
-/// token that opens all of the workspace's files.
+/// A line that links to a file. An address on Slack's file hosts is never used, because it carries
+/// a token that opens all of the workspace's files.
 pub(super) fn file_line(file: &Value) -> String {
     let name = file_name(file);
     let name = match (name.as_str(), text(file, "mode")) {
@@ -30,13 +30,12 @@ pub(super) fn file_line(file: &Value) -> String {
         ("", _) => "a file that is no longer available",
         (name, _) => name,
     };
-    let outside = Some(first_text(file, &["external_url", "url_private"])).filter(|url| {
-        is_external(file)
-            && url.contains("://")
-            && !url.contains("=xox")
-            && !url.contains("//files.slack")
-    });
-    format!("📎 {}", link(name, outside.unwrap_or(text(file, "permalink"))))
+
+    let url = first_text(file, &["external_url", "url_private"]);
+    let may_have_token = url.contains("=xox") || url.contains("//files.slack");
+    let is_outside_slack = is_external(file) && url.contains("://") && !may_have_token;
+    let target = if is_outside_slack { url } else { text(file, "permalink") };
+    format!("📎 {}", link(name, target))
 }
 
 /// What the export has of a snippet or a post, which stands in for the file.
@@ -49,8 +48,8 @@ pub(super) fn preview(file: &Value) -> String {
     }
 
     let has_more = file["preview_is_truncated"] == true || file["lines_more"].as_u64() > Some(0);
-    let content =
-        format!("{}{}", content.trim_end(), if has_more && whole.is_empty() { "\n…" } else { "" });
+    let ellipsis = if has_more && whole.is_empty() { "\n…" } else { "" };
+    let content = format!("{}{ellipsis}", content.trim_end());
     if content.contains("```") { quote(&content) } else { format!("```\n{content}\n```") }
 }
 
@@ -67,12 +66,19 @@ pub(super) fn caption(file: &Value, message: &str) -> String {
     join(titles.chain([quote(&quoted)]), "\n")
 }
 
+/// An email as text: its headers, and then its body.
 fn email(file: &Value) -> String {
     let headers = [("From", "from"), ("To", "to"), ("Cc", "cc"), ("Attachments", "attachments")];
-    let headers = headers.into_iter().filter_map(|(label, key)| {
-        let value = |item| first_text(item, &["original", "address", "filename"]).to_owned();
-        let values = join(list(file, key).iter().map(value), ", ");
-        (!values.is_empty()).then(|| format!("{label}: {values}"))
-    });
-    join(headers.chain([first_text(file, &["plain_text", "preview_plain_text"]).to_owned()]), "\n")
+    let mut lines = Vec::new();
+    for (label, key) in headers {
+        let items = list(file, key).iter();
+        let values = items.map(|item| first_text(item, &["original", "address", "filename"]));
+        let values = join(values.map(str::to_owned), ", ");
+        if !values.is_empty() {
+            lines.push(format!("{label}: {values}"));
+        }
+    }
+
+    lines.push(first_text(file, &["plain_text", "preview_plain_text"]).to_owned());
+    join(lines, "\n")
 }

@@ -1,7 +1,7 @@
 //! Converts Slack's markup, *mrkdwn*, to chatty's Markdown.
 //!
-//! Many senders write ordinary Markdown or don't escape `<`, so whatever is not clearly mrkdwn stays
-//! as it is.
+//! Many senders write ordinary Markdown or don't escape `<`, so whatever is not clearly mrkdwn
+//! stays as it is.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,9 +23,9 @@ pub(super) struct Converter<'a> {
     names: &'a Names,
     /// The IDs of the known users who were mentioned.
     pub(super) mentions: Vec<String>,
-    /// What was left out.
+    /// Notes about what was left out, for an import's report.
     pub(super) notes: BTreeSet<&'static str>,
-    /// The names that its rich text marks as emoji, with the characters of standard ones.
+    /// The names that the message's rich text marks as emoji, with the characters of standard ones.
     pub(super) declared_emoji: BTreeMap<String, Option<String>>,
 }
 
@@ -39,16 +39,18 @@ impl<'a> Converter<'a> {
         }
     }
 
-    /// Notes that something has no text, and returns the empty text.
+    /// Records that something was left out, and returns the empty text that replaces it.
     pub(super) fn leave_out(&mut self, note: &'static str) -> String {
         self.notes.insert(note);
         String::new()
     }
 
+    /// Converts mrkdwn to Markdown.
     pub(super) fn mrkdwn(&mut self, text: &str) -> String {
         let mut out = String::with_capacity(text.len());
         let mut emphasis = Emphasis::default();
         let mut rest = text;
+        // Where in `out` the last converted token, such as a link or an emoji, ends.
         let mut token_end = 0;
         while let Some(c) = rest.chars().next() {
             let before = text[..text.len() - rest.len()].chars().next_back();
@@ -83,17 +85,18 @@ impl<'a> Converter<'a> {
         while let Some(at) = rest.find(['<', '`']) {
             out += &rest[..at];
             rest = &rest[at..];
-            let mark = if rest.starts_with(FENCE) { FENCE } else { "`" };
-            let code = rest
-                .strip_prefix(mark)
-                .and_then(|inside| inside.find(mark))
-                .map(|end| end + 2 * mark.len());
+
             let is_mention =
                 rest.starts_with("<@") || rest.starts_with("<#") || rest.starts_with("<!");
-            let mention = is_mention.then(|| self.reference(rest, false)).flatten();
-            let (text, length) = mention
-                .unwrap_or_else(|| (rest[..code.unwrap_or(1)].to_owned(), code.unwrap_or(1)));
-            out += &text;
+            if is_mention && let Some((mention, length)) = self.reference(rest, false) {
+                out += &mention;
+                rest = &rest[length..];
+                continue;
+            }
+
+            // Copy a whole code span, or else only the `<` or the backtick.
+            let length = code_length(rest).unwrap_or(1);
+            out += &rest[..length];
             rest = &rest[length..];
         }
         out + rest
@@ -109,10 +112,15 @@ impl<'a> Converter<'a> {
             return Some((format!("{mark}{}{mark}", self.literal(code)), length));
         }
 
+        // Only a fenced block can span lines.
+        if mark != FENCE {
+            return None;
+        }
+
         // Markdown would take the first line of a block for the name of its language.
         let before = if starts_line { "" } else { "\n" };
         let after = if text[length..].chars().next().is_none_or(|c| c == '\n') { "" } else { "\n" };
-        let code = (mark == FENCE).then(|| self.literal(code.trim_matches('\n')))?;
+        let code = self.literal(code.trim_matches('\n'));
         Some((format!("{before}{FENCE}\n{code}\n{FENCE}{after}"), length))
     }
 
@@ -125,7 +133,7 @@ impl<'a> Converter<'a> {
         }
     }
 
-    /// Code as it was typed. Slack escapes it, and marks the links in it.
+    /// Restores code to how it was typed. Slack escapes code too, and marks the links in it.
     fn literal(&mut self, mut code: &str) -> String {
         let mut out = String::new();
         while let Some(at) = code.find('<') {
@@ -138,17 +146,21 @@ impl<'a> Converter<'a> {
 
     /// The link or mention in angle brackets at the start of a text, and its length there.
     fn reference(&mut self, text: &str, is_in_code: bool) -> Option<(String, usize)> {
-        let length = text[1..].find(['<', '>']).filter(|at| text[1 + at..].starts_with('>'))?;
+        let length = text[1..].find(['<', '>'])?;
+        if !text[1 + length..].starts_with('>') {
+            return None;
+        }
+
         let inside = &text[1..=length];
         let (target, label) = inside.split_once('|').unwrap_or((inside, ""));
         let target = if label.is_empty() { target } else { target.trim_end() };
         let target = unescape(target);
-
         let label = unescape(label);
-        let or = |otherwise: &str| if label.is_empty() { otherwise } else { &label }.to_owned();
+
         let converted = match target.split_at_checked(1)? {
             ("!", command) if command.starts_with("date^") && label.is_empty() => {
-                self.date(command.split('^').nth(1).and_then(|seconds| seconds.parse().ok()))
+                let seconds = command.split('^').nth(1);
+                self.date(seconds.and_then(|seconds| seconds.parse().ok()))
             }
             ("!", command) if command.starts_with("date^") => label,
             ("!", command @ ("here" | "channel" | "everyone")) => format!("@{command}"),
@@ -160,7 +172,8 @@ impl<'a> Converter<'a> {
             ("@", id) => self.user(id, &label),
             ("#", id) => self.channel(id, &label),
             _ if !is_url(&target) => return None,
-            _ if is_in_code => or(&target),
+            _ if is_in_code && label.is_empty() => target.clone(),
+            _ if is_in_code => label,
             _ => match label.strip_prefix('*').and_then(|rest| rest.strip_suffix('*')) {
                 Some(bold) if !bold.is_empty() && !bold.contains('*') => {
                     link(&format!("**{bold}**"), &target)
@@ -171,7 +184,8 @@ impl<'a> Converter<'a> {
         Some((converted, length + 2))
     }
 
-    /// A text without markup. Markdown has no escapes here, so words that look marked become code.
+    /// Converts plain text. chatty's Markdown has no escapes, so a word that would be taken for
+    /// markup is written as code.
     pub(super) fn plain(&mut self, text: &str) -> String {
         let piece = |piece: &str| {
             let piece =
@@ -181,6 +195,7 @@ impl<'a> Converter<'a> {
         unescape(text).split_inclusive(char::is_whitespace).map(piece).collect()
     }
 
+    /// Replaces the `:name:` codes in a text with their emoji.
     pub(super) fn with_emoji(&mut self, text: &str) -> String {
         let mut out = String::new();
         let mut copied = 0;
@@ -195,7 +210,8 @@ impl<'a> Converter<'a> {
         out + &text[copied..]
     }
 
-    /// The emoji at the start of a text, and its length there. `before` starts after the previous one.
+    /// The emoji at the start of a text, and its length there. `before` is the text since the
+    /// previous emoji or other token.
     fn emoji_at(&mut self, before: &str, text: &str) -> Option<(String, usize)> {
         let name = emoji::name_at(text)?;
         let (code, after) = text.split_at(name.len() + 2);
@@ -204,9 +220,14 @@ impl<'a> Converter<'a> {
             return None;
         }
 
-        // An unknown name is passed over only if another follows, which would seem to start with `::`.
-        let unknown = || emoji::name_at(after).map(|_| code.to_owned());
-        Some((self.known_emoji(name).or_else(unknown)?, code.len()))
+        if let Some(known) = self.known_emoji(name) {
+            return Some((known, code.len()));
+        }
+
+        // An unknown code is copied whole if another follows directly. Otherwise the second would
+        // seem to start with `::`, like part of a path.
+        let is_followed_by_code = emoji::name_at(after).is_some();
+        is_followed_by_code.then(|| (code.to_owned(), code.len()))
     }
 
     fn known_emoji(&self, name: &str) -> Option<String> {
@@ -237,21 +258,37 @@ impl<'a> Converter<'a> {
     }
 
     pub(super) fn user(&mut self, id: &str, label: &str) -> String {
-        let known = self.names.users.get(id);
-        self.mentions.extend(known.map(|_| id.to_owned()));
-        format!("@{}", known.map_or(if label.is_empty() { id } else { label }, String::as_str))
+        match self.names.users.get(id) {
+            Some(name) => {
+                self.mentions.push(id.to_owned());
+                format!("@{name}")
+            }
+            None if label.is_empty() => format!("@{id}"),
+            None => format!("@{label}"),
+        }
     }
 
     pub(super) fn channel(&self, id: &str, label: &str) -> String {
-        let known = self.names.channels.get(id).map(String::as_str);
-        format!("#{}", known.unwrap_or(if label.is_empty() { "private-channel" } else { label }))
+        match self.names.channels.get(id) {
+            Some(name) => format!("#{name}"),
+            None if label.is_empty() => "#private-channel".to_owned(),
+            None => format!("#{label}"),
+        }
     }
+}
+
+/// The length of the code span or block at the start of a text, including its backticks.
+fn code_length(text: &str) -> Option<usize> {
+    let mark = if text.starts_with(FENCE) { FENCE } else { "`" };
+    let inside_length = text.strip_prefix(mark)?.find(mark)?;
+    Some(inside_length + 2 * mark.len())
 }
 
 const fn is_mark(c: char) -> bool {
     matches!(c, '*' | '_' | '~')
 }
 
+/// Whether Markdown could take the start or the end of a word for emphasis, as in `_id` or `*args`.
 fn looks_marked(word: &str) -> bool {
     let inner = word.trim_matches(|c: char| !c.is_alphanumeric() && !is_mark(c));
     (inner.starts_with(is_mark) || inner.ends_with(is_mark))
@@ -265,7 +302,8 @@ fn as_code(piece: &str) -> String {
     format!("`{word}`{}", &piece[word.len()..])
 }
 
-/// A text without styles. Words that look marked become code if they could pair up.
+/// Keeps unstyled text from being formatted. If it has two marks that could pair up, the words that
+/// look marked are written as code.
 pub(super) fn unstyled(text: &str) -> String {
     let marks = text
         .split_whitespace()
@@ -283,50 +321,68 @@ pub(super) fn unstyled(text: &str) -> String {
 /// Finds the `*` and `~` that mark bold and strikethrough, which Markdown writes twice.
 #[derive(Default)]
 struct Emphasis {
-    /// The positions of the marks that are open on this line.
+    /// The positions of the `*` and of the `~` that are open on this line.
     open: [Option<usize>; 2],
+    /// The positions of the marks that have a partner.
     paired: Vec<usize>,
 }
 
 impl Emphasis {
+    /// Takes note of the character `c`, which is at position `at` of the output.
     fn observe(&mut self, at: usize, before: Option<char>, c: char, after: Option<char>) {
         let open = match c {
             '*' => &mut self.open[0],
             '~' => &mut self.open[1],
-            '\n' => return self.open = [None; 2],
+            '\n' => {
+                self.open = [None; 2];
+                return;
+            }
             _ => return,
         };
-        let is_outside = |side: Option<char>| {
-            !side.is_some_and(|character| character.is_alphanumeric() || character == '/')
-        };
-        let is_inside =
-            |side: Option<char>| side.is_some_and(|character| !character.is_whitespace());
+        // A doubled mark is Markdown already.
         if before == Some(c) || after == Some(c) {
             return;
         }
 
-        if let Some(start) = open.take_if(|_| is_inside(before) && is_outside(after)) {
+        let can_close = can_be_inside(before) && can_be_outside(after);
+        let can_open = can_be_outside(before) && can_be_inside(after) && after != Some('/');
+        if can_close && let Some(start) = open.take() {
             self.paired.extend([start, at]);
-        } else if is_outside(before) && is_inside(after) && after != Some('/') {
+        } else if can_open {
             *open = Some(at);
         }
     }
 
+    /// Doubles the paired marks in the output.
     fn apply(mut self, text: &str) -> String {
         self.paired.sort_unstable();
         let mut out = String::with_capacity(text.len() + self.paired.len());
         let mut from = 0;
         for at in self.paired {
             out += &text[from..=at];
+            // The next piece starts with the same mark, so the mark is copied twice.
             from = at;
         }
         out + &text[from..]
     }
 }
 
+/// Whether a mark may have this neighbour on the side that faces away from the emphasized text.
+fn can_be_outside(neighbour: Option<char>) -> bool {
+    !neighbour.is_some_and(|c| c.is_alphanumeric() || c == '/')
+}
+
+/// Whether a mark may have this neighbour on the side that faces the emphasized text.
+fn can_be_inside(neighbour: Option<char>) -> bool {
+    neighbour.is_some_and(|c| !c.is_whitespace())
+}
+
 /// `>>>` at the start quotes the whole text.
 fn block_quote(text: String) -> String {
-    text.strip_prefix(">>>").map(|quoted| quote(quoted.trim_start())).unwrap_or(text)
+    match text.strip_prefix(">>>") {
+        Some(quoted) => quote(quoted.trim_start()),
+        None => text,
+    }
 }
 
 pub(super) fn quote(text: &str) -> String {
@@ -346,7 +402,10 @@ pub(super) fn unescape(text: &str) -> String {
 
 /// A URL is copied, so that nothing in it counts as markup.
 fn bare_url(text: &str) -> Option<(String, usize)> {
-    (text.starts_with("http://") || text.starts_with("https://")).then_some(())?;
+    if !text.starts_with("http://") && !text.starts_with("https://") {
+        return None;
+    }
+
     let url = text.split(|c: char| c.is_whitespace() || c == '<').next()?;
     let url = url.trim_end_matches(['*', '~', '_']);
     Some((unescape(url), url.len()))
@@ -374,6 +433,7 @@ pub(super) fn link(label: &str, url: &str) -> String {
         return url;
     }
 
+    // Brackets that would end the label early become parentheses.
     let depth = label.chars().try_fold(0_usize, |depth, c| match c {
         '[' => Some(depth + 1),
         ']' => depth.checked_sub(1),

@@ -1,4 +1,5 @@
-//! Rich text: the blocks that Slack's editor writes.
+//! Converts rich text, the blocks that Slack's editor writes, to Markdown. A paragraph of rich text
+//! is a list of *spans*, each of which is a styled piece of text, a link, a mention or an emoji.
 
 use serde_json::Value;
 
@@ -11,26 +12,41 @@ const INDENT_MAX: u64 = 8;
 const STYLES: [(&str, &str); 4] =
     [("code", "`"), ("italic", "_"), ("bold", "**"), ("strike", "~~")];
 
-/// It is invisible, and no letter.
+/// An invisible character that is not a letter. It separates Markdown's marks from what they touch.
 const WORD_JOINER: char = '\u{2060}';
 
+/// The Markdown marks for a span's styles.
 fn styles_of(span: &Value) -> impl Iterator<Item = &'static str> {
     STYLES.into_iter().filter(|(style, _)| span["style"][style] == true).map(|(_, mark)| mark)
 }
 
 /// Whether a span has a style that starts or ends inside a word.
 fn is_inside_word(spans: &[Value], at: usize) -> bool {
-    let words = |at: usize| {
-        spans.get(at).filter(|span| span["type"] == "text").map_or("", |span| text(span, "text"))
-    };
-    let touch = |left, right| {
-        words(left).ends_with(char::is_alphanumeric)
-            && words(right).starts_with(char::is_alphanumeric)
-    };
-    styles_of(&spans[at]).next().is_some() && (touch(at.wrapping_sub(1), at) || touch(at, at + 1))
+    let has_style = styles_of(&spans[at]).next().is_some();
+    if !has_style {
+        return false;
+    }
+
+    let own = text_at(spans, at);
+    let previous = if at == 0 { "" } else { text_at(spans, at - 1) };
+    let next = text_at(spans, at + 1);
+    join_into_word(previous, own) || join_into_word(own, next)
 }
 
-/// Whether rich text has styles, or lacks them, where the message's `text` would be read otherwise.
+/// The text of a span. Empty if there is no such span, or if it is of another type.
+fn text_at(spans: &[Value], at: usize) -> &str {
+    match spans.get(at) {
+        Some(span) if span["type"] == "text" => text(span, "text"),
+        _ => "",
+    }
+}
+
+fn join_into_word(left: &str, right: &str) -> bool {
+    left.ends_with(char::is_alphanumeric) && right.starts_with(char::is_alphanumeric)
+}
+
+/// Whether converting the message's `text` instead of this rich text would get the styles wrong.
+/// That happens if a style starts or ends inside a word, or if unstyled text looks like markup.
 pub(super) fn has_unclear_styles(element: &Value) -> bool {
     let spans =
         if element["type"] == "rich_text_preformatted" { &[] } else { list(element, "elements") };
@@ -43,8 +59,10 @@ pub(super) fn has_unclear_styles(element: &Value) -> bool {
 }
 
 impl Converter<'_> {
-    /// Whether the rest of a message's `text` has everything in this rich text, as it does when a
-    /// person typed it. Also learns which of its `:name:`s are emoji.
+    /// Whether the message's `text` repeats everything in this rich text, as it does when a person
+    /// typed the message. `typed` yields the letters of `text` that have not been matched yet.
+    ///
+    /// Also records which `:name:` codes the rich text declares to be emoji.
     pub(super) fn is_repeated_in(
         &mut self,
         element: &Value,
@@ -100,7 +118,7 @@ impl Converter<'_> {
             typed => typed.to_owned(),
         });
 
-        // Markdown has no escapes here, and three backticks would end the block.
+        // chatty's Markdown has no escapes, and three backticks would end the block.
         let mut code: String = code.collect();
         while code.contains("```") {
             code = code.replace("```", &format!("`{WORD_JOINER}`{WORD_JOINER}`"));
@@ -108,31 +126,36 @@ impl Converter<'_> {
         format!("```{}\n{code}\n```", text(element, "language"))
     }
 
-    /// The elements of a paragraph.
+    /// Converts the spans of a paragraph.
     pub(super) fn spans(&mut self, paragraph: &Value) -> String {
-        let all = list(paragraph, "elements");
-        let styled = |(at, span): (usize, &Value)| {
-            let is_inside = is_inside_word(all, at);
-            let shown = match styles_of(span).next() {
-                None if text(span, "type") == "text" => return unstyled(text(span, "text")),
-                _ => self.span(span),
-            };
-
-            // Underscores mark nothing inside a word, and stars between Latin letters are arithmetic.
-            let marks =
-                styles_of(span).map(|mark| if is_inside && mark == "_" { "*" } else { mark });
-            let marked = marks.fold(shown, |text, mark| marked(&text, mark));
-            let is_latin =
-                is_inside && text(span, "text").contains(|c: char| c.is_ascii_alphanumeric());
-            if is_latin && !marked.starts_with('`') {
-                format!("{WORD_JOINER}{marked}{WORD_JOINER}")
-            } else {
-                marked
-            }
-        };
-        all.iter().enumerate().map(styled).collect()
+        let spans = list(paragraph, "elements");
+        (0..spans.len()).map(|at| self.styled_span(spans, at)).collect()
     }
 
+    /// Converts one of a paragraph's spans, with the marks for its styles.
+    fn styled_span(&mut self, spans: &[Value], at: usize) -> String {
+        let span = &spans[at];
+        if styles_of(span).next().is_none() && text(span, "type") == "text" {
+            return unstyled(text(span, "text"));
+        }
+
+        let is_inside = is_inside_word(spans, at);
+        let mut shown = self.span(span);
+        for mark in styles_of(span) {
+            // Underscores mark nothing inside a word.
+            let mark = if is_inside && mark == "_" { "*" } else { mark };
+            shown = marked(&shown, mark);
+        }
+
+        // Stars between Latin letters would be read as arithmetic.
+        let is_latin = text(span, "text").contains(|c: char| c.is_ascii_alphanumeric());
+        if is_inside && is_latin && !shown.starts_with('`') {
+            return format!("{WORD_JOINER}{shown}{WORD_JOINER}");
+        }
+        shown
+    }
+
+    /// Converts a span without its styles.
     fn span(&mut self, span: &Value) -> String {
         let label = first_text(span, &["text", "fallback", "label", "value"]);
         match text(span, "type") {

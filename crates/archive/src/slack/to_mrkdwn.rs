@@ -1,4 +1,4 @@
-//! Converts chatty's Markdown to *mrkdwn*, as Slack's clients would have sent it.
+//! Converts chatty's Markdown to Slack's markup, *mrkdwn*, as Slack's clients would have sent it.
 
 fn escape(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
@@ -26,7 +26,8 @@ pub fn to_mrkdwn(text: &str, user_id: &dyn Fn(&str) -> Option<String>) -> String
     out
 }
 
-/// Each of these converts what is at the start of a text, and returns it with its length there.
+/// What the functions below return if a text starts with their kind of markup: the mrkdwn for it,
+/// and the number of bytes of the text that it replaces.
 type Token = Option<(String, usize)>;
 
 fn code(text: &str) -> Token {
@@ -39,38 +40,49 @@ fn link(text: &str) -> Token {
     let (label, rest) = text[1..].split_once(']').filter(|(label, _)| !label.contains('\n'))?;
     let (url, _) = rest.strip_prefix('(')?.split_once(')')?;
     let is_url = url.contains("://") && !url.contains([' ', '\n', '|']);
-    is_url.then(|| (format!("<{}|{}>", escape(url), escape(label)), label.len() + url.len() + 4))
+    if !is_url {
+        return None;
+    }
+
+    let length = label.len() + url.len() + "[]()".len();
+    Some((format!("<{}|{}>", escape(url), escape(label)), length))
 }
 
 fn bare_url(text: &str) -> Token {
     let word = text.split(|c: char| c.is_whitespace() || matches!(c, '<' | '>' | '|')).next()?;
     let url = word.trim_end_matches(['.', ',', ';', ':', '!', '?', ')', '*']);
-    (url.starts_with("https://") || url.starts_with("http://"))
-        .then(|| (format!("<{}>", escape(url)), url.len()))
+    if !url.starts_with("https://") && !url.starts_with("http://") {
+        return None;
+    }
+    Some((format!("<{}>", escape(url)), url.len()))
 }
 
 fn mention(text: &str, user_id: &dyn Fn(&str) -> Option<String>) -> Token {
     let mut name = text[1..].split(char::is_whitespace).next()?;
-    // Punctuation may follow, and may also be part of a name.
+    // Punctuation may follow a name or be part of it, so try the longest candidate first.
     loop {
-        let reference = user_id(name).map(|id| format!("<@{id}>"));
-        let everyone = || matches!(name, "channel" | "here").then(|| format!("<!{name}>"));
-        if let Some(reference) = reference.or_else(everyone) {
-            return Some((reference, 1 + name.len()));
+        let length = 1 + name.len();
+        if let Some(id) = user_id(name) {
+            return Some((format!("<@{id}>"), length));
+        }
+        if matches!(name, "channel" | "here") {
+            return Some((format!("<!{name}>"), length));
         }
         name = &name[..name.rfind(|c: char| !c.is_alphanumeric())?];
     }
 }
 
 fn emphasis(text: &str, user_id: &dyn Fn(&str) -> Option<String>) -> Token {
-    let (mark, new) = [("**", '*'), ("~~", '~'), ("*", '_')]
+    let (mark, slack_mark) = [("**", '*'), ("~~", '~'), ("*", '_')]
         .into_iter()
         .find(|(mark, _)| text.starts_with(mark))?;
     let (inside, _) = text[mark.len()..].lines().next()?.split_once(mark)?;
-    let is_marked = !inside.is_empty() && inside.trim() == inside;
-    is_marked.then(|| {
-        (format!("{new}{}{new}", to_mrkdwn(inside, user_id)), inside.len() + 2 * mark.len())
-    })
+    if inside.is_empty() || inside.trim() != inside {
+        return None;
+    }
+
+    let converted = to_mrkdwn(inside, user_id);
+    Some((format!("{slack_mark}{converted}{slack_mark}"), inside.len() + 2 * mark.len()))
 }
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! The lists of conversations, and which folder is whose.
+//! Reads the lists of conversations in a Slack export, and works out which conversation each folder
+//! of messages belongs to. A folder is named after its conversation's ID or name.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +12,8 @@ use crate::record::{Room, RoomKind};
 use crate::slack::layout::join;
 use crate::slack::{list, text};
 
-/// Private conversations come first, because the first description counts.
+/// The files that list conversations. The private ones come first, because only the first
+/// description of a conversation counts.
 const LISTS: [(&str, RoomKind); 4] = [
     ("dms.json", RoomKind::Direct),
     ("mpims.json", RoomKind::Direct),
@@ -30,7 +32,8 @@ pub(super) struct Channels {
 }
 
 impl Channels {
-    /// Also returns the rooms, whose topics are still mrkdwn.
+    /// Reads the lists of all workspaces. Also returns the rooms, whose topics are still in Slack's
+    /// markup.
     pub(super) fn load(
         source: &Source,
         workspaces: &BTreeSet<&str>,
@@ -39,6 +42,7 @@ impl Channels {
     ) -> Result<(Self, Vec<Room>), Error> {
         let mut channels = Self { has_legacy_names: source.has_legacy_names, ..Self::default() };
         let mut rooms = Vec::new();
+        // For each folder that a channel's name would give, the IDs of the channels with that name.
         let mut claims: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
         for (file, kind) in LISTS {
             for workspace in workspaces {
@@ -50,11 +54,8 @@ impl Channels {
 
                     channels.folders.insert(format!("{workspace}{id}/"), Some(id.to_owned()));
                     for pin in list(channel, "pins") {
-                        channels
-                            .pins
-                            .entry(id.to_owned())
-                            .or_default()
-                            .insert(text(pin, "id").to_owned());
+                        let pins = channels.pins.entry(id.to_owned()).or_default();
+                        pins.insert(text(pin, "id").to_owned());
                     }
                     rooms.push(room(id, channel, kind));
                 })?;
@@ -64,27 +65,28 @@ impl Channels {
         Ok((channels, rooms))
     }
 
-    /// Gives each name's folder to its channel: of several, to the one that has no folder under its ID.
-    /// If that doesn't decide it, the folder's messages are skipped, because they may be private.
+    /// Assigns the folders that are named after channels. If several channels share a name, the
+    /// folder belongs to the one that has no folder under its ID. If that doesn't decide it, the
+    /// folder's messages are skipped, because they may be private.
     fn assign_named_folders(
         &mut self,
         claims: BTreeMap<String, BTreeSet<String>>,
         days: &[String],
     ) {
-        let with_own = days.iter().filter_map(|day| self.room_of(day).ok());
-        let with_own: BTreeSet<_> = with_own.map(str::to_owned).collect();
+        let with_id_folder = days.iter().filter_map(|day| self.room_of(day).ok());
+        let with_id_folder: BTreeSet<_> = with_id_folder.map(str::to_owned).collect();
         for (folder, mut ids) in claims {
             if ids.len() > 1 {
-                ids.retain(|id| !with_own.contains(id));
+                ids.retain(|id| !with_id_folder.contains(id));
             }
-            let only = ids.pop_last().filter(|_| ids.is_empty());
+            let only = if ids.len() == 1 { ids.pop_last() } else { None };
             self.folders.entry(folder).or_insert(only);
         }
     }
 
     /// The ID of the conversation that a day's file belongs to, or why its messages are skipped.
     pub(super) fn room_of(&self, day: &str) -> Result<&str, &'static str> {
-        // Windows replaces the colons of `FC:F1:Title`.
+        // A folder of comments has a name like `FC:F1:Title`, whose colons Windows replaces.
         let is_comments = |name: &str| name.starts_with("FC:") || name.starts_with("FC_");
         match self.folders.get(folder_of(day)) {
             Some(room) => room.as_deref().ok_or("several channels have its folder's name"),
@@ -110,7 +112,7 @@ fn room(id: &str, channel: &Value, listed_as: RoomKind) -> Room {
         kind,
         name: text(channel, "name").to_owned(),
         topic: match kind {
-            // Slack generates these.
+            // Slack generates the topics of direct conversations.
             RoomKind::Direct => String::new(),
             _ if topic == purpose => topic,
             _ => join([topic, purpose], " · "),

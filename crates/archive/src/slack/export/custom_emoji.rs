@@ -1,5 +1,5 @@
-//! Custom emoji. Slack exports none, but the output of `slackdump emoji` or of the API's `emoji.list`
-//! may be added to an export.
+//! Finds the custom emoji in a Slack export. Slack itself exports none, but an operator may add the
+//! output of `slackdump emoji` or of the API method `emoji.list`.
 
 use std::collections::BTreeMap;
 
@@ -14,13 +14,31 @@ use crate::slack::{emoji, text};
 const FOLDERS: [&str; 2] = ["emojis/", "emoji/"];
 const INDEXES: [&str; 2] = ["index.json", "emoji.json"];
 
-/// Adds them to the catalog. Returns what stands for each name and alias.
+/// Adds the custom emoji to the catalog. Returns the text to show for each name and alias: a
+/// `:name:`, or a standard emoji.
 pub(super) fn load(
     source: &Source,
     catalog: &mut Catalog,
 ) -> Result<BTreeMap<String, String>, Error> {
+    add_images(source, catalog);
+    let aliases = read_indexes(source, catalog)?;
+
+    let mut names: BTreeMap<_, _> =
+        catalog.emoji.keys().map(|name| (name.clone(), format!(":{name}:"))).collect();
+    for (alias, target) in aliases {
+        let shown =
+            names.get(&target).cloned().or_else(|| emoji::by_name(&target).map(str::to_owned));
+        if let Some(shown) = shown {
+            names.insert(alias, shown);
+        }
+    }
+    Ok(names)
+}
+
+/// Adds an emoji for each image in one of the [`FOLDERS`].
+fn add_images(source: &Source, catalog: &mut Catalog) {
     for path in source.names().filter(|path| !is_metadata(path)) {
-        // A channel may have the same folder.
+        // Only images count, because a channel's folder may have the same name.
         if let Some(file) = FOLDERS.iter().find_map(|folder| path.strip_prefix(folder))
             && let Some((name, "png" | "gif" | "jpg" | "jpeg" | "webp")) = file.rsplit_once('.')
             && !name.contains('/')
@@ -28,10 +46,14 @@ pub(super) fn load(
             path.clone_into(&mut entry(catalog, name).path);
         }
     }
+}
 
+/// Adds the emoji that the [`INDEXES`] list. Returns each alias with the name that it stands for.
+fn read_indexes(source: &Source, catalog: &mut Catalog) -> Result<Vec<(String, String)>, Error> {
     let mut aliases = Vec::new();
     for file in INDEXES.into_iter().filter(|file| source.contains(file)) {
         let index: Value = json::parse(&source.read(file, json::whole)?).unwrap_or_default();
+        // The list may be wrapped in the key `emoji`, unless that is an emoji of that name.
         let wrapped = index["emoji"].as_object().filter(|_| index["emoji"]["name"] != "emoji");
         let Some(index) = wrapped.or(index.as_object()) else {
             catalog.notes.add("malformed list of custom emoji left out", || file.to_owned());
@@ -47,16 +69,10 @@ pub(super) fn load(
         }
     }
 
-    let mut names: BTreeMap<_, _> =
-        catalog.emoji.keys().map(|name| (name.clone(), format!(":{name}:"))).collect();
-    for (alias, target) in aliases {
-        let shown =
-            names.get(&target).cloned().or_else(|| emoji::by_name(&target).map(str::to_owned));
-        names.extend(shown.map(|shown| (alias, shown)));
-    }
-    Ok(names)
+    Ok(aliases)
 }
 
+/// The catalog's emoji with this name, which is added if it is new.
 fn entry<'a>(catalog: &'a mut Catalog, name: &str) -> &'a mut Emoji {
     let new = || Emoji { name: name.to_owned(), ..Emoji::default() };
     catalog.emoji.entry(name.to_owned()).or_insert_with(new)

@@ -1,5 +1,7 @@
-//! Converts an entry of a day's file. Its ID, its author's ID and its time must stay as every release
-//! has read them, or importing again would duplicate it.
+//! Converts an entry in a Slack export's daily files to a chatty message.
+//!
+//! Every release must derive the same ID, author ID and time from an entry. Otherwise, importing an
+//! export again would duplicate its messages.
 
 use chatty_protocol::types::message::EMOJI_PER_MESSAGE_MAX;
 use serde_json::Value;
@@ -12,7 +14,7 @@ use crate::slack::mrkdwn::Converter;
 use crate::slack::{files, first_text, is_within, list, text};
 
 impl Workspace {
-    /// The message, or why it is skipped.
+    /// Converts an entry of the file `day`, or returns the reason why it is skipped.
     pub(super) fn message(
         &self,
         day: &str,
@@ -21,7 +23,9 @@ impl Workspace {
     ) -> Result<Message, &'static str> {
         let id = text(entry, "ts");
         let subtype = text(entry, "subtype");
-        skipped_subtype(subtype).map_or(Ok(()), Err)?;
+        if let Some(reason) = skipped_subtype(subtype) {
+            return Err(reason);
+        }
 
         let room = self.channels.room_of(day)?;
         let time = timestamp(id).ok_or(match text(entry, "mimetype") {
@@ -29,12 +33,14 @@ impl Workspace {
             _ => "its time is missing or malformed",
         })?;
         let (author, name) = author(entry).ok_or("it has no author")?;
-        let mut converter = Converter::new(&self.names);
+
+        // The first message of a thread has its own ID as `thread_ts`.
         let parent =
             entry["thread_ts"].as_str().filter(|parent| !parent.is_empty() && *parent != id);
-
         let parent_author = entry["parent_user_id"].as_str().or(entry["root"]["user"].as_str());
         let is_broadcast = matches!(subtype, "thread_broadcast" | "reply_broadcast");
+
+        let mut converter = Converter::new(&self.names);
         let mut message = Message {
             room: room.to_owned(),
             id: id.to_owned(),
@@ -63,7 +69,8 @@ impl Workspace {
         Ok(message)
     }
 
-    /// Also adds a file that is gone, because the others' IDs depend on their positions.
+    /// Adds a file and its caption to a message. A file that no longer exists is added too, because
+    /// the IDs of the other files depend on their positions.
     fn add_file(&self, day: &str, file: &Value, message: &mut Message) {
         let id = text(file, "id");
         let name = files::file_name(file);
@@ -76,16 +83,23 @@ impl Workspace {
         let is_linked = is_hosted && !permalink.is_empty() && message.text.contains(permalink);
         let url = files::download_url(first_text(file, &["url_private_download", "url_private"]));
         let is_html = matches!(text(file, "mode"), "email" | "quip" | "canvas");
+
+        // This text stands for the file if its bytes are missing.
+        let preview = files::preview(file);
+        let link = if !is_linked {
+            join([files::file_line(file), preview], "\n")
+        } else if preview.is_empty() {
+            permalink.to_owned()
+        } else {
+            preview
+        };
+
         message.files.push(File {
             path: self.uploads.file(id, &name, folder_of(day)).filter(|_| is_hosted),
             url: url.filter(|_| is_hosted),
             name: if is_html { format!("{name}.html") } else { name },
             size: file["size"].as_u64().unwrap_or(0),
-            link: match files::preview(file) {
-                preview if !is_linked => join([files::file_line(file), preview], "\n"),
-                preview if preview.is_empty() => permalink.to_owned(),
-                preview => preview,
-            },
+            link,
             ..File::default()
         });
     }
@@ -96,22 +110,26 @@ impl Workspace {
     }
 }
 
-/// The author's ID, and their name unless the catalog has it.
+/// The author's ID and name. The name is empty for a user, because the catalog has it.
 fn author(entry: &Value) -> Option<(String, String)> {
-    let id = |value: &Value| value.as_str().filter(|id| !id.is_empty()).map(str::to_owned);
-    let user = id(&entry["user"]).or_else(|| id(&entry["comment"]["user"]));
-    let bot = id(&entry["bot_id"]);
-    if let Some(user) = user.filter(|_| entry["subtype"] != "bot_message" || bot.is_none()) {
+    let user = non_empty_id(&entry["user"]).or_else(|| non_empty_id(&entry["comment"]["user"]));
+    let bot = non_empty_id(&entry["bot_id"]);
+    let is_from_bot = entry["subtype"] == "bot_message" && bot.is_some();
+    if !is_from_bot && let Some(user) = user {
         return Some((user, String::new()));
     }
 
     let names = [text(entry, "username"), text(&entry["bot_profile"], "name")];
     let name = names.into_iter().find(|name| !name.is_empty());
     let author = bot
-        .or_else(|| Some(format!("B:{}", nick(name?))))
-        .or_else(|| id(&shared_files(entry).next()?["user"]))
-        .or_else(|| id(&entry["room"]["created_by"]))?;
+        .or_else(|| name.map(|name| format!("B:{}", nick(name))))
+        .or_else(|| non_empty_id(&shared_files(entry).next()?["user"]))
+        .or_else(|| non_empty_id(&entry["room"]["created_by"]))?;
     Some((author, name.unwrap_or_default().into()))
+}
+
+fn non_empty_id(value: &Value) -> Option<String> {
+    value.as_str().filter(|id| !id.is_empty()).map(str::to_owned)
 }
 
 /// Whether an author's ID is an integration's rather than a user's.
@@ -119,18 +137,20 @@ pub(super) fn is_bot_id(id: &str) -> bool {
     id.starts_with('B') || id == "USLACKBOT"
 }
 
-/// Until 2018, a message had one `file`, which each comment on it repeated.
+/// The files that a message shares. Until 2018, a message had a single `file`. Each comment on that
+/// file repeated it, which doesn't count as sharing.
 fn shared_files(entry: &Value) -> impl Iterator<Item = &Value> {
     let only =
         entry.get("file").filter(|file| file.is_object() && entry["subtype"] != "file_comment");
     list(entry, "files").iter().chain(only)
 }
 
+/// A message's text in Markdown, followed by any comments on its files that the text lacks.
 fn body(entry: &Value, converter: &mut Converter<'_>) -> String {
     let mut body = converter.message(entry);
     let first_comments = shared_files(entry).map(|file| &file["initial_comment"]);
-    for comment in first_comments.chain([&entry["comment"]]).map(|comment| text(comment, "comment"))
-    {
+    for comment in first_comments.chain([&entry["comment"]]) {
+        let comment = text(comment, "comment");
         if !is_within(comment, text(entry, "text")) {
             body = join([body, converter.mrkdwn(comment)], "\n");
         }
@@ -160,12 +180,9 @@ fn reactions(entry: &Value, converter: &mut Converter<'_>) -> Vec<Reaction> {
                 .insert("reaction undercounted, because the export doesn't name all of its users");
         }
 
-        // An emoji may have several names.
-        match reactions
-            .iter_mut()
-            .take(EMOJI_PER_MESSAGE_MAX)
-            .find(|reaction| reaction.emoji == emoji)
-        {
+        // An emoji may have several names, whose reactions are merged.
+        let mut earlier = reactions.iter_mut().take(EMOJI_PER_MESSAGE_MAX);
+        match earlier.find(|reaction| reaction.emoji == emoji) {
             Some(same) => same.users.extend(users),
             None => reactions.push(Reaction { emoji, users }),
         }
@@ -176,6 +193,7 @@ fn reactions(entry: &Value, converter: &mut Converter<'_>) -> Vec<Reaction> {
 /// Reads a time such as `1452988821.000002`, without the rounding of a floating-point number.
 fn timestamp(ts: &str) -> Option<Timestamp> {
     let (seconds, fraction) = ts.split_once('.').unwrap_or((ts, ""));
+    // Pad or cut the fraction to three digits.
     let ms: u64 = format!("{fraction:0<3.3}").parse().ok()?;
     seconds.parse::<u64>().ok()?.checked_mul(1000)?.checked_add(ms).map(Timestamp)
 }
@@ -183,14 +201,19 @@ fn timestamp(ts: &str) -> Option<Timestamp> {
 /// Why entries of this subtype are not messages.
 fn skipped_subtype(subtype: &str) -> Option<&'static str> {
     let action = subtype.strip_prefix("channel_").or_else(|| subtype.strip_prefix("group_"));
-    match (action, subtype) {
-        (Some("join" | "leave"), _) => Some("notice that someone joined or left"),
-        (Some(_), _) | (_, "pinned_item" | "unpinned_item") => Some("notice about the channel"),
-        (_, "bot_add" | "bot_remove" | "bot_enable" | "bot_disable") => {
+    match action {
+        Some("join" | "leave") => return Some("notice that someone joined or left"),
+        Some(_) => return Some("notice about the channel"),
+        None => {}
+    }
+
+    match subtype {
+        "pinned_item" | "unpinned_item" => Some("notice about the channel"),
+        "bot_add" | "bot_remove" | "bot_enable" | "bot_disable" => {
             Some("notice about an integration")
         }
-        (_, "tombstone" | "message_deleted") => Some("deleted in Slack"),
-        (_, "message_changed" | "message_replied") => Some("another version of a message"),
+        "tombstone" | "message_deleted" => Some("deleted in Slack"),
+        "message_changed" | "message_replied" => Some("another version of a message"),
         _ => None,
     }
 }

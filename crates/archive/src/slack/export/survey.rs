@@ -1,5 +1,7 @@
-//! A quick pass over the messages for what the lists don't say. A user of another organization is
-//! described only in their own messages, which may follow those that mention them.
+//! A quick pass over a Slack export's messages, to find what its lists of users and channels lack.
+//!
+//! It runs before any message is converted, because a user of another organization is described
+//! only in their own messages, which may come after those that mention them.
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -46,15 +48,7 @@ pub(super) fn run(
                 }
             }
 
-            let is_unlisted = !outline.user.is_empty() && !users.contains(&outline.user);
-            if (is_unlisted || outline.subtype == "bot_add")
-                && users.len() < CATALOG_MAX
-                && let Ok(entry) = json::parse::<Value>(record)
-                && let Some((id, user)) =
-                    added_integration(&entry).or_else(|| author(&entry).filter(|_| is_unlisted))
-            {
-                users.add(id, &user, &workspace.uploads);
-            }
+            add_unlisted_user(&outline, record, workspace, users);
         };
         source.read(day, |file| json::split(file, Layout::Array, visit))?;
     }
@@ -68,7 +62,23 @@ pub(super) fn run(
     Ok(())
 }
 
-/// An author's ID, and their description in the form of a list's entry.
+/// Adds the integration that an entry introduces, or else its author if they are not known yet.
+fn add_unlisted_user(outline: &Outline, record: &[u8], workspace: &Workspace, users: &mut Users) {
+    let is_unlisted = !outline.user.is_empty() && !users.contains(&outline.user);
+    let may_add_user = is_unlisted || outline.subtype == "bot_add";
+    if !may_add_user || users.len() >= CATALOG_MAX {
+        return;
+    }
+
+    let Ok(entry) = json::parse::<Value>(record) else { return };
+    if let Some((id, integration)) = added_integration(&entry) {
+        users.add(id, &integration, &workspace.uploads);
+    } else if is_unlisted && let Some((id, user)) = author(&entry) {
+        users.add(id, &user, &workspace.uploads);
+    }
+}
+
+/// An author's ID, and their description in the form of an entry of `users.json`.
 fn author(entry: &Value) -> Option<(&str, Value)> {
     let user = match (&entry["user_profile"], &entry["bot_profile"]) {
         _ if entry["user"] == "USLACKBOT" => json!({"name": "slackbot"}),
@@ -82,6 +92,7 @@ fn author(entry: &Value) -> Option<(&str, Value)> {
 /// The integration that a notice introduces. Old exports name it nowhere else.
 fn added_integration(entry: &Value) -> Option<(&str, Value)> {
     let id = entry["bot_id"].as_str().filter(|_| entry["subtype"] == "bot_add")?;
-    let name = text(entry, "text").strip_suffix('>')?.rsplit_once('|')?.1;
+    // The notice ends with a link such as `<URL|NAME>`.
+    let (_, name) = text(entry, "text").strip_suffix('>')?.rsplit_once('|')?;
     Some((id, json!({"name": name, "is_bot": true})))
 }

@@ -1,4 +1,4 @@
-//! Finds the files and photos that tools such as slackdump add to an export.
+//! Finds the files and photos that tools such as slackdump add to a Slack export.
 
 use std::collections::BTreeMap;
 
@@ -24,9 +24,10 @@ impl Uploads {
         uploads
     }
 
-    /// Tools change the characters of a name that a disk may not allow, so the name and the channel's
-    /// folder only choose among several copies.
+    /// The path of the file with this ID. Tools replace the characters that a disk may not allow in
+    /// a name, so `name` and the channel's `folder` only serve to choose among several copies.
     pub(super) fn file(&self, id: &str, name: &str, folder: &str) -> Option<String> {
+        // Prefer the right name, then the right folder, then the shortest path.
         let rank = |path: &&String| (!path.ends_with(name), !path.starts_with(folder), path.len());
         self.files.get(id)?.iter().min_by_key(rank).cloned()
     }
@@ -38,14 +39,20 @@ impl Uploads {
 
 /// The ID in a path such as `__uploads/F1/plan.txt` or `general/attachments/F1-plan.txt`.
 pub(super) fn file_id(path: &str) -> Option<&str> {
-    let is_id = |id: &&str| {
-        id.starts_with('F')
-            && id.len() > 1
-            && id.bytes().all(|b| b.is_ascii_uppercase() || b.is_ascii_digit())
-    };
     let mut parts = path.rsplit('/');
     let name = parts.next()?;
     let folder = parts.next()?;
-    let own_folder = parts.next().and(Some(folder)).filter(is_id);
-    own_folder.or_else(|| name.split(['-', '_', '.']).next().filter(is_id))
+
+    // A top-level folder is not taken for a file's own, whatever its name.
+    let is_nested = parts.next().is_some();
+    if is_nested && is_file_id(folder) {
+        return Some(folder);
+    }
+    name.split(['-', '_', '.']).next().filter(|prefix| is_file_id(prefix))
+}
+
+fn is_file_id(id: &str) -> bool {
+    id.starts_with('F')
+        && id.len() > 1
+        && id.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit())
 }

@@ -1,7 +1,8 @@
-//! The people of a workspace: their names, their profiles and their teams.
+//! Collects the users of a Slack export, chooses their nicknames, and works out which team was
+//! exported. *Team* is the word for a workspace in Slack's data.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
@@ -11,7 +12,6 @@ use crate::read::normalize::nick;
 use crate::record::User;
 use crate::slack::files::download_url;
 use crate::slack::{first_text, text};
-use std::collections::BTreeSet;
 
 /// Collects users until all are known, because their names depend on each other.
 #[derive(Default)]
@@ -24,7 +24,7 @@ struct Person {
     user: User,
     team: String,
     is_guest: bool,
-    /// The names to try if theirs is ambiguous, last first.
+    /// The names to try if another user has the same one. The last is tried first.
     other_names: Vec<String>,
 }
 
@@ -67,7 +67,7 @@ impl Users {
         let names = ["name", "real_name", "display_name"].map(field).into_iter();
         let mut other_names: Vec<_> = names.filter(|name| !name.is_empty()).map(nick).collect();
 
-        // Everyone else has a generated picture.
+        // Slack generates a picture for users who have uploaded none. Those are not downloaded.
         let has_photo = profile["is_custom_image"] == true || !field("image_original").is_empty();
         let photo_url =
             download_url(first_text(profile, &["image_512", "image_original", "image_192"]));
@@ -92,14 +92,17 @@ impl Users {
         self.by_id.insert(id.to_owned(), Person { user, team, is_guest, other_names });
     }
 
+    /// Counts a channel towards the team of the user who created it.
     pub(super) fn count_channel_of(&mut self, creator: &str) {
-        if let Some(team) = self.by_id.get(creator).and_then(|user| self.teams.get_mut(&user.team))
+        if let Some(person) = self.by_id.get(creator)
+            && let Some(team) = self.teams.get_mut(&person.team)
         {
             team.created_channels += 1;
         }
     }
 
-    /// Adds the users and the source to the catalog, and collects the guests. Returns the users' names by ID.
+    /// Adds the users to the catalog, makes the exported team its source, and collects the guests.
+    /// Returns the users' names by ID.
     pub(super) fn finish(
         mut self,
         is_grid: bool,
@@ -110,7 +113,8 @@ impl Users {
         let own = self.teams.iter().max_by_key(|(_, team)| *team).map_or("", |(id, _)| id);
         catalog.source = format!("slack:{own}");
 
-        // 0.2.0 chose the team with the most users.
+        // Version 0.2.0 chose the team with the most users, so an earlier import may have used
+        // another team as its source.
         let mut others: Vec<_> = self.teams.iter().filter(|(id, _)| *id != own).collect();
         others.sort_by_key(|(id, team)| Reverse((team.users, *id)));
         catalog.other_sources = others.iter().map(|(id, _)| format!("slack:{id}")).collect();
@@ -128,7 +132,8 @@ impl Users {
         names
     }
 
-    /// Gives their next name to all who share one. Returns whether anyone had another.
+    /// Moves every user who shares a name on to the next of their `other_names`. Returns whether
+    /// anyone was renamed.
     fn rename_namesakes(&mut self) -> bool {
         let mut by_name: BTreeMap<String, Vec<&mut Person>> = BTreeMap::new();
         for person in self.by_id.values_mut() {
