@@ -1,4 +1,4 @@
-//! Files that only the current user can read.
+//! Finds the user's folders, and locks and atomically writes files that only that user can read.
 
 use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
 use std::io::{self, Write as _};
@@ -15,9 +15,22 @@ pub(crate) fn data_folder() -> Option<PathBuf> {
     folder("XDG_DATA_HOME", ".local/share")
 }
 
+/// The folder that an environment variable names, or else `in_home` within the home folder.
 fn folder(variable: &str, in_home: &str) -> Option<PathBuf> {
-    let folder = |name| std::env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
-    folder(variable).or_else(|| Some(folder("HOME")?.join(in_home)))
+    if let Some(folder) = absolute_path_from_env(variable) {
+        return Some(folder);
+    }
+    let home = absolute_path_from_env("HOME")?;
+    Some(home.join(in_home))
+}
+
+fn absolute_path_from_env(variable: &str) -> Option<PathBuf> {
+    std::env::var_os(variable).map(PathBuf::from).filter(|path| path.is_absolute())
+}
+
+/// A file's parent folder, or `None` if the path names none.
+fn parent_folder(path: &Path) -> Option<&Path> {
+    path.parent().filter(|folder| !folder.as_os_str().is_empty())
 }
 
 /// The options to open a private file for writing, creating it if needed.
@@ -37,8 +50,8 @@ pub(crate) fn beside(file: &Path, suffix: &str) -> PathBuf {
 
 /// Creates a file's parent folders if needed.
 pub(crate) fn create_parent(path: &Path) -> io::Result<()> {
-    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
-    folder.map_or(Ok(()), |folder| DirBuilder::new().recursive(true).mode(0o700).create(folder))
+    let Some(folder) = parent_folder(path) else { return Ok(()) };
+    DirBuilder::new().recursive(true).mode(0o700).create(folder)
 }
 
 /// Opens and locks a file, creating it and its parent folders if needed. Returns `None` if another
@@ -60,6 +73,7 @@ pub(crate) fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
     if fs::metadata(path).is_ok_and(|found| !found.is_file() && !found.is_dir()) {
         return Err(io::Error::new(io::ErrorKind::InvalidInput, "it is not a regular file"));
     }
+
     let draft = beside(path, &format!("{}.tmp", std::process::id()));
     replace(path, &draft, |file| file.write_all(bytes))?;
     sync_parent(path)
@@ -72,14 +86,14 @@ pub(crate) fn replace(
     draft: &Path,
     write: impl FnOnce(&mut File) -> io::Result<()>,
 ) -> io::Result<File> {
-    let written = || {
+    let write_and_rename = || {
         let mut file = private_options().truncate(true).open(draft)?;
         write(&mut file)?;
         file.sync_all()?;
         fs::rename(draft, path)?;
         Ok(file)
     };
-    written().inspect_err(|_: &io::Error| {
+    write_and_rename().inspect_err(|_: &io::Error| {
         // The temporary file is useless now. Failing to remove it does no harm.
         let _ = fs::remove_file(draft);
     })
@@ -87,8 +101,8 @@ pub(crate) fn replace(
 
 /// Syncs a file's parent folder. Until then, a power cut can undo a rename.
 pub(crate) fn sync_parent(path: &Path) -> io::Result<()> {
-    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
-    File::open(folder.unwrap_or(Path::new(".")))?.sync_all()
+    let folder = parent_folder(path).unwrap_or(Path::new("."));
+    File::open(folder)?.sync_all()
 }
 
 #[cfg(test)]

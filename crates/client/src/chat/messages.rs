@@ -1,4 +1,4 @@
-//! Joining and leaving rooms, sending messages, and reading history.
+//! The methods of [`Chat`] that join and leave rooms, send messages, and read history.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,7 @@ use crate::events::Message;
 /// A part of a timeline.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct History {
-    /// Oldest first.
+    /// The messages, oldest first.
     pub messages: Vec<Message>,
     /// Whether this includes everything that any server had on disk a few seconds ago.
     pub complete: bool,
@@ -32,11 +32,11 @@ pub struct History {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct DetailedHistory {
-    /// Oldest first.
+    /// The messages, oldest first.
     pub messages: Vec<DetailedMessage>,
-    /// As in [`History`].
+    /// Whether this includes everything that any server had on disk a few seconds ago.
     pub complete: bool,
-    /// As in [`History`].
+    /// The servers that the answering server cannot reach.
     pub unreachable: Vec<ServerName>,
 }
 
@@ -60,7 +60,8 @@ impl Chat {
     async fn open(&self, room: &str, last: u32, mode: Mode) -> Result<RoomOpened, Failure> {
         check_room_ref(room)?;
         let room = room.to_owned();
-        self.query_legacy(ClientRequest::Open { room, last: last.min(PAGE_LINES_MAX), mode }).await
+        let last = last.min(PAGE_LINES_MAX);
+        self.query_legacy(ClientRequest::Open { room, last, mode }).await
     }
 
     /// Stops receiving a room's messages in this session, and stays a member.
@@ -69,9 +70,8 @@ impl Chat {
     /// See [`Failure`].
     pub async fn close_room(&self, room: &str) -> Result<(), Failure> {
         check_room_ref(room)?;
-        self.request(ClientRequest::Close { room: room.to_owned(), mode: CloseMode::Keep })
-            .await
-            .map(drop)
+        let request = ClientRequest::Close { room: room.to_owned(), mode: CloseMode::Keep };
+        self.request(request).await.map(drop)
     }
 
     /// Leaves a room, which ends the membership.
@@ -80,9 +80,8 @@ impl Chat {
     /// See [`Failure`].
     pub async fn leave(&self, room: &str) -> Result<(), Failure> {
         check_room_ref(room)?;
-        self.request(ClientRequest::Close { room: room.to_owned(), mode: CloseMode::Leave })
-            .await
-            .map(drop)
+        let request = ClientRequest::Close { room: room.to_owned(), mode: CloseMode::Leave };
+        self.request(request).await.map(drop)
     }
 
     /// Sends a message to a room. Returns once it is replicated, or once it is stored if
@@ -196,6 +195,7 @@ impl Chat {
         answer.await.unwrap_or(Err(Failure::Ended))
     }
 
+    /// Hands a message to the client's task. `reply` receives the outcome, if the caller waits.
     async fn enqueue(
         &self,
         to: Target,
@@ -205,8 +205,12 @@ impl Chat {
         reply: Option<oneshot::Sender<Result<MessageState, Failure>>>,
     ) -> Result<Ticket, Failure> {
         check_text(text).map_err(invalid)?;
-        // The permit is returned when the message is answered.
-        self.window.acquire().await.map_err(|_| Failure::Ended)?.forget();
+
+        // The window limits the number of unanswered messages. The permit outlives this call, and
+        // is returned when the message is answered.
+        let permit = self.window.acquire().await.map_err(|_| Failure::Ended)?;
+        permit.forget();
+
         let ticket = self.ticket();
         let text = text.to_owned();
         let call = Call::Send { ticket, to, text, level, extras, reply };
@@ -240,6 +244,7 @@ impl Chat {
         self.read_backwards(room.as_deref(), last, read).await
     }
 
+    /// The room's name, or `None` if the target is a direct conversation.
     pub(super) async fn name_if_room(&self, of: &Target) -> Result<Option<String>, Failure> {
         match of {
             Target::Room(name) => self.room_name(name).await.map(Some),
@@ -265,13 +270,13 @@ impl Chat {
     ) -> Result<DetailedHistory, Failure> {
         let mut history = DetailedHistory { messages: vec![], complete: true, unreachable: vec![] };
         let mut before = None;
-        let mut left = last;
-        let mut first = true;
+        let mut remaining = last;
         let mut seen = BTreeSet::new();
-        while left > 0 || first {
-            let limit = u32::try_from(left).unwrap_or(u32::MAX).min(PAGE_LINES_MAX);
+
+        // One page is read even if `last` is zero, to learn `complete` and `unreachable`.
+        loop {
+            let limit = u32::try_from(remaining).unwrap_or(u32::MAX).min(PAGE_LINES_MAX);
             let page = read(before, limit).await?;
-            first = false;
             history.complete &= page.complete;
             for server_name in page.unreachable {
                 if !history.unreachable.contains(&server_name) {
@@ -282,16 +287,17 @@ impl Chat {
             before = page.lines.first().map(|entry| entry.key());
             for message in self.decode(&page.lines, room).into_iter().rev() {
                 // A message may have moved to an earlier position between two pages.
-                if left > 0 && seen.insert((message.account, message.mid)) {
+                if remaining > 0 && seen.insert((message.account, message.mid)) {
                     history.messages.push(message);
-                    left -= 1;
+                    remaining -= 1;
                 }
             }
 
-            if !page.more || before.is_none() {
+            if remaining == 0 || !page.more || before.is_none() {
                 break;
             }
         }
+
         history.messages.reverse();
         Ok(history)
     }
@@ -304,15 +310,15 @@ impl Chat {
         self.query_legacy(ClientRequest::History { of, before, limit }).await
     }
 
-    /// Marks messages as shown. Direct messages are then no longer pending, or pending only for the
-    /// user if this is a program ([`Self::start_unattended`]). In a room, everything up to the mark
-    /// counts as read if a user saw it.
+    /// Marks messages as shown, so that direct messages are no longer pending. If this client is a
+    /// program ([`Self::start_unattended`]), they stay pending for the user. In a room, everything
+    /// up to the mark counts as read if a user saw it.
     ///
     /// # Errors
     /// See [`Failure`].
     pub async fn mark(&self, shown: &[(RoomId, Key)]) -> Result<(), Failure> {
-        for shown in shown.chunks(MARKS_MAX) {
-            self.request(ClientRequest::Mark { shown: shown.to_vec() }).await?;
+        for chunk in shown.chunks(MARKS_MAX) {
+            self.request(ClientRequest::Mark { shown: chunk.to_vec() }).await?;
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! Users' profiles.
+//! The methods of [`Chat`] that read a user's profile and change one's own.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::profiles::{GetProfiles, UpdateProfile, UserProfile};
@@ -13,11 +13,11 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn profile(&self, account: AccountId) -> Result<UserProfile, Failure> {
-        let is_theirs = move |profile: &UserProfile| profile.account == account;
         let lists = self.query_all(GetProfiles::new(vec![account], Vec::new())).await?;
 
-        // Changes since an earlier call come before the response.
-        let latest = lists.into_iter().flat_map(|list| list.profiles).rfind(is_theirs);
+        // Changes since an earlier call arrive before the response, so the last match is current.
+        let mut profiles = lists.into_iter().flat_map(|list| list.profiles);
+        let latest = profiles.rfind(|profile| profile.account == account);
         latest.ok_or_else(|| Failure::Refused(Code::Unknown, "there is no such account".into()))
     }
 

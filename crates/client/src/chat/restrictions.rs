@@ -1,4 +1,6 @@
-//! A room's key, member limit, topic lock, voiced members and masks.
+//! The methods of [`Chat`] for a room's restrictions, which follow IRC's channel modes: a key
+//! (the room's password), a member limit, a topic lock, voiced members (who can post while only
+//! moderators can), and masks (patterns that ban, exempt or invite the users who match them).
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::account::settings::Switch;
@@ -36,8 +38,8 @@ impl Chat {
     /// See [`Failure`].
     pub async fn restrictions(&self, room: &str) -> Result<RoomRestrictions, Failure> {
         let id = self.room_id(room).await?;
-        let is_ours = move |modes: &RoomModes| modes.room == id;
-        let modes = self.query_matching(GetRoomModes(room.to_owned()), is_ours).await?;
+        let is_for_room = move |modes: &RoomModes| modes.room == id;
+        let modes = self.query_matching(GetRoomModes(room.to_owned()), is_for_room).await?;
         Ok(modes.into())
     }
 

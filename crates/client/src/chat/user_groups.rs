@@ -1,4 +1,4 @@
-//! User groups.
+//! The methods of [`Chat`] that list, change and remove user groups, which are named sets of users.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::members::user_groups::{
@@ -17,7 +17,8 @@ impl Chat {
         Ok(self.query(ListUserGroups::default()).await?.groups)
     }
 
-    /// Creates a group, or replaces the lists of nicknames that are given.
+    /// Creates or changes a group. `members` and `editors` are nicknames. Each replaces the
+    /// current list, unless it is `None`.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -28,13 +29,8 @@ impl Chat {
         editors: Option<&[String]>,
     ) -> Result<(), Failure> {
         let users = |nicks: &[String]| nicks.iter().cloned().map(UserRef::Nick).collect();
-        self.request_feature(SetUserGroup::new(
-            name.to_owned(),
-            members.map(users),
-            editors.map(users),
-        ))
-        .await
-        .map(drop)
+        let request = SetUserGroup::new(name.to_owned(), members.map(users), editors.map(users));
+        self.request_feature(request).await.map(drop)
     }
 
     /// Removes a group, as an administrator.

@@ -1,5 +1,6 @@
-//! The servers that a cluster last announced, saved under its authority's fingerprint. They keep a
-//! URL or `client.toml` working after all the servers in it have been replaced.
+//! Remembers the servers that a cluster last announced, so that a URL or `client.toml` keeps
+//! working after all the servers in it have been replaced. Each cluster has one file, which is
+//! named after the fingerprint of its certificate authority.
 
 use std::path::PathBuf;
 
@@ -13,6 +14,7 @@ use crate::private_files;
 /// The maximum number of saved servers.
 const SERVERS_MAX: usize = 256;
 
+/// The contents of a cluster's file.
 #[derive(Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Saved {
     servers: Vec<ServerAddr>,
@@ -41,8 +43,10 @@ impl LearnedServers {
     fn load_from(file: Option<PathBuf>, cluster: &Cluster) -> Self {
         let read = |file| serde_json::from_slice(&std::fs::read(file).ok()?).ok();
         let saved = file.as_ref().and_then(read).unwrap_or_default();
+
         let named = cluster.servers.iter().map(|server| &server.addr);
-        Self { file, given: named.chain(&cluster.seeds).cloned().collect(), saved }
+        let given = named.chain(&cluster.seeds).cloned().collect();
+        Self { file, given, saved }
     }
 
     /// The saved servers that the user did not give.
@@ -51,19 +55,23 @@ impl LearnedServers {
         servers.filter(|server| is_address(&server.addr) && !self.given.contains(&server.addr))
     }
 
-    /// The address to dial first, if there are additional servers. Either they or the given ones may
-    /// be unreachable from here, and each silent one would delay the start.
+    /// The address to dial first, or `None` if there are no additional servers. Either those or the
+    /// given ones may be unreachable from here, and each silent one would delay the start.
     pub(crate) fn first(&self) -> Option<String> {
         self.additional().next()?;
-        let reached = self.saved.reached.as_ref().filter(|_| self.saved.given == self.given);
-        reached.or(self.given.first()).cloned()
+
+        match &self.saved.reached {
+            Some(reached) if self.saved.given == self.given => Some(reached.clone()),
+            _ => self.given.first().cloned(),
+        }
     }
 
     /// Saves the list that the server at `reached` announced, unless it adds nothing. Failure is
     /// ignored: the next process just has only the given addresses.
     pub(crate) fn update(&mut self, servers: &[ServerAddr], reached: &str) {
         let has_additional = servers.iter().any(|server| !self.given.contains(&server.addr));
-        if servers.is_empty() || !has_additional && self.saved.servers.is_empty() {
+        let adds_nothing = !has_additional && self.saved.servers.is_empty();
+        if servers.is_empty() || adds_nothing {
             return;
         }
 
@@ -73,7 +81,8 @@ impl LearnedServers {
             reached: has_additional.then(|| reached.to_owned()),
         };
         if saved != self.saved
-            && let (Some(file), Ok(text)) = (&self.file, serde_json::to_vec(&saved))
+            && let Some(file) = &self.file
+            && let Ok(text) = serde_json::to_vec(&saved)
         {
             let _ =
                 private_files::create_parent(file).and_then(|()| private_files::write(file, &text));
