@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use bytes::{BufMut as _, BytesMut};
-use chatty_net::{Endpoint, FrameReader, FrameWriter, Trust};
+use chatty_net::{Connection, Endpoint, FrameReader, FrameWriter, RecvStream, Trust};
 use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::check_name::CheckName;
 use chatty_protocol::features::admin::file_status::FileStatus;
@@ -22,7 +22,8 @@ use tokio::task::JoinSet;
 
 use crate::cluster::Cluster;
 
-/// How long a name check waits to connect, and then for its answer. A user who is offline waits this long to start.
+/// How long a name check waits to connect, and then for its answer. A user who is offline waits
+/// this long to start.
 const NAME_CHECK_LIMIT: Duration = Duration::from_secs(1);
 
 /// Returns the cluster status as seen by the server at host:port.
@@ -42,9 +43,8 @@ pub async fn status_with_files(
     addr: &str,
     limit: Duration,
 ) -> Result<(Status, Option<FileStatus>), String> {
-    full_status(cluster, Route::Direct(addr), limit)
-        .await
-        .map(|answer| (answer.status, answer.files))
+    let answer = full_status(cluster, Route::Direct(addr), limit).await?;
+    Ok((answer.status, answer.files))
 }
 
 /// How a query reaches its server.
@@ -53,7 +53,8 @@ pub async fn status_with_files(
 pub enum Route<'a> {
     /// At this host:port.
     Direct(&'a str),
-    /// Through the server at this host:port, which is linked to the one with this name.
+    /// Through a relay. The fields are the relay's host:port, and the name of the server to query,
+    /// to which the relay is linked.
     Through(&'a str, &'a str),
 }
 
@@ -61,11 +62,11 @@ pub enum Route<'a> {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct FullStatus {
-    /// Its view of the cluster.
+    /// The server's view of the cluster.
     pub status: Status,
-    /// Its files, if its messages have any.
+    /// The server's files, if its messages have any.
     pub files: Option<FileStatus>,
-    /// Its site and the load of its links, from version 0.3.0 on.
+    /// The server's site and the load of its links, from version 0.3.0 on.
     pub network: Option<NetworkStatus>,
 }
 
@@ -88,13 +89,15 @@ pub async fn full_status(
             network = NetworkStatus::read(update).or(network.take());
         }
 
+        // The list of rooms may be spread over several parts.
         let Item::Status(mut part) = item else { return None };
         rooms.append(&mut part.rooms);
-        (!part.more).then(|| FullStatus {
-            status: Status { rooms: std::mem::take(&mut rooms), ..part },
-            files,
-            network: network.take(),
-        })
+        if part.more {
+            return None;
+        }
+
+        let status = Status { rooms: std::mem::take(&mut rooms), ..part };
+        Some(FullStatus { status, files, network: network.take() })
     })
     .await
 }
@@ -121,17 +124,13 @@ pub async fn health_with_warnings(
     limit: Duration,
 ) -> Result<(HealthReport, HealthWarnings), String> {
     let mut warnings = None;
-    send_request(
-        cluster,
-        Route::Direct(addr),
-        limit,
-        &[GetHealth {}.before_attach(RequestId(1))],
-        |item| {
-            let Item::Fact(update) = item else { return None };
-            warnings = HealthWarnings::read(&update).or(warnings.take());
-            Some((HealthReport::read(&update)?, warnings.take().unwrap_or_default()))
-        },
-    )
+    let request = GetHealth {}.before_attach(RequestId(1));
+    send_request(cluster, Route::Direct(addr), limit, &[request], |item| {
+        let Item::Fact(update) = item else { return None };
+        warnings = HealthWarnings::read(&update).or(warnings.take());
+        let report = HealthReport::read(&update)?;
+        Some((report, warnings.take().unwrap_or_default()))
+    })
     .await
 }
 
@@ -141,16 +140,11 @@ pub(crate) async fn roster(
     addr: &str,
     limit: Duration,
 ) -> Result<ServerRoster, String> {
-    send_request(
-        cluster,
-        Route::Direct(addr),
-        limit,
-        &[GetRoster.before_attach(RequestId(1))],
-        |item| {
-            let Item::Fact(update) = item else { return None };
-            ServerRoster::read(&update)
-        },
-    )
+    let request = GetRoster.before_attach(RequestId(1));
+    send_request(cluster, Route::Direct(addr), limit, &[request], |item| {
+        let Item::Fact(update) = item else { return None };
+        ServerRoster::read(&update)
+    })
     .await
 }
 
@@ -192,12 +186,15 @@ pub async fn verify_by(
     .await
 }
 
-/// Whether an account has this name, according to the first server that knows. `false` if none answers in time.
+/// Whether an account has this name, according to the first server that knows. Returns `false` if
+/// none answers in time. `link` is the secret of an invitation, which is presented first.
 pub(crate) async fn is_name_taken(cluster: &Cluster, name: &str, link: Option<&Secret>) -> bool {
-    let show =
-        |secret: &Secret| UseInvitation { secret: secret.clone() }.before_attach(RequestId(1));
-    let check = CheckName { name: name.to_owned() }.before_attach(RequestId(2));
-    let requests: Vec<Request> = link.map(show).into_iter().chain([check]).collect();
+    let mut requests = Vec::new();
+    if let Some(secret) = link {
+        requests.push(UseInvitation { secret: secret.clone() }.before_attach(RequestId(1)));
+    }
+    requests.push(CheckName { name: name.to_owned() }.before_attach(RequestId(2)));
+
     let mut answers =
         ask_all(cluster, &requests, |item| matches!(item, Item::Done(_)).then_some(()));
     while let Some(answer) = answers.join_next().await {
@@ -212,13 +209,17 @@ pub(crate) async fn is_name_taken(cluster: &Cluster, name: &str, link: Option<&S
     false
 }
 
-/// Whom a link is for, if the first server that answers in time knows it as a valid personal invitation.
+/// Whom an invitation link is for, according to the first server that answers in time. Returns
+/// `None` unless that server knows it as a valid personal invitation.
 pub async fn identity_offer(cluster: &Cluster, secret: &Secret) -> Option<IdentityOffer> {
     let request = GetIdentityOffer::new(secret.clone()).before_attach(RequestId(1));
     let mut answers = ask_all(cluster, &[request], |item| match item {
         Item::Fact(update) => IdentityOffer::read(&update).map(Some),
-        item => matches!(item, Item::Done(_)).then_some(None),
+        // The response has ended without an offer.
+        Item::Done(_) => Some(None),
+        _ => None,
     });
+
     loop {
         if let Ok(Ok(offer)) = answers.join_next().await? {
             return offer;
@@ -226,7 +227,7 @@ pub async fn identity_offer(cluster: &Cluster, secret: &Secret) -> Option<Identi
     }
 }
 
-/// Sends a quick query to every server at once.
+/// Runs [`send_request`] on every server at once, with a short time limit.
 fn ask_all<T: Send + 'static>(
     cluster: &Cluster,
     requests: &[Request],
@@ -244,6 +245,8 @@ fn ask_all<T: Send + 'static>(
     answers
 }
 
+/// Sends requests over a connection of their own. Each item that the server sends back is passed
+/// to `take`, until that returns the answer.
 async fn send_request<T>(
     cluster: &Cluster,
     route: Route<'_>,
@@ -257,6 +260,7 @@ async fn send_request<T>(
         Route::Through(..) => Trust::for_enrolment(cluster.authority),
     };
     let trust = trust.map_err(|error| error.to_string())?;
+
     let answer = query_at(&endpoint, &trust, route, limit, requests, take).await;
     endpoint.close("");
 
@@ -265,6 +269,8 @@ async fn send_request<T>(
     answer
 }
 
+/// Connects and reads items until `take` returns the answer. Repeats a direct query while the
+/// server is busy and there is time left.
 async fn query_at<T>(
     endpoint: &Endpoint,
     trust: &Trust,
@@ -273,44 +279,16 @@ async fn query_at<T>(
     requests: &[Request],
     mut take: impl FnMut(Item) -> Option<T>,
 ) -> Result<T, String> {
-    let late = |_| format!("no answer in {} s", limit.as_secs_f64());
+    let timed_out = |_| format!("no answer in {} s", limit.as_secs_f64());
     let began = tokio::time::Instant::now();
-    let push = |writer: &mut FrameWriter<_>| {
-        requests.iter().try_for_each(|request| {
-            let mut body = Vec::new();
-            request.encode_body(&mut body);
-            let put = |to: &mut BytesMut| to.put_slice(&body);
-            writer.push(request.kind(), put).map_err(|error| error.to_string())
-        })
-    };
+    let opening = open_query(endpoint, trust, route, limit, requests);
+    let opened = tokio::time::timeout(limit, opening).await.map_err(timed_out)?;
+    let (connection, mut writer, mut reader) = opened?;
 
-    let greet = async {
-        let (Route::Direct(addr) | Route::Through(addr, _)) = route;
-        let dialled = endpoint.dial_name(addr, trust, limit).await;
-        let (_, connection) = dialled.map_err(|error| error.to_string())?;
-        let (mut send, receive) = connection.open_bi().await.map_err(|error| error.to_string())?;
-        if let Route::Through(_, server) = route {
-            let query = if let [Request::Verify(_)] = requests { "verify" } else { "status" };
-            let relay = serde_json::json!({ "do": "relay", "server": server, "query": query });
-            send.write_all(relay.to_string().as_bytes())
-                .await
-                .map_err(|error| error.to_string())?;
-            send.finish().map_err(|error| error.to_string())?;
-            return Ok((connection, FrameWriter::new(send), FrameReader::new(receive)));
-        }
-
-        let mut writer = FrameWriter::new(send);
-        push(&mut writer)?;
-        writer.flush().await.map_err(|error| error.to_string())?;
-        // Dropping the writer would end the session.
-        Ok::<_, String>((connection, writer, FrameReader::new(receive)))
-    };
-
-    let greeted = tokio::time::timeout(limit, greet).await.map_err(late)?;
-    let (connection, mut writer, mut reader) = greeted?;
+    // A path with a long round trip gets more time.
     let limit = chatty_net::endpoint::patience(connection.min_rtt(), limit);
     loop {
-        let frame = tokio::time::timeout(limit, reader.next()).await.map_err(late)?;
+        let frame = tokio::time::timeout(limit, reader.next()).await.map_err(timed_out)?;
         let frame =
             frame.map_err(|error| error.to_string())?.ok_or("the server ended the session")?;
         match Item::decode(frame.kind, &frame.body) {
@@ -319,9 +297,11 @@ async fn query_at<T>(
                 let (Some(wait), Route::Direct(_)) = (wait, route) else {
                     return Err(refused.reason);
                 };
+
                 tokio::time::sleep(wait).await;
-                push(&mut writer)?;
-                let flushed = tokio::time::timeout(limit, writer.flush()).await.map_err(late)?;
+                push_requests(&mut writer, requests)?;
+                let flushed =
+                    tokio::time::timeout(limit, writer.flush()).await.map_err(timed_out)?;
                 flushed.map_err(|error| error.to_string())?;
             }
             Ok(item) => {
@@ -333,6 +313,46 @@ async fn query_at<T>(
             Err(error @ DecodeError::Malformed(_)) => return Err(error.to_string()),
         }
     }
+}
+
+/// Dials the first server of a route and sends it the query. The caller has to keep the writer,
+/// because dropping it would end the session.
+async fn open_query(
+    endpoint: &Endpoint,
+    trust: &Trust,
+    route: Route<'_>,
+    limit: Duration,
+    requests: &[Request],
+) -> Result<(Connection, FrameWriter, FrameReader<RecvStream>), String> {
+    let (Route::Direct(addr) | Route::Through(addr, _)) = route;
+    let dialled = endpoint.dial_name(addr, trust, limit).await;
+    let (_, connection) = dialled.map_err(|error| error.to_string())?;
+    let (mut send, receive) = connection.open_bi().await.map_err(|error| error.to_string())?;
+
+    // A relay is sent the name of the query in JSON, instead of the requests.
+    if let Route::Through(_, server) = route {
+        let query = if let [Request::Verify(_)] = requests { "verify" } else { "status" };
+        let relay = serde_json::json!({ "do": "relay", "server": server, "query": query });
+        send.write_all(relay.to_string().as_bytes()).await.map_err(|error| error.to_string())?;
+        send.finish().map_err(|error| error.to_string())?;
+        return Ok((connection, FrameWriter::new(send), FrameReader::new(receive)));
+    }
+
+    let mut writer = FrameWriter::new(send);
+    push_requests(&mut writer, requests)?;
+    writer.flush().await.map_err(|error| error.to_string())?;
+    Ok((connection, writer, FrameReader::new(receive)))
+}
+
+/// Buffers one frame for each request.
+fn push_requests(writer: &mut FrameWriter, requests: &[Request]) -> Result<(), String> {
+    for request in requests {
+        let mut body = Vec::new();
+        request.encode_body(&mut body);
+        let put = |to: &mut BytesMut| to.put_slice(&body);
+        writer.push(request.kind(), put).map_err(|error| error.to_string())?;
+    }
+    Ok(())
 }
 
 /// How long to wait before retrying a refused query, if it can be retried.

@@ -1,4 +1,5 @@
-//! A transfer's connection to one server.
+//! The connection over which a file is uploaded to one server or downloaded from it. It uses QUIC
+//! or TCP, and fails early if the server has died.
 
 use std::io;
 use std::net::SocketAddr;
@@ -12,7 +13,8 @@ use tokio::time::{sleep, timeout};
 
 use crate::driver::dial::{DIAL_TIMEOUT, DialFailure, DialTarget, race_transports};
 
-/// While a transfer waits, it sends a probe this often, to which a dead server's kernel responds.
+/// How often a waiting transfer sends a probe. If the server has died, its kernel responds that
+/// the port is closed.
 const PROBE_INTERVAL: Duration = Duration::from_millis(250);
 /// How long a server has to disprove a report that its port is closed, which anyone can forge.
 const HINT_GRACE: Duration = Duration::from_millis(250);
@@ -29,14 +31,16 @@ struct PortWatcher {
     endpoint: Endpoint,
     connection: Connection,
     address: SocketAddr,
+    /// Yields the addresses whose ports have been reported as closed.
     hints: Hints,
 }
 
 impl TransferConnection {
-    /// Dials like a session does, with QUIC first.
+    /// Dials like a session does: QUIC first, and also TCP after `head_start`.
     pub(super) async fn dial(target: &DialTarget, head_start: Duration) -> io::Result<Self> {
         let trust = Trust::for_transfers(target.trust.fingerprint()).map_err(io::Error::other)?;
         let trust = &trust;
+
         let quic = async {
             let endpoint =
                 Endpoint::client().map_err(|error| DialFailure::NoAnswer(error.to_string()))?;
@@ -54,6 +58,7 @@ impl TransferConnection {
             let requester = dialled.map_err(|error| DialFailure::NoAnswer(error.to_string()))?;
             Ok(Self { requester, port: None })
         };
+
         race_transports(quic, tcp, head_start).await.map_err(|failure| {
             let (DialFailure::WrongCluster(reason)
             | DialFailure::Refused(reason)
@@ -80,6 +85,8 @@ impl TransferConnection {
 }
 
 impl PortWatcher {
+    /// Returns once the server's port has been reported as closed, and the server has then sent
+    /// nothing for [`HINT_GRACE`].
     async fn closed(&mut self) {
         loop {
             match timeout(PROBE_INTERVAL, self.hints.next()).await {
@@ -91,9 +98,12 @@ impl PortWatcher {
                         return;
                     }
                 }
+                // The report is about another address.
                 Ok(Some(_)) => {}
+                // No more reports will come.
                 Ok(None) => return std::future::pending().await,
-                // If the socket's buffer is full, the packets in it serve as probes.
+                // No report came in time. A failure to probe is ignored: if the socket's buffer is
+                // full, the packets in it serve as probes.
                 Err(_) => drop(self.endpoint.probe(self.address)),
             }
         }

@@ -1,4 +1,5 @@
-//! Fetches a file's pieces in order, and verifies each before it is written.
+//! Downloads a file. Its pieces are fetched in order, and each is verified against its hash before
+//! it is written. After an interruption, `failover` chooses the server on which to continue.
 
 use std::io::Write;
 
@@ -9,13 +10,15 @@ use super::connection::TransferConnection;
 use super::failover::{Failover, Interruption};
 use super::{FileServers, Progress, TransferFailure, blocking};
 
-/// How many pieces are requested ahead, which fills a connection's window.
+/// How many pieces are requested ahead. This is enough to fill a connection's window.
 const WINDOW_PIECES: u32 = 8;
+/// The reason for leaving a server whose data fails verification.
 const DAMAGED: &str = "it sent bytes that don't match the file's hash";
 
 impl FileServers {
-    /// Downloads a message's file with a ticket for it. `sink` receives each byte once, in order, and
-    /// only after it has been verified. It may block, and is returned when it has the whole file.
+    /// Downloads a message's file with a ticket for it. `sink` receives each byte once, in order,
+    /// and only after it has been verified. The sink may block, and is returned when it has the
+    /// whole file.
     ///
     /// # Errors
     /// See [`TransferFailure`]. The sink may have received the start of the file.
@@ -36,8 +39,11 @@ impl FileServers {
                 }
             };
             bytes += piece.len() as u64;
+
+            // The sink moves to a thread that may block, and comes back with the result.
             let write = move || sink.write_all(&piece).and_then(|()| sink.flush()).map(|()| sink);
             sink = blocking(write).await.map_err(TransferFailure::Write)?;
+
             download.failover.record_progress();
             progress(Progress { bytes, total: file.size });
         }
@@ -63,6 +69,7 @@ impl FileServers {
     }
 }
 
+/// The state of one download, which outlives its connections.
 struct Download<'a> {
     failover: Failover<'a>,
     ticket: &'a str,
@@ -71,11 +78,12 @@ struct Download<'a> {
     stream: Option<PieceStream>,
 }
 
+/// A connection that is ready to deliver the file's pieces.
 struct PieceStream {
     connection: TransferConnection,
     hashes: PieceHashes,
     /// The first piece that has not been requested.
-    requested: u32,
+    next_to_request: u32,
 }
 
 impl Download<'_> {
@@ -85,10 +93,12 @@ impl Download<'_> {
             Some(stream) => stream,
             None => self.open(index).await?,
         };
-        while stream.requested < self.file.pieces().min(index + WINDOW_PIECES) {
-            let part = Part::Piece(stream.requested);
+
+        let window_end = self.file.pieces().min(index + WINDOW_PIECES);
+        while stream.next_to_request < window_end {
+            let part = Part::Piece(stream.next_to_request);
             stream.connection.run(|stream| stream.request_part(part)).await?;
-            stream.requested += 1;
+            stream.next_to_request += 1;
         }
 
         let piece = stream.connection.run(Requester::next_part).await?.bytes;
@@ -104,18 +114,23 @@ impl Download<'_> {
         let PieceStream { mut connection, hashes, .. } = self.open(0).await?;
         connection.run(|stream| stream.request_part(Part::Thumbnail)).await?;
         let bytes = connection.run(Requester::next_part).await?.bytes;
-        let is_intact = hashes.matches(self.file, Part::Thumbnail, &bytes);
-        is_intact.then_some(bytes).ok_or_else(|| Interruption::unavailable(DAMAGED))
+        if !hashes.matches(self.file, Part::Thumbnail, &bytes) {
+            return Err(Interruption::unavailable(DAMAGED));
+        }
+        Ok(bytes)
     }
 
+    /// Connects to the current server, and fetches and verifies the hashes of the file's pieces.
+    ///
     /// Takes `&mut self` so that the future is `Send`: a connection is not `Sync`.
     async fn open(&mut self, first_piece: u32) -> Result<PieceStream, Interruption> {
         let mut connection = self.failover.connect().await?;
         connection.run(|stream| stream.open(self.ticket)).await?;
+
         connection.run(|stream| stream.request_part(Part::Hashes)).await?;
-        let hashes = connection.run(Requester::next_part).await?.bytes;
-        let hashes = PieceHashes::verified(self.file, &hashes);
+        let bytes = connection.run(Requester::next_part).await?.bytes;
+        let hashes = PieceHashes::verified(self.file, &bytes);
         let hashes = hashes.ok_or_else(|| Interruption::unavailable(DAMAGED))?;
-        Ok(PieceStream { connection, hashes, requested: first_piece })
+        Ok(PieceStream { connection, hashes, next_to_request: first_piece })
     }
 }

@@ -1,4 +1,6 @@
-//! A file to upload, with the hashes of its pieces.
+//! A file to upload, on disk or in memory. It is hashed first, because the message that announces
+//! it is sent before its contents. It is then read in parts: the list of the pieces' hashes, the
+//! thumbnail, and the pieces themselves.
 
 use std::fs::File;
 use std::io;
@@ -42,12 +44,18 @@ impl Source {
         }
 
         let content = Content::File(file);
-        let read = |offset: u64, limit: usize| {
-            content.read(offset, (size - offset).min(limit as u64) as usize)
+        let read_up_to = |offset: u64, limit: usize| {
+            let len = (size - offset).min(limit as u64);
+            content.read(offset, len as usize)
         };
-        let hash = |index| Ok(piece_hash(size, index, &read(piece_offset(index), PIECE_BYTES)?));
-        let hashes = (0..piece_count(size)).map(hash).collect::<io::Result<_>>()?;
-        let attachment = Attachment::new(name, size, &read(0, SNIFF_BYTES)?, &hashes);
+        let hash_piece = |index| {
+            let piece = read_up_to(piece_offset(index), PIECE_BYTES)?;
+            Ok(piece_hash(size, index, &piece))
+        };
+        let hashes = (0..piece_count(size)).map(hash_piece).collect::<io::Result<_>>()?;
+
+        let first_bytes = read_up_to(0, SNIFF_BYTES)?;
+        let attachment = Attachment::new(name, size, &first_bytes, &hashes);
         Ok(Self::new(attachment, content, hashes))
     }
 

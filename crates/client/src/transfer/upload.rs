@@ -1,4 +1,7 @@
-//! Sends the parts that a server lacks, and waits until the file is replicated.
+//! Uploads a file: sends the parts that a server lacks, and waits until the file is replicated.
+//!
+//! Parts are sent in batches. The server acknowledges each batch with a status that lists the parts
+//! that are still missing, so an interrupted upload can continue on any server.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -13,20 +16,23 @@ use super::connection::TransferConnection;
 use super::failover::{Failover, Interruption};
 use super::{FileServers, Progress, Source, TransferFailure, Uploaded, blocking};
 
-/// A batch is sent while fewer parts than this are unacknowledged, which fills a connection's window.
+/// Another batch is sent while fewer parts than this are unacknowledged. This is enough to fill a
+/// connection's window.
 const WINDOW_PARTS: usize = 8;
-/// A batch has one more part for each this many pieces of the file. Each batch is acknowledged by a
-/// list of all missing parts, so a large file needs fewer of them.
+/// A batch grows by one part for every this many pieces of the file. A large file has a long list
+/// of missing parts, and larger batches make the server send that list less often.
 const PIECES_PER_BATCH_PART: usize = 256;
-/// How long to stay on a server that receives nothing more, and may be cut off from the others.
+/// How long to stay on a server that makes no progress. It may be cut off from the others.
 const STALL_LIMIT: Duration = Duration::from_secs(6);
-/// The limit grows by the time to copy the file between servers at this speed.
+/// [`STALL_LIMIT`] grows by the time to copy the file between servers at this speed.
 const REPLICATION_BYTES_PER_SECOND: u64 = 10_000_000;
 
 impl FileServers {
-    /// Uploads the file of a message that has been sent, with the author's ticket for it. Returns
-    /// once the file is replicated or, unless it waits indefinitely, stored at a site without a vote.
-    /// Calling it again after an interruption sends only what is missing.
+    /// Uploads the file of a message that has been sent, with the author's ticket for it. Calling
+    /// this again after an interruption sends only what is missing.
+    ///
+    /// Returns once the file is replicated. Unless these servers are set to wait indefinitely, it
+    /// also returns once the file is stored at a site without a vote.
     ///
     /// # Errors
     /// See [`TransferFailure`].
@@ -43,7 +49,9 @@ impl FileServers {
                 Ok(uploaded) => return Ok(uploaded),
                 Err(interruption) => interruption,
             };
-            if interruption.cause() == Some(Cause::StoredAtSite) && self.patience != Duration::MAX {
+
+            let waits_indefinitely = self.patience == Duration::MAX;
+            if interruption.cause() == Some(Cause::StoredAtSite) && !waits_indefinitely {
                 return Ok(Uploaded {
                     server: upload.failover.server().clone(),
                     replicas: 1,
@@ -62,6 +70,7 @@ impl FileServers {
     }
 }
 
+/// The state of one upload, which outlives its connections.
 struct Upload<'a, P> {
     failover: Failover<'a>,
     source: &'a Source,
@@ -78,8 +87,8 @@ impl<P: FnMut(Progress)> Upload<'_, P> {
         let stall_limit = STALL_LIMIT + Duration::from_secs(size / REPLICATION_BYTES_PER_SECOND);
         let mut connection = self.failover.connect().await?;
         let mut status = connection.run(|stream| stream.open(ticket)).await?;
-        let mut fewest_missing = status.missing.len();
 
+        let mut fewest_missing = status.missing.len();
         let mut progressed_at = Instant::now();
         let mut unacknowledged = VecDeque::new();
         loop {
@@ -99,10 +108,11 @@ impl<P: FnMut(Progress)> Upload<'_, P> {
                 progressed_at = Instant::now();
                 self.failover.record_progress();
             } else if progressed_at.elapsed() >= stall_limit {
-                return Err(Interruption::unavailable(match status.missing.len() {
+                let reason = match status.missing.len() {
                     0 => "it has the file, and is waiting for other servers",
                     _ => "it does not store what it is sent",
-                }));
+                };
+                return Err(Interruption::unavailable(reason));
             }
 
             self.fill_window(&mut connection, &status.missing, &mut unacknowledged).await?;
@@ -112,7 +122,7 @@ impl<P: FnMut(Progress)> Upload<'_, P> {
     }
 
     /// Sends batches of parts, each followed by a request for the status. Afterwards at least one
-    /// batch is unacknowledged, which is empty if nothing is missing.
+    /// batch is unacknowledged, so a status will come. That batch is empty if nothing is missing.
     async fn fill_window(
         &mut self,
         connection: &mut TransferConnection,
@@ -142,12 +152,18 @@ impl<P: FnMut(Progress)> Upload<'_, P> {
         Ok(())
     }
 
+    /// Notes whether the file is stored, and passes the progress on to the caller.
     fn report(&mut self, status: &TransferStatus) {
         self.is_stored |= status.state >= FileState::Stored;
+
         let file = self.source.attachment();
-        let pieces = status.missing.iter().filter(|part| matches!(part, Part::Piece(_)));
-        let missing = pieces.filter_map(|piece| file.part_len(*piece)).map(|len| len as u64).sum();
-        let missing = if status.state == FileState::Replicated { 0 } else { missing };
-        (self.progress)(Progress { bytes: file.size.saturating_sub(missing), total: file.size });
+        let missing_bytes: u64 = if status.state == FileState::Replicated {
+            0
+        } else {
+            let pieces = status.missing.iter().filter(|part| matches!(part, Part::Piece(_)));
+            pieces.filter_map(|piece| file.part_len(*piece)).map(|len| len as u64).sum()
+        };
+        let bytes = file.size.saturating_sub(missing_bytes);
+        (self.progress)(Progress { bytes, total: file.size });
     }
 }
