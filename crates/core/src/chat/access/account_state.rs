@@ -1,4 +1,5 @@
-//! Whether an account is active, and what each reason for being inactive stops.
+//! Whether an account is active, and what each reason for being inactive stops. That depends on the
+//! [`Scope`], which is the kind of credential in use, such as a login, an API token or a webhook.
 
 #![deny(clippy::wildcard_enum_match_arm)]
 
@@ -24,12 +25,14 @@ pub(crate) enum Inactivity {
     Suspended,
     /// The sign-on provider no longer admits its user.
     RefusedByProvider,
+    /// The chat requires a second factor, and the account has none.
     LacksFactor,
+    /// Its user has to log in at the sign-on provider again.
     SignOnExpired,
 }
 
 impl Inactivity {
-    /// In the order in which they are reported.
+    /// All reasons, in the order in which they are reported.
     pub(crate) const ALL: [Self; 5] = [
         Self::Deleted,
         Self::Suspended,
@@ -38,7 +41,7 @@ impl Inactivity {
         Self::SignOnExpired,
     ];
 
-    /// Whether it stops the account's credentials of this scope, and what they receive.
+    /// Whether this reason stops credentials of a scope from acting and from receiving.
     pub(crate) const fn stops(self, scope: Scope) -> bool {
         match scope {
             Scope::Anonymous | Scope::Visitor | Scope::Guest | Scope::Login | Scope::Limited => {
@@ -50,7 +53,7 @@ impl Inactivity {
         }
     }
 
-    /// The refusal for an account that is in this state.
+    /// The refusal for an account, or `None` if this reason does not apply to it.
     fn refusal(self, state: &ReplicatedState, now_ms: u64, account: AccountId) -> Option<Refusal> {
         let expired = || {
             let reason = text!(
@@ -59,6 +62,7 @@ impl Inactivity {
             );
             (ErrorReason::LoginExpired, reason)
         };
+
         match self {
             Self::Deleted => state.account_deletion(account).map(|_| {
                 let is_erased = state.is_account_erased(account);
@@ -72,13 +76,17 @@ impl Inactivity {
         }
     }
 
+    /// Checks that this reason does not apply to an account.
     pub(crate) fn check(
         self,
         state: &ReplicatedState,
         now_ms: u64,
         account: AccountId,
     ) -> Result<(), Refusal> {
-        self.refusal(state, now_ms, account).map_or(Ok(()), Err)
+        match self.refusal(state, now_ms, account) {
+            Some(refusal) => Err(refusal),
+            None => Ok(()),
+        }
     }
 }
 
@@ -89,18 +97,18 @@ pub(crate) fn check_active(
     account: AccountId,
     scope: Scope,
 ) -> Result<(), Refusal> {
-    let is_ignored = |state| match state {
+    let is_ignored = |inactivity| match inactivity {
         Inactivity::Deleted => bug!(DeletedAccountAttaches),
         Inactivity::RefusedByProvider => bug!(RefusedUsersWebhookPosts),
         Inactivity::Suspended | Inactivity::LacksFactor | Inactivity::SignOnExpired => false,
     };
 
-    // An external member could read the app's rooms with its token.
-    let is_inactive = |(user, _)| {
-        check_active(replicated, now_ms, user, Scope::Webhook).is_err()
-            || replicated.is_external(user)
-    };
-    if replicated.app(account).is_some_and(is_inactive) {
+    // An app depends on its responsible user. That user can't be an external member, who could read
+    // the app's rooms with its token.
+    if let Some((user, _)) = replicated.app(account)
+        && (check_active(replicated, now_ms, user, Scope::Webhook).is_err()
+            || replicated.is_external(user))
+    {
         let reason = text!(
             "app-paused",
             "this app is paused, because the account of its responsible user is not active"
@@ -108,16 +116,20 @@ pub(crate) fn check_active(
         return Err((ErrorReason::Forbidden, reason));
     }
 
-    let mut states =
-        Inactivity::ALL.into_iter().filter(|state| state.stops(scope) && !is_ignored(*state));
-    states.try_for_each(|state| state.check(replicated, now_ms, account))
+    for inactivity in Inactivity::ALL {
+        if inactivity.stops(scope) && !is_ignored(inactivity) {
+            inactivity.check(replicated, now_ms, account)?;
+        }
+    }
+    Ok(())
 }
 
-/// Whether an account is inactive for a reason that its user can't end. It then gets no roles and no rooms.
+/// Whether an account is inactive for a reason that its user can't end. It then gets no roles and
+/// no rooms.
 pub(crate) fn is_removed(replicated: &ReplicatedState, now_ms: u64, account: AccountId) -> bool {
     [Inactivity::Deleted, Inactivity::Suspended, Inactivity::RefusedByProvider]
         .into_iter()
-        .any(|state| state.check(replicated, now_ms, account).is_err())
+        .any(|inactivity| inactivity.check(replicated, now_ms, account).is_err())
         || replicated.is_replaced(account)
 }
 
@@ -130,13 +142,11 @@ pub(crate) fn factor_required() -> Refusal {
     (ErrorReason::SecondFactorRequired, reason)
 }
 
-/// The message for a currently suspended user, or `None` if not suspended. The owner never is.
+/// The message for a user who is suspended now, or `None` if they are not. An external member whose
+/// access has ended counts as suspended. A suspension never applies to the owner.
 pub(crate) fn suspension(state: &ReplicatedState, now_ms: u64, account: AccountId) -> Option<Text> {
-    if state
-        .external(account)
-        .and_then(|external| external.ends_ms)
-        .is_some_and(|ends_ms| ends_ms <= now_ms)
-    {
+    let access_ends_ms = state.external(account).and_then(|external| external.ends_ms);
+    if access_ends_ms.is_some_and(|ends_ms| ends_ms <= now_ms) {
         return Some(text!(
             "external-ended",
             "your access has ended; ask an administrator to extend it"
@@ -146,7 +156,11 @@ pub(crate) fn suspension(state: &ReplicatedState, now_ms: u64, account: AccountI
     let (term, reason, _) = state.get(registers::suspension(account))?;
     let duration = match term {
         Term::Over => return None,
-        Term::Until(until_ms) => Some(format_duration(until_ms.checked_sub(now_ms)?)?),
+        Term::Until(until_ms) => {
+            // The suspension is over if no time remains.
+            let remaining_ms = until_ms.checked_sub(now_ms)?;
+            Some(format_duration(remaining_ms)?)
+        }
         Term::ForGood => None,
     };
     if owner(state) == Some(account) || bug!(SuspendedStays) {

@@ -1,9 +1,11 @@
-//! Grants that end with the role that made them: invitation links, and admissions that haven't been used.
+//! Decides whether a grant is still valid. A grant is an invitation link, or an admission to a room
+//! that hasn't been used. It is valid only if its grantor, the user who made it, has held the
+//! necessary role ever since.
 //!
-//! A grant is valid only if its grantor has held the role without interruption. Registers keep only their latest value,
-//! so an interruption shows as a register that was written after the grant. This needs no extra write: it covers grants
-//! of earlier releases, and every server reaches the same result in whatever order the events arrive. A change that may
-//! have been harmless, such as a moderator becoming the founder, also ends the grant.
+//! Registers keep only their latest value, so an interruption shows as a register that was written
+//! after the grant. This needs no extra write: it covers grants of earlier releases, and every
+//! server reaches the same result in whatever order the events arrive. A change that may have been
+//! harmless, such as a moderator becoming the founder, also ends the grant.
 
 use chatty_protocol::features::room::policy::{Door, RoomRules};
 
@@ -25,7 +27,7 @@ pub(crate) fn is_admitted(state: &ReplicatedState, room: RoomId, account: Accoun
         return false;
     };
 
-    let lasts = || {
+    let grantor_kept_role = || {
         let grantor = Grantor::new(state, by, key);
         moderates(state, room, by)
             && !matches!(state.membership(room, by), Some((_, Membership::Kicked { .. })))
@@ -35,13 +37,14 @@ pub(crate) fn is_admitted(state: &ReplicatedState, room: RoomId, account: Accoun
 
     // Users admit themselves by using a link.
     members::has_unused_admission(state, room, account)
-        && (by == account || lasts() || bug!(AdmissionOutlastsRole))
+        && (by == account || grantor_kept_role() || bug!(AdmissionOutlastsRole))
 }
 
 /// What has happened to a user since they made a grant.
 pub(crate) struct Grantor<'a> {
     state: &'a ReplicatedState,
     account: AccountId,
+    /// The position of the event that made the grant.
     granted: Key,
     /// Whether they have owned the chat all that time.
     pub(crate) was_owner: bool,
@@ -54,18 +57,22 @@ impl<'a> Grantor<'a> {
         Self { state, account, granted, was_owner }
     }
 
+    /// Whether a register has not been written since the grant.
     fn is_unchanged(&self, register: RegisterKey) -> bool {
         self.state.winner(&register) <= Some(self.granted)
     }
 
-    /// A server that had not heard of a suspension may have accepted the grant while it was in force.
+    /// Whether they were not suspended at the time of the grant, and have been neither suspended
+    /// nor made an external member since.
     pub(crate) fn was_never_suspended(&self) -> bool {
-        let register = registers::suspension(self.account).raw();
-        let at_the_time = suspension(self.state, self.granted.hlc.ms(), self.account);
+        // A server that had not heard of a suspension may have accepted the grant during it.
+        let was_suspended = suspension(self.state, self.granted.hlc.ms(), self.account).is_some();
+        let is_unchanged = self.is_unchanged(registers::suspension(self.account).raw());
         let stayed_internal = self.is_unchanged(registers::external(self.account).raw());
-        self.was_owner || self.is_unchanged(register) && at_the_time.is_none() && stayed_internal
+        self.was_owner || (!was_suspended && is_unchanged && stayed_internal)
     }
 
+    /// Whether they have had the same role in a room all that time, of moderator or higher.
     fn kept_role(&self, room: RoomId) -> bool {
         self.state.rank(room, self.account) >= Rank::Op
             && self.is_unchanged(RegisterKey::Role(room, self.account))
@@ -76,19 +83,25 @@ impl<'a> Grantor<'a> {
         self.state.is_administrator(self.account) && self.is_unchanged(register)
     }
 
+    /// Whether they have been allowed to invite users to the chat all that time.
     pub(crate) fn stayed_inviter(&self) -> bool {
         self.was_owner || self.stayed_administrator() || self.kept_role(RoomId::cluster())
     }
 
+    /// Whether they have been allowed to moderate a room all that time, in any one of four ways: as
+    /// its founder, as the owner, as an administrator, or by their role in it.
     pub(crate) fn stayed_moderator(&self, room: RoomId) -> bool {
         let Self { state, account, granted, was_owner } = *self;
         let is_policy_unchanged = self.is_unchanged(registers::join_policy(room).raw());
         let never_banned = self.is_unchanged(registers::ban(room, account).raw())
             && StoredBan::of(state, room, account)
                 .is_none_or(|ban| ban.is_expired(granted.hlc.ms()));
+
         let is_founder = state.founder(room) == Some(account);
         let never_stepped_down =
             !is_founder || self.is_unchanged(registers::stepped_down(room).raw());
+
+        // A user can also be a member through an imported identity that was assigned to them.
         let kept_identity = state.joined_by_identity(room, account) <= Some(granted);
 
         // Outside a private room, moderators and the owner have no permissions in it.
@@ -108,11 +121,12 @@ impl<'a> Grantor<'a> {
             && is_public(state, room)
             && self.is_unchanged(registers::listing(room).raw())
             && self.is_unchanged(registers::room_key(room).raw());
+
         never_banned
             && never_stepped_down
             && (stayed_founder
-                || was_owner && (stayed_open || kept_access)
-                || self.stayed_administrator() && stayed_administered
-                || self.kept_role(room) && kept_access)
+                || (was_owner && (stayed_open || kept_access))
+                || (self.stayed_administrator() && stayed_administered)
+                || (self.kept_role(room) && kept_access))
     }
 }

@@ -1,4 +1,5 @@
-//! What a room's key, member limit, ban masks and topic lock prevent.
+//! Enforces a room's modes, which are restrictions in the style of IRC: a key (the room's
+//! password), a member limit, ban masks (patterns that match users) and a topic lock.
 
 use super::{AccessLevel, Denied, Permission, is_admitted, moderates};
 use crate::bugs::bug;
@@ -34,7 +35,8 @@ pub(super) fn check(
         if is_banned_by_mask(state, room, account) && !bug!(MaskIgnored) {
             return Err(Denied::MaskBanned);
         }
-        // A join presents the key: see `check_entry`.
+
+        // A join presents the key, which `check_entry` checks.
         let needs_key = permission != Permission::Join && modes::key(state, room).is_some();
         if needs_key && !is_exempt(state, room, account) && !bug!(KeyBypassed) {
             return Err(Denied::NeedsKey);
@@ -45,6 +47,7 @@ pub(super) fn check(
         && !modes::is_voiced(state, room, account)
         && !bug!(MaskIgnored)
     {
+        // A member who matches a ban mask stays in the room, but can't post.
         return Err(Denied::Silenced);
     }
 
@@ -71,11 +74,16 @@ pub(crate) fn check_entry(
         return Ok(());
     }
 
-    // Hashes are compared in constant time.
+    // The keys are hashed because `blake3::Hash` compares in constant time.
     let hash = |key: &str| blake3::hash(key.as_bytes());
     if modes::key(state, room).is_some_and(|key| hash(&key) != hash(presented)) {
         return Err(if presented.is_empty() { Denied::NeedsKey } else { Denied::WrongKey });
     }
-    let is_reached = |limit: u32| state.members(room).count() >= limit as usize;
-    if modes::limit(state, room).is_some_and(is_reached) { Err(Denied::Full) } else { Ok(()) }
+
+    if let Some(limit) = modes::limit(state, room)
+        && state.members(room).count() >= limit as usize
+    {
+        return Err(Denied::Full);
+    }
+    Ok(())
 }

@@ -1,4 +1,5 @@
-//! Who receives a report.
+//! Who receives a user's report of a message: the room's moderators, the chat's administrators, or
+//! both. The user who is reported never does.
 
 use chatty_protocol::features::moderation::reports::Recipients;
 
@@ -14,6 +15,7 @@ fn is_moderator(state: &ReplicatedState, now_ms: u64, user: AccountId, room: Roo
         && check_permission(state, now_ms, user, room, None, Permission::DeleteMessages).is_ok()
 }
 
+/// Whether a report about `author` concerns this user, who wrote the message or runs its bot.
 fn is_reported(state: &ReplicatedState, user: AccountId, author: AccountId) -> bool {
     state.is_author(user, author)
         || (state.person_behind(author) == Some(user) && !bug!(BotReportedToItsPerson))
@@ -45,7 +47,8 @@ pub(crate) fn is_returned(state: &ReplicatedState, now_ms: u64, report: &OpenRep
     !has_recipient && !bug!(ReportStranded)
 }
 
-/// Where a user can send a report, with the default first. Each choice reaches someone else.
+/// Where a user can send a report, with the default first. A choice is only offered if it reaches
+/// someone other than the reporter and the reported user.
 pub(crate) fn choices(
     state: &ReplicatedState,
     now_ms: u64,
@@ -53,12 +56,15 @@ pub(crate) fn choices(
     message: Identity,
 ) -> Vec<Recipients> {
     let Identity { room, account: author, .. } = message;
-    let is_other = |user: AccountId| {
+    let can_receive = |user: AccountId| {
         user != reporter && !is_reported(state, user, author) && !is_removed(state, now_ms, user)
     };
-    let has_moderator =
-        state.members(room).any(|user| is_moderator(state, now_ms, user, room) && is_other(user));
-    match (has_moderator, state.administrators().any(is_other)) {
+    let has_moderator = state
+        .members(room)
+        .any(|user| is_moderator(state, now_ms, user, room) && can_receive(user));
+    let has_administrator = state.administrators().any(can_receive);
+
+    match (has_moderator, has_administrator) {
         (true, true) if is_public(state, room) => {
             vec![Recipients::Both, Recipients::Administrators]
         }

@@ -1,9 +1,13 @@
-//! Nickname ownership. A name has one holder: the first to register it, or else the first of its
-//! current claimants, accounts before visitors. The others get it with a suffix.
+//! Decides who holds each nickname.
 //!
-//! The name of a long-absent guest is released (`sessions/auth/guest_expiry.rs`). Their claim
-//! remains with the lowest priority: it no longer holds the name, but they can still be found by
-//! it.
+//! Several users can claim the same name, for example during a partition, but it has one holder:
+//! the first to register it, or else the first of its current claimants, accounts before visitors.
+//! The others get it with a suffix, as in `bob~3fa9c1`. Names are compared in their folded form
+//! (see [`fold`]). A guest is an account without a registered name. A visitor has no account.
+//!
+//! The name of a long-absent guest is released, or "freed" (`sessions/auth/guest_expiry.rs`). Their
+//! claim remains with the lowest priority: it no longer holds the name, but they can still be found
+//! by it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,7 +35,7 @@ const VISITOR_NAME: &str = "visitor";
 /// Deleted accounts are shown under this name, with their suffix.
 const DELETED_NAME: &str = "deleted";
 
-/// Derived from the registers, and rebuilt at start.
+/// Who claims which name. It is derived from the registers, and rebuilt at start.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct NickIndex {
     /// The claims to each folded name. The first one holds it.
@@ -44,7 +48,8 @@ pub(crate) struct NickIndex {
     freed: BTreeMap<AccountId, Key>,
     /// The deleted accounts, by suffix.
     deleted: BTreeSet<(String, AccountId)>,
-    /// The folded names of the user groups. No account holds one, or it would get the group's alerts.
+    /// The folded names of the user groups. No account holds one, or it would get the group's
+    /// alerts.
     groups: BTreeSet<String>,
 }
 
@@ -54,13 +59,13 @@ type Claim = (ClaimKind, Key);
 /// The kind of a [`Claim`], strongest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum ClaimKind {
-    /// It registered the name.
+    /// The account registered the name.
     Registered,
-    /// It requested the name as its nickname.
+    /// The account requested the name as its nickname.
     Requested,
-    /// It is a visitor who has or has reserved the name.
+    /// A visitor uses or has reserved the name.
     Visiting,
-    /// It requested the name, which was later released.
+    /// The account requested the name, which was later released.
     Freed,
 }
 
@@ -83,8 +88,8 @@ impl NickIndex {
     /// Takes the folded names of all user groups. Returns the accounts whose names change.
     pub(crate) fn on_groups_change(&mut self, groups: BTreeSet<String>) -> BTreeSet<AccountId> {
         let changed = groups.symmetric_difference(&self.groups);
-        let renamed =
-            changed.filter_map(|name| self.claims.get(name)?.values().next().copied()).collect();
+        let first_claimant = |name: &String| self.claims.get(name)?.values().next().copied();
+        let renamed = changed.filter_map(first_claimant).collect();
         self.groups = groups;
         renamed
     }
@@ -112,7 +117,10 @@ impl NickIndex {
         self.used.insert((Hlc::default(), account));
     }
 
-    /// Handles a change to an account's registers. Returns the accounts whose names change.
+    /// Handles a write to one of an account's registers. Returns the accounts whose names change.
+    ///
+    /// `about` says which register it is. `key` and `value` are those of the new write, and
+    /// `before` is the key of the write that it replaces.
     pub(crate) fn on_account_change(
         &mut self,
         account: AccountId,
@@ -122,7 +130,7 @@ impl NickIndex {
         key: Key,
         value: &[u8],
     ) -> BTreeSet<AccountId> {
-        let claimed = self.claims_of(account, requested_nick);
+        let old_claims = self.claims_of(account, requested_nick);
         match about {
             NAME => {
                 if let Some(name) = registers::registered_name(account).decode(value) {
@@ -130,8 +138,8 @@ impl NickIndex {
                 }
             }
             LAST_USED => {
-                let before = before.map_or(Hlc::default(), |before| before.hlc);
-                self.used.remove(&(before, account));
+                let last_visit = before.map_or(Hlc::default(), |before| before.hlc);
+                self.used.remove(&(last_visit, account));
                 self.freed.remove(&account);
 
                 match registers::guest_usage(account).decode(value) {
@@ -146,8 +154,12 @@ impl NickIndex {
             }
             _ => {}
         }
-        let claims = self.claims_of(account, requested_nick);
-        if claims == claimed { BTreeSet::new() } else { self.replace(account, claimed, claims) }
+
+        let new_claims = self.claims_of(account, requested_nick);
+        if new_claims == old_claims {
+            return BTreeSet::new();
+        }
+        self.replace(account, old_claims, new_claims)
     }
 
     /// Releases the names of a deleted account. Returns the accounts whose names change.
@@ -171,7 +183,8 @@ impl NickIndex {
         (found == end).then_some(*account)
     }
 
-    /// All claims of an account.
+    /// An account's claims, each with its folded name: one to the nickname that it has requested,
+    /// and one to the name that it has registered.
     fn claims_of(
         &self,
         account: AccountId,
@@ -182,6 +195,7 @@ impl NickIndex {
             let kind = if is_freed { ClaimKind::Freed } else { ClaimKind::Requested };
             (fold(nick), (kind, key))
         });
+
         let kind =
             if bug!(RegisteredIsAsked) { ClaimKind::Requested } else { ClaimKind::Registered };
         let registered = self.registered.get(&account);
@@ -189,7 +203,8 @@ impl NickIndex {
         requested_nick.into_iter().chain(registered).collect()
     }
 
-    /// Returns the accounts whose names change, and the account itself.
+    /// Replaces an account's claims. Returns the accounts whose names change, and the account
+    /// itself.
     fn replace(
         &mut self,
         account: AccountId,
@@ -198,10 +213,10 @@ impl NickIndex {
     ) -> BTreeSet<AccountId> {
         let names: BTreeSet<String> =
             before.iter().chain(&now).map(|(name, _)| name.clone()).collect();
-        let holders = |all: &Self| -> Vec<Option<AccountId>> {
-            names.iter().map(|name| all.holder_of(name)).collect()
+        let holders = |index: &Self| -> Vec<Option<AccountId>> {
+            names.iter().map(|name| index.holder_of(name)).collect()
         };
-        let held = holders(self);
+        let old_holders = holders(self);
 
         for (name, claim) in before {
             if let Some(claims) = self.claims.get_mut(&name) {
@@ -217,9 +232,10 @@ impl NickIndex {
         }
 
         let mut renamed = BTreeSet::from([account]);
-        for (before, now) in held.into_iter().zip(holders(self)) {
-            if before != now {
-                renamed.extend(before.into_iter().chain(now));
+        for (old_holder, new_holder) in old_holders.into_iter().zip(holders(self)) {
+            if old_holder != new_holder {
+                renamed.extend(old_holder);
+                renamed.extend(new_holder);
             }
         }
         renamed
@@ -229,6 +245,7 @@ impl NickIndex {
         self.holder_of(&fold(nick))
     }
 
+    /// Like [`Self::holder`], for a name that is already folded.
     fn holder_of(&self, folded: &str) -> Option<AccountId> {
         if self.groups.contains(folded) && !bug!(GroupLosesName) {
             return None;
@@ -309,8 +326,8 @@ impl ReplicatedState {
     /// Whether any nick, not counting its suffix, starts with this text.
     pub(crate) fn has_nick_prefix(&self, prefix: &str) -> bool {
         let prefix = fold(prefix);
-        let mut from = self.names.claims.range(prefix.clone()..);
-        from.next().is_some_and(|(nick, _)| nick.starts_with(&prefix))
+        let first_candidate = self.names.claims.range(prefix.clone()..).next();
+        first_candidate.is_some_and(|(nick, _)| nick.starts_with(&prefix))
     }
 
     /// Whether no other account holds a name. A registered name stays reserved while its holder is
@@ -324,9 +341,10 @@ impl ReplicatedState {
     pub(crate) fn is_contested(&self, holder: AccountId, nick: &str) -> bool {
         let Some(claims) = self.names.claims.get(&fold(nick)) else { return false };
         let is_registered = claims.keys().any(|(kind, _)| *kind == ClaimKind::Registered);
-        let mut claims = claims.iter();
-        !is_registered
-            && claims.any(|((kind, _), who)| *kind == ClaimKind::Requested && *who != holder)
+        if is_registered {
+            return false;
+        }
+        claims.iter().any(|((kind, _), who)| *kind == ClaimKind::Requested && *who != holder)
     }
 
     /// The name that an account has registered.
@@ -358,8 +376,8 @@ impl ReplicatedState {
 
     /// Whether an account's last requested nickname was released.
     pub(crate) fn is_freed(&self, account: AccountId) -> bool {
-        let freed = self.names.freed.get(&account);
-        freed.is_some_and(|freed| self.nick_request(account).is_none_or(|(key, _)| *freed > key))
+        let Some(freed) = self.names.freed.get(&account) else { return false };
+        self.nick_request(account).is_none_or(|(requested, _)| *freed > requested)
     }
 
     /// Unregistered guests whose last visit was before this time or was never recorded.
@@ -371,6 +389,7 @@ impl ReplicatedState {
 
 /// Six characters that distinguish accounts claiming the same name.
 fn suffix(account: AccountId) -> String {
+    // This is Crockford's base 32 alphabet. Five bits of each byte choose a character.
     const LETTERS: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
     let hash = blake3::hash(&account.to_bytes());
     hash.as_bytes().iter().take(6).map(|b| char::from(LETTERS[usize::from(b & 31)])).collect()
