@@ -1,12 +1,15 @@
-//! Adds to a call's announcement how long the call has lasted, or that nobody has answered.
+//! Records how a call has ended, by editing the message that announced it: how long the call
+//! lasted, or that it was declined or not answered.
 //!
-//! Every server follows each call, and the one that loses the last participant writes an edit in the caller's name. If that server
-//! has vanished, the others do. So there may be several edits. A longer call gets a greater ID, and its edit wins.
+//! Every server follows each call, and the one that loses the last participant writes the edit in
+//! the caller's name. If that server has vanished, the others do, so there may be several edits.
+//! The edit that reports the longest call has the greatest ID, and wins.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use super::Calls;
 use super::routes::Route;
 use crate::chat::Chat;
 use crate::chat::access::is_removed;
@@ -18,9 +21,10 @@ use crate::types::event::{Event, Identity};
 use crate::types::id::{Mid, RoomId};
 use crate::types::time::{Hlc, Now, Time};
 
-/// For how long a call without participants may still go on, because they come back.
+/// How long a call without participants is still followed, in case they come back.
 const IDLE_LASTS: Duration = Duration::from_mins(10);
-/// How long participants who have vanished with their server have to come back before their call counts as ended.
+/// How long participants who have vanished with their server have to come back before their call
+/// counts as ended.
 const VANISHED_LASTS: Duration = Duration::from_secs(20);
 /// The most calls that are followed.
 const CALLS_MAX: usize = 10_000;
@@ -39,17 +43,19 @@ pub(super) struct Endings {
 struct Followed {
     message: Identity,
     text: String,
-    /// When it first and last had two participants, in Unix milliseconds.
+    /// When the call first and last had two participants, in Unix milliseconds.
     together_ms: Option<RangeInclusive<u64>>,
+    /// Whether the call had at least two participants at the last update.
     is_together: bool,
     is_declined: bool,
     stage: Stage,
-    /// When it last had a participant.
+    /// When the call last had a participant.
     active_at: Time,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Stage {
+    /// The message has been sent, but nobody has joined yet.
     Announced,
     Running {
         /// Whether it has a participant on this server.
@@ -61,11 +67,13 @@ enum Stage {
 }
 
 impl Endings {
+    /// Starts to follow a call if the event announces one.
     pub(super) fn on_event(&mut self, now: Time, event: &Event) {
         let Some(text) = event.text().filter(|text| may_be_announcement(text)) else { return };
-        let Some(message) = event.identity().filter(|_| event.message_kind() == Kind::Call) else {
+        let Some(message) = event.identity() else { return };
+        if event.message_kind() != Kind::Call {
             return;
-        };
+        }
 
         self.latest.retain(|_, call| now < call.active_at + IDLE_LASTS);
         let latest = self.latest.get(&message.room);
@@ -81,7 +89,11 @@ impl Endings {
                 active_at: now,
             };
             let earlier = self.latest.insert(message.room, call);
-            self.replaced.extend(earlier.filter(|call| call.stage == Stage::Vanished));
+            if let Some(earlier) = earlier
+                && earlier.stage == Stage::Vanished
+            {
+                self.replaced.push(earlier);
+            }
         }
     }
 
@@ -93,6 +105,48 @@ impl Endings {
     pub(super) fn is_waiting(&self) -> bool {
         !self.replaced.is_empty() || self.latest.values().any(|call| call.stage == Stage::Vanished)
     }
+}
+
+impl Followed {
+    /// Updates the call from the table. Returns whether this server has to write its ending now.
+    fn update(&mut self, calls: &Calls, room: RoomId, now: Time, now_ms: u64) -> bool {
+        let participants = calls.present(room).count();
+        if participants > 0 || matches!(self.stage, Stage::Running { .. }) {
+            self.active_at = now;
+        }
+
+        let was_together = self.is_together;
+        self.is_together = participants > 1;
+        if was_together || self.is_together {
+            let start_ms = self.together_ms.as_ref().map_or(now_ms, |span| *span.start());
+            self.together_ms = Some(start_ms..=now_ms);
+        }
+
+        if participants > 0 {
+            let is_here = routes_of(calls, room).any(|route| matches!(route, Route::Here(Some(_))));
+            self.stage = Stage::Running { is_here };
+            return false;
+        }
+
+        let have_all_left = routes_of(calls, room).next().is_some()
+            && routes_of(calls, room).all(|route| !matches!(route, Route::Lost(_)));
+        let (stage, is_due) = match self.stage {
+            Stage::Running { is_here: true } => (Stage::Ended, true),
+            // The last participant was on another server, which writes the ending.
+            Stage::Running { .. } if have_all_left => (Stage::Ended, false),
+            Stage::Running { .. } => (Stage::Vanished, false),
+            Stage::Vanished if now >= self.active_at + VANISHED_LASTS => (Stage::Ended, true),
+            stage => (stage, false),
+        };
+        self.stage = stage;
+        is_due
+    }
+}
+
+/// The routes to all seats of a call, including those of users who have left or are lost.
+fn routes_of(calls: &Calls, room: RoomId) -> impl Iterator<Item = Route> {
+    let seats = calls.table.get(&room).into_iter().flat_map(BTreeMap::values);
+    seats.map(|(_, route)| *route)
 }
 
 /// Follows the new table, and writes the endings that this server is responsible for.
@@ -108,37 +162,7 @@ pub(super) fn record(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64) {
     });
 
     for (room, call) in &mut endings.latest {
-        let participants = chat.calls.present(*room).count();
-        let routes = || {
-            let seats = chat.calls.table.get(room).into_iter().flat_map(BTreeMap::values);
-            seats.map(|(_, route)| route)
-        };
-        if participants > 0 || matches!(call.stage, Stage::Running { .. }) {
-            call.active_at = now.time;
-        }
-
-        if std::mem::replace(&mut call.is_together, participants > 1) || participants > 1 {
-            let start_ms = call.together_ms.as_ref().map_or(now_ms, |span| *span.start());
-            call.together_ms = Some(start_ms..=now_ms);
-        }
-
-        if participants > 0 {
-            let is_here = routes().any(|route| matches!(route, Route::Here(Some(_))));
-            call.stage = Stage::Running { is_here };
-            continue;
-        }
-
-        let have_all_left =
-            routes().next().is_some() && routes().all(|route| !matches!(route, Route::Lost(_)));
-        let (stage, is_due) = match call.stage {
-            Stage::Running { is_here: true } => (Stage::Ended, true),
-            // The server of the last one writes the ending.
-            Stage::Running { .. } if have_all_left => (Stage::Ended, false),
-            Stage::Running { .. } => (Stage::Vanished, false),
-            Stage::Vanished if now.time >= call.active_at + VANISHED_LASTS => (Stage::Ended, true),
-            stage => (stage, false),
-        };
-        call.stage = stage;
+        let is_due = call.update(&chat.calls, *room, now.time, now_ms);
         if is_due {
             write(chat, node, now, now_ms, call);
         }
@@ -146,6 +170,7 @@ pub(super) fn record(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64) {
     chat.calls.endings = endings;
 }
 
+/// Edits a call's announcement to add its ending.
 fn write(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64, call: &Followed) {
     let author = call.message.account;
     if node.writable().is_err()
@@ -155,6 +180,7 @@ fn write(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64, call: &Followe
         return;
     }
 
+    // The rank is added to the edit's ID, so it decides which of several servers' edits wins.
     let (ending, rank) = match &call.together_ms {
         None if call.is_declined => (Ending::Declined, 2),
         None => (Ending::Unanswered, 1),

@@ -1,4 +1,6 @@
-//! Derives from the table what the media thread forwards, and what is announced to the neighbours.
+//! Derives two things from the table of participants (`routes`): the plan of which streams the
+//! media thread forwards, and the announcement for each neighbouring server. A neighbour is only
+//! asked for a stream that a browser here or another neighbour needs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,14 +10,18 @@ use crate::node::Node;
 use crate::types::call::{ConnectionPlan, MediaPlan, StreamId, Track};
 use crate::types::id::{AccountId, LinkId, RoomId};
 
+/// The participants of one call.
 type Seats = BTreeMap<AccountId, (Seat, Route)>;
 
+/// Returns the plan, and the announcements by call and link.
 pub(super) fn derive(
     calls: &Calls,
     node: &Node,
 ) -> (MediaPlan, BTreeMap<(RoomId, LinkId), Announcement>) {
     let mut plan = MediaPlan::default();
     let mut announcements = BTreeMap::new();
+
+    // Collect the streams that this server needs, starting with those for its own browsers.
     let mut needed = BTreeSet::new();
     for (session, connection) in &calls.connections {
         let mut own = connection_plan(calls, connection);
@@ -27,15 +33,15 @@ pub(super) fn derive(
     for (&room, seats) in &calls.table {
         let routes: BTreeMap<_, _> =
             streams(room, seats).map(|(stream, _, route)| (stream, route)).collect();
+
+        // Forward the streams that the neighbours ask for.
         for link in &calls.links {
-            // A server gets nothing unless someone behind it is allowed to listen.
-            let asked = calls.received.get(&(room, *link)).filter(|announcement| {
-                announcement
-                    .seats
-                    .iter()
-                    .any(|seat| seats.get(&seat.account).is_some_and(|(seat, _)| !seat.has_left))
-            });
-            for stream in asked.into_iter().flat_map(|announcement| &announcement.wanted) {
+            let Some(announcement) = calls.received.get(&(room, *link)) else { continue };
+            if !has_listener(announcement, seats) {
+                continue;
+            }
+            for stream in &announcement.wanted {
+                // A stream is never sent back over the link that it comes from.
                 if routes.get(stream).is_some_and(|route| *route != Route::Link(*link)) {
                     plan.outgoing.entry(*link).or_default().insert(*stream, room);
                     needed.insert(*stream);
@@ -43,6 +49,7 @@ pub(super) fn derive(
             }
         }
 
+        // Ask each neighbour for the needed streams that come through it.
         for &link in &calls.links {
             let wanted = routes
                 .iter()
@@ -56,6 +63,14 @@ pub(super) fn derive(
         }
     }
     (plan, announcements)
+}
+
+/// Whether a neighbour announces someone who is allowed to listen. Otherwise it gets no streams.
+fn has_listener(announcement: &Announcement, seats: &Seats) -> bool {
+    announcement
+        .seats
+        .iter()
+        .any(|announced| seats.get(&announced.account).is_some_and(|(seat, _)| !seat.has_left))
 }
 
 /// The streams of a call that this server can get.
@@ -85,9 +100,11 @@ fn seats_for(calls: &Calls, node: &Node, seats: &Seats, link: LinkId) -> Vec<Sea
     offered.map(relayed).collect()
 }
 
+/// The streams that one browser sends and receives.
 fn connection_plan(calls: &Calls, connection: &Connection) -> ConnectionPlan {
     let mut plan = ConnectionPlan::default();
     let Some((room, own)) = &connection.seat else {
+        // A connection without a seat is a test, in which the user hears their own voice.
         let echo = StreamId::voice(RoomId::new(0), AccountId::new(0), connection.id.0);
         plan.sends = vec![echo];
         plan.voices = vec![echo];
@@ -97,22 +114,22 @@ fn connection_plan(calls: &Calls, connection: &Connection) -> ConnectionPlan {
     let Some(seats) = calls.table.get(room) else { return plan };
     let viewing = connection.viewing;
     let camera = if viewing.is_large { Track::LargeCamera } else { Track::SmallCamera };
-    let server_names = [(viewing.screen, Track::Screen)]
-        .into_iter()
-        .chain(viewing.cameras.map(|account| (account, camera)));
-    let server_names: Vec<_> = server_names.collect();
-    plan.videos = vec![None; server_names.len()];
+
+    // The first video slot is for a screen, and the others are for cameras.
+    let camera_slots = viewing.cameras.map(|account| (account, camera));
+    let slots: Vec<_> = [(viewing.screen, Track::Screen)].into_iter().chain(camera_slots).collect();
+    plan.videos = vec![None; slots.len()];
 
     for (stream, seat, _) in streams(*room, seats) {
+        let track = stream.track();
         if seat.account == own.account {
-            plan.sends.extend(
-                (stream.track() != Track::Voice || seat.sending.has_voice).then_some(stream),
-            );
-        } else if stream.track() == Track::Voice {
+            let is_muted = track == Track::Voice && !seat.sending.has_voice;
+            if !is_muted {
+                plan.sends.push(stream);
+            }
+        } else if track == Track::Voice {
             plan.voices.push(stream);
-        } else if let Some(at) = server_names
-            .iter()
-            .position(|server_name| *server_name == (Some(seat.account), stream.track()))
+        } else if let Some(at) = slots.iter().position(|slot| *slot == (Some(seat.account), track))
         {
             plan.videos[at] = Some(stream);
         }
@@ -148,17 +165,18 @@ impl Calls {
                 .map(|track| StreamId::voice(room, seat.account, seat.joined_ms).with(track));
             let session = if let Route::Here(session) = route { *session } else { None };
             let own = session.and_then(|id| plan.connections.get(&self.connections.get(&id)?.id));
+
+            let is_incoming = streams.iter().any(|stream| plan.incoming.contains_key(stream));
+            let forwarding_links = plan
+                .outgoing
+                .values()
+                .filter(|sent| streams.iter().any(|stream| sent.contains_key(stream)));
             MediaUse {
                 room,
                 account: seat.account,
-                is_heard: streams.iter().any(|stream| plan.incoming.contains_key(stream))
-                    || own.is_some_and(|own| !own.sends.is_empty()),
+                is_heard: is_incoming || own.is_some_and(|own| !own.sends.is_empty()),
                 receives: own.map(|own| own.receives().count()),
-                links: plan
-                    .outgoing
-                    .values()
-                    .filter(|sent| streams.iter().any(|stream| sent.contains_key(stream)))
-                    .count(),
+                links: forwarding_links.count(),
             }
         };
         seats.map(describe).collect()
