@@ -1,8 +1,8 @@
 //! API tokens: named credentials with which a program acts as an account over HTTP.
 //!
-//! A token holds its account, its ID and the cluster's signature of both, so no disk has the secret.
-//! Its register says whether it is revoked. Like a push subscription, it also ends with the login
-//! that created it, so that a thief can't keep access after the password is changed.
+//! A token holds its account, its ID and the cluster's signature of both, so no disk has the
+//! secret. Its register says whether it is revoked. Like a push subscription, it also ends with the
+//! login that created it, so that a thief can't keep access after the password is changed.
 //!
 //! `sessions/connect/api.rs` restricts the sessions that attach with one.
 
@@ -34,14 +34,19 @@ impl StoredApiToken {
     }
 }
 
-/// A token's register, or `None` if this server has none.
+/// Reads a token's register. Returns `None` if this server has not received the token, and
+/// `Some(None)` if it is revoked or was created before the cluster's keys were replaced.
 fn register(
     state: &ReplicatedState,
     account: AccountId,
     id: ApiTokenId,
 ) -> Option<Option<StoredApiToken>> {
     let key = registers::api_token(account, id);
-    state.get_or(key, None).map(|token| token.filter(|_| !state.predates_keys(key)))
+    let token = state.get_or(key, None)?;
+    if state.predates_keys(key) {
+        return Some(None);
+    }
+    Some(token)
 }
 
 /// An account's working tokens.
@@ -52,7 +57,8 @@ pub(crate) fn active(
     state.features(API_TOKEN, RoomId::own(account)).filter_map(move |(subkey, ..)| {
         let id = ApiTokenId::of_subkey(subkey);
         check(state, account, id).ok()?;
-        Some(register(state, account, id)??.info(id))
+        let stored = register(state, account, id).flatten()?;
+        Some(stored.info(id))
     })
 }
 
@@ -89,6 +95,7 @@ pub(crate) fn check(
 /// What the tokens of users and of apps start with.
 pub const PREFIXES: [&str; 3] = [API_TOKEN_PREFIX, BOT_TOKEN_PREFIX, APP_TOKEN_PREFIX];
 
+/// Builds a token: the prefix, followed by the encoded account, ID and signature.
 pub(crate) fn seal(key: &TokenKey, prefix: &str, account: AccountId, id: ApiTokenId) -> Secret {
     let mut bytes = [&account.to_bytes()[..], &id.0.to_be_bytes()].concat();
     bytes.extend(key.sign("chatty 1 API tokens", &bytes).to_be_bytes());
@@ -105,7 +112,7 @@ pub(crate) fn open(key: &TokenKey, token: &[u8]) -> Option<(AccountId, ApiTokenI
     let account = AccountId::from_bytes(*account);
     let id = ApiTokenId(u64::from_be_bytes(*rest.first_chunk()?));
 
-    // `blake3::Hash` compares in constant time.
+    // The tokens are hashed because `blake3::Hash` compares in constant time.
     let expected = blake3::hash(seal(key, prefix, account, id).reveal().as_bytes());
     (expected == blake3::hash(token)).then_some((account, id))
 }
@@ -113,9 +120,8 @@ pub(crate) fn open(key: &TokenKey, token: &[u8]) -> Option<(AccountId, ApiTokenI
 /// The ID of the token that a request creates. A retry yields the same one on any server.
 pub(crate) fn new_id(context: &RequestContext<'_>) -> ApiTokenId {
     let seed = context.new_secret();
-    ApiTokenId::of_subkey(
-        context.token_key().sign("chatty 1 API token IDs", seed.reveal().as_bytes()),
-    )
+    let signature = context.token_key().sign("chatty 1 API token IDs", seed.reveal().as_bytes());
+    ApiTokenId::of_subkey(signature)
 }
 
 impl FeatureHandler for CreateApiToken {
@@ -138,14 +144,14 @@ impl FeatureHandler for CreateApiToken {
 
         let account = context.account();
         let id = new_id(context);
+
+        // The first run writes the register and has the request run again, which answers it here.
         if let Some(stored) = register(context.state(), account, id) {
-            let revoked = || {
-                (
-                    ErrorReason::Conflict,
-                    text!("token-already-revoked", "that token was already revoked"),
-                )
+            let Some(stored) = stored else {
+                let reason = text!("token-already-revoked", "that token was already revoked");
+                return Err((ErrorReason::Conflict, reason));
             };
-            let info = stored.ok_or_else(revoked)?.info(id);
+            let info = stored.info(id);
             let secret = seal(context.token_key(), API_TOKEN_PREFIX, account, id);
             context.answer(CreatedApiToken::new(info, secret).to_item());
             context.done();
@@ -191,10 +197,16 @@ impl FeatureHandler for RevokeApiToken {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let account = context.account();
-        let reason =
-            text!("no-such-token", "your account has no such API token; check the list of tokens");
-        let stored = register(context.state(), account, self.id);
-        if stored.ok_or((ErrorReason::Unknown, reason))?.is_none() {
+        let Some(stored) = register(context.state(), account, self.id) else {
+            let reason = text!(
+                "no-such-token",
+                "your account has no such API token; check the list of tokens"
+            );
+            return Err((ErrorReason::Unknown, reason));
+        };
+
+        let is_revoked = stored.is_none();
+        if is_revoked {
             context.done();
             return Ok(());
         }

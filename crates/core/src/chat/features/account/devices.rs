@@ -32,20 +32,21 @@ impl FeatureHandler for ListDevices {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let this = context.device();
+        let own_device = context.device();
         let stored = context.state().devices(context.account()).into_iter();
         let mut devices: Vec<Device> = stored
             .map(|(id, since, device)| Device {
                 id,
                 name: device.name,
                 since_ms: since.ms(),
-                whose: if this == Some(id) { Whose::This } else { Whose::Other },
+                whose: if own_device == Some(id) { Whose::This } else { Whose::Other },
             })
             .collect();
 
         hide_needless_tags(&mut devices);
         devices.sort_by_key(|device| (std::cmp::Reverse(device.since_ms), device.id));
         context.answer(DeviceList { devices }.to_item());
+
         if let Some(resets) = password_resets(context.state(), context.account()) {
             context.answer(resets.to_item());
         }
@@ -61,10 +62,13 @@ impl FeatureHandler for ListDevices {
 fn without_tag(name: &str) -> &str {
     let tagged = name.strip_suffix(')').and_then(|name| name.rsplit_once(" ("));
     let is_tag = |tag: &str| tag.len() == 6 && hex::decode(tag).is_some();
-    tagged.filter(|(_, tag)| is_tag(tag)).map_or(name, |(host, _)| host)
+    match tagged {
+        Some((host, tag)) if is_tag(tag) => host,
+        _ => name,
+    }
 }
 
-/// Tags are shown only where they tell two devices apart.
+/// Removes the tags from the devices' names, except where they tell two devices apart.
 fn hide_needless_tags(devices: &mut [Device]) {
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
     for device in &*devices {
@@ -79,7 +83,8 @@ fn hide_needless_tags(devices: &mut [Device]) {
     }
 }
 
-/// An IRC client manages its certificates, but no other logins.
+/// Requires a full login, except to revoke a certificate. An IRC client can thus manage its
+/// certificates, but no other logins.
 fn authorize_revocation(
     request: &RevokeDevice,
     context: &mut RequestContext<'_>,
@@ -113,9 +118,10 @@ impl FeatureHandler for RevokeDevice {
             return Err((ErrorReason::Unknown, reason));
         };
 
+        // A server that is behind can't tell whether the write is redundant.
         if device.access != DeviceAccess::TakenBack || !context.is_caught_up() {
             let device = accounts::StoredDevice { access: DeviceAccess::TakenBack, ..device };
-            // The devices that it has approved depend on its origin.
+            // Keep the record of how it logged in, on which the devices that it approved depend.
             let origin = context.state().device_origin(context.account(), self.device);
             let value = (device, Trailing::of(origin.sources), Trailing::of(origin.approvers));
             context.change(registers::device(context.account(), self.device), &value)?;
@@ -129,6 +135,7 @@ impl FeatureHandler for RevokeDevice {
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.review_sessions(context.event.actor);
     super::ntfy::on_login_changed(context);
+
     let account = context.event.actor;
     let device = DeviceId::new(context.change.about);
     if !context.state().device_origin(account, device).approvers.is_empty() {

@@ -1,7 +1,9 @@
-//! An account's email address and preferences.
+//! Sets and confirms an account's email address, and stores its email preferences.
 //!
-//! The secret of a confirmation or unsubscribing link is the account and a keyed hash of the stored address, so it ends
-//! when that is replaced. A pending address also ends with the login that requested it.
+//! A new address is pending until its user opens the confirmation link that is mailed to it, and it
+//! ends with the login that requested it. The secret of a link to confirm or to unsubscribe holds
+//! the account and a keyed hash of the stored address, so the link stops working when that address
+//! is replaced.
 
 pub(crate) mod forgot;
 
@@ -37,7 +39,7 @@ use crate::types::to_bytes;
 use crate::types::token::TokenKey;
 use crate::wire::session::ErrorReason;
 
-/// How long a link in an email works.
+/// How long a link in an email works: one day.
 const VALID_MS: u64 = 86_400_000;
 /// The maximum length of the part before the `@` (RFC 5321).
 const USER_BYTES_MAX: usize = 64;
@@ -46,6 +48,8 @@ pub(crate) const CONFIRMATIONS: &str = "chatty 1 email confirmations";
 pub(crate) const UNSUBSCRIPTIONS: &str = "chatty 1 email unsubscriptions";
 
 impl StoredAddress {
+    /// The secret of a link for this address. `purpose` is [`CONFIRMATIONS`] or
+    /// [`UNSUBSCRIPTIONS`].
     pub(crate) fn secret(&self, key: &TokenKey, purpose: &str, account: AccountId) -> Secret {
         let proof = key.sign(purpose, &to_bytes(&(account, self)));
         Secret::of(&[account.to_bytes(), proof.to_be_bytes()].concat())
@@ -66,6 +70,7 @@ impl Link {
         Some(Self { account: AccountId::from_bytes(*account), proof })
     }
 
+    /// Whether this link was made for this purpose and this stored address.
     fn is_for(&self, key: &TokenKey, purpose: &str, stored: &StoredAddress) -> bool {
         Self::parse(&stored.secret(key, purpose, self.account))
             .is_some_and(|link| link.proof == self.proof)
@@ -83,22 +88,33 @@ pub(crate) fn require_email(context: &RequestContext<'_>) -> Result<(), Refusal>
     Err((ErrorReason::Forbidden, text!("mail-not-set-up", "this chat doesn't send email")))
 }
 
-/// Accepts only plain ASCII addresses, which can't extend a header or an SMTP command, or name a route.
+/// Accepts only plain ASCII addresses, which can't extend a header or an SMTP command, or name a
+/// route.
 pub(crate) fn parse_address(text: &str) -> Result<String, Refusal> {
-    let is_atom = |atom: &str| {
-        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "#$&'*+-/=^_`{|}~".contains(c);
-        !atom.is_empty() && atom.chars().all(is_allowed)
-    };
-    let address = text.trim().split_once('@').and_then(|(user, domain)| {
-        let domain = public_name(domain).ok().filter(|domain| domain.contains('.'))?;
-        let is_user = user.len() <= USER_BYTES_MAX && user.split('.').all(is_atom);
-        is_user.then(|| format!("{user}@{domain}"))
-    });
-    address.filter(|address| address.len() <= ADDRESS_BYTES_MAX).ok_or_else(|| {
+    plain_address(text).ok_or_else(|| {
         let reason =
             text!("mail-address-invalid", "{address:?} is not an email address", address = text);
         (ErrorReason::Invalid, reason)
     })
+}
+
+/// The address with its domain normalized, or `None` if it is not a plain address.
+fn plain_address(text: &str) -> Option<String> {
+    let (user, domain) = text.trim().split_once('@')?;
+    let domain = public_name(domain).ok()?;
+    let is_user_valid = user.len() <= USER_BYTES_MAX && user.split('.').all(is_atom);
+    if !is_user_valid || !domain.contains('.') {
+        return None;
+    }
+
+    let address = format!("{user}@{domain}");
+    (address.len() <= ADDRESS_BYTES_MAX).then_some(address)
+}
+
+/// Whether text can stand between the dots of the part before the `@`.
+fn is_atom(atom: &str) -> bool {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "#$&'*+-/=^_`{|}~".contains(c);
+    !atom.is_empty() && atom.chars().all(is_allowed)
 }
 
 pub(crate) fn confirmed_address(
@@ -108,7 +124,7 @@ pub(crate) fn confirmed_address(
     state.get(registers::email_address(account))?
 }
 
-/// The address whose confirmation link works.
+/// The address that awaits confirmation, as long as its link works.
 pub(crate) fn pending_address(
     state: &ReplicatedState,
     now_ms: u64,
@@ -125,7 +141,7 @@ pub(crate) fn email_preferences(state: &ReplicatedState, account: AccountId) -> 
     state.get(registers::email_preferences(account)).unwrap_or_default()
 }
 
-/// Returns `None` if email was never set up.
+/// What a user is shown about their email, or `None` if the chat never had email set up.
 pub(crate) fn email_status(
     state: &ReplicatedState,
     now_ms: u64,
@@ -145,6 +161,7 @@ pub(crate) fn email_status(
     Some(status.build())
 }
 
+/// Updates all devices if the changed cluster setting is the mail server.
 pub(crate) fn setting_changed(context: &mut CommitContext<'_>) {
     if context.change.about == registers::cluster_setting(EMAIL_HOST).key.about {
         context.changed_for_all_devices();
@@ -159,13 +176,16 @@ fn replace_address(
 ) -> Result<(), Refusal> {
     let old = confirmed_address(context.state(), account);
     context.write_own_of(account, registers::email_address(account), &new)?;
-    if let Some(old) = old.filter(|old| new.is_none_or(|new| new.address != old.address)) {
+    if let Some(old) = old
+        && new.is_none_or(|new| new.address != old.address)
+    {
         context.queue_email(Letter::AddressChanged { account, old });
     }
     Ok(())
 }
 
-/// Adopts the address that the sign-on provider has verified. The owner, who keeps a password, also keeps their address.
+/// Adopts the address that the sign-on provider has verified. The owner, who keeps a password,
+/// also keeps their address.
 pub(super) fn adopt_verified(context: &mut RequestContext<'_>, account: AccountId, claim: &str) {
     let state = context.state();
     let requested_ms = context.clock_ms();
@@ -210,12 +230,9 @@ impl FeatureHandler for SetEmail {
         let login = context.require_login()?;
         let address = self.address.as_deref().map(parse_address).transpose()?;
 
-        let hashes: Vec<_> = context
-            .state()
-            .password(account)
-            .map(|password| password.hash.to_string())
-            .into_iter()
-            .collect();
+        let stored_hash =
+            context.state().password(account).map(|password| password.hash.to_string());
+        let hashes: Vec<_> = stored_hash.into_iter().collect();
         let work = PasswordWork::Check { given: self.password.clone(), hashes };
         if context.check_password(work)? != PasswordCheck::Correct {
             return Ok(());
@@ -232,10 +249,9 @@ impl FeatureHandler for SetEmail {
         let mut preferences = email_preferences(context.state(), account);
         preferences.language.clone_from(&self.language);
         context.store_own(registers::email_preferences(account), &preferences)?;
-        context.change(
-            registers::pending_email(account),
-            &pending.clone().map(|address| (address, login)),
-        )?;
+
+        let with_login = pending.clone().map(|address| (address, login));
+        context.change(registers::pending_email(account), &with_login)?;
         if let Some(pending) = pending {
             context.queue_email(Letter::Confirmation { account, pending });
         }
@@ -278,11 +294,13 @@ impl FeatureHandler for ConfirmEmail {
 
         let state = context.state();
         let account = link.account;
-        let is_its =
+        let matches_link =
             |stored: &StoredAddress| link.is_for(context.token_key(), CONFIRMATIONS, stored);
-        if confirmed_address(state, account).filter(is_its).is_none() {
-            let pending = pending_address(state, context.clock_ms(), account).filter(is_its);
-            replace_address(context, account, Some(pending.ok_or_else(link_ended)?))?;
+        let is_confirmed = confirmed_address(state, account).as_ref().is_some_and(matches_link);
+        if !is_confirmed {
+            let pending = pending_address(state, context.clock_ms(), account).filter(matches_link);
+            let pending = pending.ok_or_else(link_ended)?;
+            replace_address(context, account, Some(pending))?;
             context.write_own_of(account, registers::pending_email(account), &None)?;
         }
         context.done();
@@ -303,12 +321,13 @@ impl FeatureHandler for UnsubscribeEmail {
         let link = Link::parse(&self.secret).ok_or_else(link_ended)?;
         let state = context.state();
         let account = link.account;
-        let is_its =
+        let matches_link =
             |stored: &StoredAddress| link.is_for(context.token_key(), UNSUBSCRIPTIONS, stored);
-        confirmed_address(state, account).filter(is_its).ok_or_else(link_ended)?;
+        confirmed_address(state, account).filter(matches_link).ok_or_else(link_ended)?;
 
         let mut preferences = email_preferences(state, account);
-        if std::mem::take(&mut preferences.sends_missed) {
+        if preferences.sends_missed {
+            preferences.sends_missed = false;
             context.write_own_of(account, registers::email_preferences(account), &preferences)?;
         }
         context.done();
@@ -325,7 +344,8 @@ impl FeatureHandler for GetEmailAddresses {
         require_email(context)?;
         let accounts = self.accounts.iter().take(ACCOUNTS_PER_PAGE);
         let addresses = accounts.filter_map(|account| {
-            Some((*account, confirmed_address(context.state(), *account)?.address))
+            let confirmed = confirmed_address(context.state(), *account)?;
+            Some((*account, confirmed.address))
         });
         context.respond::<Self>(&EmailAddresses::new(addresses.collect()));
         Ok(())

@@ -15,7 +15,8 @@ use crate::text;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::ErrorReason;
 
-/// How many are sent. A partition or an import can exceed the limit, but the update has to fit in a frame.
+/// The most favourites that are sent to a client. A partition or an import can leave a user with
+/// more than [`FAVOURITES_MAX`], but the update has to fit in a frame.
 const SENT_MAX: usize = 4 * FAVOURITES_MAX;
 
 impl FeatureHandler for SetFavourite {
@@ -36,6 +37,7 @@ impl FeatureHandler for SetFavourite {
             return Err((ErrorReason::Full, full));
         }
 
+        // A server that is behind can't tell whether the write is redundant.
         if is_change || !context.is_caught_up() {
             context.require_capacity(registers::favourite(account, room), FAVOURITES_MAX, full)?;
             context.change(registers::favourite(account, room), &is_favourite)?;
@@ -45,6 +47,7 @@ impl FeatureHandler for SetFavourite {
     }
 }
 
+/// A user's favourites, or `None` if neither they nor their imported identities ever chose any.
 pub(crate) fn favourites_of(state: &ReplicatedState, account: AccountId) -> Option<Favourites> {
     let users = std::iter::once(account).chain(state.identities_of(account));
     let rooms_of = |user| state.subjects(FAVOURITE, RoomId::own(user)).map(RoomId::new);
@@ -52,6 +55,7 @@ pub(crate) fn favourites_of(state: &ReplicatedState, account: AccountId) -> Opti
     if ever_chosen.is_empty() {
         return None;
     }
+
     let chosen = ever_chosen.into_iter().filter(|room| is_favourite(state, account, *room));
     Some(Favourites::new(chosen.take(SENT_MAX).collect()))
 }

@@ -1,4 +1,5 @@
-//! When a user is notified: do not disturb, quiet hours, and what counts as a mention.
+//! Checks and stores a user's preferences for when they are notified: do not disturb, quiet hours,
+//! and what counts as a mention.
 
 pub use chatty_protocol::features::account::notifications::{
     Alert, DAY_MINUTES, NotificationPreferences, OFFSETS_MAX, SetNotificationPreferences, TimeZone,
@@ -36,7 +37,9 @@ pub(crate) fn preferences_of(
 fn check_preferences(preferences: &NotificationPreferences) -> Result<(), Refusal> {
     let TimeZone { name, offsets, .. } = &preferences.time_zone;
     let is_invalid = |(start, end): (u16, u16)| start == end || start.max(end) >= DAY_MINUTES;
+    // At the weekend, equal times mean the whole day.
     let is_weekend_invalid = |(start, end): (u16, u16)| start.max(end) >= DAY_MINUTES;
+
     let reason = if preferences.quiet_hours.is_some_and(is_invalid)
         || preferences.weekend_quiet_hours.is_some_and(is_weekend_invalid)
     {
@@ -74,6 +77,8 @@ impl FeatureHandler for SetNotificationPreferences {
         check_preferences(&self.preferences)?;
         let account = context.account();
         let current = preferences_of(context.state(), account);
+
+        // A server that is behind can't tell whether the write is redundant.
         if current != self.preferences || !context.is_caught_up() {
             // An account has one such register, so it needs no limit.
             context.change(registers::notifications(account), &self.preferences)?;

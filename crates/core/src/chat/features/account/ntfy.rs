@@ -1,4 +1,8 @@
-//! An account's ntfy subscription. It is stored among its push subscriptions, so that the same things end it.
+//! Sets up and tests an account's ntfy subscription. ntfy is a service that forwards what is posted
+//! to a topic's URL to a phone. Such a notification is called a page.
+//!
+//! The subscription is stored among the account's push subscriptions, so that whatever ends those
+//! also ends it.
 
 pub use chatty_protocol::features::account::ntfy::*;
 
@@ -17,9 +21,10 @@ use crate::types::id::AccountId;
 use crate::types::push::{Authority, ENDPOINT_BYTES_MAX, Endpoint, Subscription};
 use crate::wire::session::ErrorReason;
 
-/// Its subkey among the account's subscriptions. The others are hashes. It is only written once every server has format 7.
+/// The subkey of the ntfy subscription among the account's push subscriptions, whose other subkeys
+/// are hashes. A subscription is only stored once every server has format 7.
 pub(super) const SUBKEY: u8 = 0;
-/// ntfy's limit.
+/// The longest topic that ntfy accepts.
 const TOPIC_BYTES_MAX: usize = 64;
 
 /// The host and the topic of a topic's URL.
@@ -27,7 +32,10 @@ fn split(url: &str) -> Option<(Authority, &str)> {
     let (host, topic) = url.strip_prefix("https://")?.split_once('/')?;
     let is_topic = (1..=TOPIC_BYTES_MAX).contains(&topic.len())
         && topic.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
-    Some((Authority::parse(host)?, topic)).filter(|_| is_topic)
+    if !is_topic {
+        return None;
+    }
+    Some((Authority::parse(host)?, topic))
 }
 
 /// The account's subscription, if it gets pages.
@@ -41,7 +49,7 @@ pub(crate) fn is_set_up(state: &ReplicatedState, account: AccountId) -> bool {
     state.get(registers::push_subscription(account, SUBKEY.into())).flatten().is_some()
 }
 
-/// `None` if the account has never had a subscription.
+/// What a user is shown about their subscription, or `None` if they have never had one.
 pub(crate) fn status(
     state: &ReplicatedState,
     pushes: &Pushes,
@@ -51,17 +59,20 @@ pub(crate) fn status(
     let Some(ntfy) = stored.and_then(|stored| stored.subscription.ntfy()) else {
         return Some(NtfyStatus::default());
     };
+
     let host = split(ntfy.url.reveal()).map(|(host, _)| host.to_string());
-    Some(NtfyStatus::new(host, ntfy.shows_text, active(state, pushes, account).is_none()))
+    let has_ended = active(state, pushes, account).is_none();
+    Some(NtfyStatus::new(host, ntfy.shows_text, has_ended))
 }
 
-/// Lets the user's devices know if that has ended their subscription.
+/// Updates the user's devices after a change to a login, which may have ended the subscription.
 pub(super) fn on_login_changed(context: &mut CommitContext<'_>) {
     if context.state().has(registers::push_subscription(context.event.actor, SUBKEY.into())) {
         context.changed_for_own_devices();
     }
 }
 
+/// Checks that push notifications are on, and that the topic's URL and token are acceptable.
 fn check(context: &RequestContext<'_>, ntfy: &Ntfy) -> Result<(), Refusal> {
     let settings = context.pushes().settings.as_ref().ok_or_else(turned_off)?;
     let Some((host, _)) = split(ntfy.url.reveal()) else {

@@ -1,7 +1,10 @@
-//! What a gateway's clients have received and read: a cursor for each device, and a read time for each
-//! conversation. `chat/history/positions.rs` stores both.
+//! Handles the requests with which a gateway saves and fetches what its clients have received and
+//! read. A gateway serves clients that keep no state of their own, such as IRC clients.
+//!
+//! Each device has a cursor, which says what it has received. Each conversation has a read time, up
+//! to which the user has read it. `chat/history/positions.rs` stores both.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub use chatty_protocol::features::account::positions::{
     Cursor, GetCursor, ReadTime, ReadTimeChanged, ReadTimes, ReplayEnd, SaveCursor,
@@ -47,10 +50,9 @@ impl FeatureHandler for SaveCursor {
         context.require_gateway()?;
         let key = PositionKey::cursor(context.account(), &self.device);
         if !context.save_cursor(key, &self.cursor) {
-            return Err((
-                ErrorReason::Full,
-                text!("limit-device-names", "you have too many device names; use an earlier one"),
-            ));
+            let reason =
+                text!("limit-device-names", "you have too many device names; use an earlier one");
+            return Err((ErrorReason::Full, reason));
         }
 
         context.done();
@@ -71,19 +73,19 @@ impl FeatureHandler for ReadTime {
         let account = context.account();
         if let Self::Advance(room, time_ms) = *self {
             if !context.advance_read_time(room, time_ms) {
-                return Err((
-                    ErrorReason::Full,
-                    text!("limit-read-markers", "you have read markers in too many conversations"),
-                ));
+                let reason =
+                    text!("limit-read-markers", "you have read markers in too many conversations");
+                return Err((ErrorReason::Full, reason));
             }
         } else {
             let positions = context.positions();
             let state = context.state();
-            let time = |room| {
-                Some((room, positions.get(state, PositionKey::read_time(account, room))?.time_ms))
+            let with_time = |room| {
+                let position = positions.get(state, PositionKey::read_time(account, room))?;
+                Some((room, position.time_ms))
             };
             let read: BTreeSet<_> = positions.rooms_read(state, account).collect();
-            let times = ReadTimes(read.into_iter().filter_map(time).collect());
+            let times = ReadTimes(read.into_iter().filter_map(with_time).collect());
             context.answer(times.to_item());
         }
         context.done();
@@ -92,26 +94,31 @@ impl FeatureHandler for ReadTime {
 }
 
 impl RequestContext<'_> {
-    /// Advances the read times to entries that any client has displayed. Only users who have one
-    /// already pay for the writes.
+    /// Advances the read times to entries that any client has displayed. This does nothing for a
+    /// user who has no read time yet, so that only the users of gateways cause these writes.
     pub(crate) fn advance_read_times(&mut self, shown: &[(RoomId, Key)]) {
         let account = self.account();
         if self.positions().rooms_read(self.state(), account).next().is_none() {
             return;
         }
 
-        let newest: Vec<_> = shown.iter().copied().collect::<BTreeSet<_>>().into_iter().collect();
-        for entries in newest.chunk_by(|one, other| one.0 == other.0) {
-            if let Some((room, key)) = entries.last().copied()
-                && (self.state().is_member(room, account)
-                    || self.state().direct_with(room, account).is_some())
+        let mut newest: BTreeMap<RoomId, Key> = BTreeMap::new();
+        for &(room, key) in shown {
+            let latest = newest.entry(room).or_insert(key);
+            *latest = key.max(*latest);
+        }
+
+        for (room, key) in newest {
+            if self.state().is_member(room, account)
+                || self.state().direct_with(room, account).is_some()
             {
                 self.advance_read_time(room, key.hlc.ms());
             }
         }
     }
 
-    /// Returns false if the user has too many read times.
+    /// Moves a read time forward, but no further into the future than clocks may differ. Returns
+    /// false if the user has too many read times.
     fn advance_read_time(&mut self, room: RoomId, time_ms: u64) -> bool {
         let key = PositionKey::read_time(self.account(), room);
         let time_ms = time_ms.min(self.clock_ms().saturating_add(self.max_skew_ms()));

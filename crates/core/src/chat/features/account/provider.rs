@@ -1,7 +1,8 @@
 //! Logging in through a single sign-on provider.
 //!
-//! The server program talks to the provider, and gives the browser a short-lived proof of who logged in. The browser
-//! exchanges that for a token at any server. No token of the provider is stored.
+//! The server program talks to the provider, and gives the browser a short-lived proof of who
+//! logged in. The browser exchanges that for a token at any server. No token of the provider is
+//! stored. The provider is identified by its issuer, and each of its users by a subject.
 
 pub(crate) mod accounts;
 pub(crate) mod expiry;
@@ -32,7 +33,7 @@ use crate::wire::session::ErrorReason;
 
 /// How long a proof works, which is the time to choose or link an account.
 const PROOF_VALID_MS: u64 = 600_000;
-/// Longer claims are cut, so that a proof stays small.
+/// Longer names and time zones from the provider are cut, so that a proof stays small.
 const CLAIM_CHARS_MAX: usize = 64;
 const PROOF_CONTEXT: &str = "chatty 1 provider proofs";
 
@@ -49,7 +50,8 @@ pub struct ProviderIdentity {
     pub time_zone: String,
     /// Whether they are in the administrators' group.
     pub is_admin: bool,
-    /// Their verified email address, or nothing. It is the last field of a proof, where older servers ignore it.
+    /// Their verified email address, or nothing. It is the last field of a proof, where older
+    /// servers ignore it.
     #[serde(skip)]
     pub email: String,
 }
@@ -59,7 +61,7 @@ fn hash(value: &impl Serialize) -> u128 {
 }
 
 impl ProviderIdentity {
-    /// For the value of `sso.issuer` and the provider's ID of the user.
+    /// Creates an identity from the value of `sso.issuer` and the provider's ID of the user.
     pub fn new(issuer: &str, subject: &str) -> Self {
         Self {
             subject: Subject { issuer: hash(&issuer), id: hash(&(issuer, subject)) },
@@ -78,7 +80,8 @@ impl ProviderIdentity {
             *claim = claim.chars().take(CLAIM_CHARS_MAX).collect();
         }
         let email = Trailing(parse_address(&self.email).ok());
-        Secret::of(&key.encrypt(PROOF_CONTEXT, &to_bytes(&Proof { identity, issued_ms, email })))
+        let proof = Proof { identity, issued_ms, email };
+        Secret::of(&key.encrypt(PROOF_CONTEXT, &to_bytes(&proof)))
     }
 }
 
@@ -91,7 +94,8 @@ pub(crate) struct Proof {
 }
 
 impl Proof {
-    /// Checks that no device was revoked since the login, because it could use the proof to undo that.
+    /// Checks that no device was revoked since the login. A revoked device could otherwise use the
+    /// proof to get back in.
     pub(crate) fn check_unrevoked(
         &self,
         context: &RequestContext<'_>,
@@ -104,29 +108,31 @@ impl Proof {
         }
     }
 
+    /// Decrypts a proof, and checks that it is recent and from the current provider.
     pub(crate) fn open(context: &RequestContext<'_>, sealed: &Secret) -> Result<Self, Refusal> {
-        let bytes = sealed
-            .bytes()
-            .and_then(|encrypted| context.token_key().decrypt(PROOF_CONTEXT, &encrypted));
-        let issuer = context.state().cluster_setting(SSO_ISSUER).map(|issuer| hash(&issuer));
-        let is_valid = |proof: &Self| {
-            context.clock_ms().abs_diff(proof.issued_ms) < PROOF_VALID_MS
-                && Some(proof.identity.subject.issuer) == issuer
-        };
-        bytes
-            .and_then(|bytes| postcard::from_bytes(&bytes).ok())
-            .filter(is_valid)
-            .ok_or_else(proof_ended)
+        let encrypted = sealed.bytes().ok_or_else(proof_ended)?;
+        let bytes =
+            context.token_key().decrypt(PROOF_CONTEXT, &encrypted).ok_or_else(proof_ended)?;
+        let proof: Self = postcard::from_bytes(&bytes).map_err(|_| proof_ended())?;
+
+        let is_recent = context.clock_ms().abs_diff(proof.issued_ms) < PROOF_VALID_MS;
+        let is_of_issuer = Some(proof.identity.subject.issuer) == current_issuer(context.state());
+        if is_recent && is_of_issuer { Ok(proof) } else { Err(proof_ended()) }
     }
 }
 
-fn proof_ended() -> Refusal {
-    (
-        ErrorReason::BadLink,
-        text!("provider-proof-ended", "that login is no longer valid; start again"),
-    )
+/// The hash of the issuer that the chat uses now, if it has a provider.
+fn current_issuer(state: &ReplicatedState) -> Option<u128> {
+    state.cluster_setting(SSO_ISSUER).map(|issuer| hash(&issuer))
 }
 
+fn proof_ended() -> Refusal {
+    let reason = text!("provider-proof-ended", "that login is no longer valid; start again");
+    (ErrorReason::BadLink, reason)
+}
+
+/// The account that a login is for: the one that was found for the provider's user, or a guest's
+/// account whose token they present in order to link it.
 fn chosen_account(
     request: &ProviderLogin,
     context: &RequestContext<'_>,
@@ -139,7 +145,6 @@ fn chosen_account(
                 text!("provider-no-account", "you have no account here yet; create or link one");
             return Err((ErrorReason::NoAccountYet, reason));
         }
-
         AccountChoice::LinkGuest { token } => token,
         _ => return Ok(found.account),
     };
@@ -147,13 +152,17 @@ fn chosen_account(
     let can_link = |opened: &Token| {
         let account = opened.account;
         let credential = Credential::of_token(opened, token);
-        let admitted = context.admit_credential(account, credential);
-        // Signing on is how an account with an expired sign-on resumes.
-        !matches!(admitted, Err((code, _)) if code != ErrorReason::LoginExpired)
+        let is_admitted = match context.admit_credential(account, credential) {
+            Ok(_) => true,
+            // Signing on is how an account with an expired sign-on resumes.
+            Err((code, _)) => code == ErrorReason::LoginExpired,
+        };
+        is_admitted
             && credential.scope(state, account).is_full()
             && state.wanted_nick(account).is_some()
             && state.password(account).is_none()
     };
+
     let token = Token::open(token, context.token_key(), context.cluster_id());
     let token = token.filter(|token| token.account == found.account || can_link(token));
     let reason = text!("link-needs-password", "log in with that account's password to link it");
@@ -177,7 +186,8 @@ impl FeatureHandler for ProviderLogin {
         vec![device_text(&self.device)]
     }
 
-    /// Runs again after each wait, so that the token is only issued once the linked servers know the account.
+    /// Runs again after each wait, so that the token is only issued once the linked servers know
+    /// the account.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_device(&self.device)?;
         let proof = Proof::open(context, &self.proof)?;
@@ -228,11 +238,9 @@ impl FeatureHandler for UnlinkProvider {
             return Err((ErrorReason::Forbidden, reason));
         }
 
-        let value = (
-            Mid::at(context.clock_ms(), context.random_bits()),
-            None::<Subject>,
-            context.state().password(account).is_some(),
-        );
+        let change_id = Mid::at(context.clock_ms(), context.random_bits());
+        let keeps_password = context.state().password(account).is_some();
+        let value = (change_id, None::<Subject>, keeps_password);
         let register = registers::provider_link(account);
         context.store_for(account, register, &value, register.raw())?;
         context.done();
@@ -240,9 +248,10 @@ impl FeatureHandler for UnlinkProvider {
     }
 }
 
-/// Whether an account is linked under an issuer that has been replaced, so that its user has to link it again.
+/// Whether an account is linked under an issuer that has been replaced, so that its user has to
+/// link it again.
 pub(crate) fn has_former_issuer(state: &ReplicatedState, account: AccountId) -> bool {
-    let issuer = state.cluster_setting(SSO_ISSUER).map(|issuer| hash(&issuer));
+    let issuer = current_issuer(state);
     state.link(account).flatten().is_some_and(|subject| Some(subject.issuer) != issuer)
 }
 

@@ -1,4 +1,5 @@
-//! Tells users how their account logs in.
+//! Tells users how their account logs in: with a password, a second factor, or a single sign-on
+//! provider.
 
 use chatty_protocol::features::account::login::status::LoginStatusFields;
 pub use chatty_protocol::features::account::login::status::{GetLoginStatus, LoginStatus};
@@ -16,19 +17,18 @@ use crate::types::id::AccountId;
 
 fn login_status(state: &ReplicatedState, account: AccountId) -> LoginStatus {
     let name = state.registered_name(account).map(str::to_owned);
-    let provider = state
-        .cluster_setting(SSO_ISSUER)
-        .map(|_| state.cluster_setting(SSO_NAME).unwrap_or_else(|| SSO_NAME.default.to_owned()));
+    let has_provider = state.cluster_setting(SSO_ISSUER).is_some();
+    let provider = has_provider
+        .then(|| state.cluster_setting(SSO_NAME).unwrap_or_else(|| SSO_NAME.default.to_owned()));
     let has_password = state.password(account).is_some();
+
     LoginStatusFields {
         name: name.or_else(|| state.nick(account)).unwrap_or_default(),
         has_password,
         has_second_factor: has_password && state.has_second_factor(account),
         recovery_codes_left: second_factor::recovery_codes_left(state, account),
         requires_second_factor: state.requires_second_factor(),
-        is_linked: provider.is_some()
-            && state.is_linked(account)
-            && !has_former_issuer(state, account),
+        is_linked: has_provider && state.is_linked(account) && !has_former_issuer(state, account),
         provider,
         renew_by_ms: expiry::renew_by_ms(state, account),
         confirmation_ms: expiry::validity_ms(state),
@@ -68,10 +68,8 @@ pub(crate) fn setting_changed(context: &mut CommitContext<'_>) {
         context.review_all_sessions();
     }
 
-    if [REQUIRE_SECOND_FACTOR, SSO_ISSUER, SSO_NAME, SSO_DAYS, SSO_ADMIN_GROUP]
-        .into_iter()
-        .any(is_changed)
-    {
+    let login_settings = [REQUIRE_SECOND_FACTOR, SSO_ISSUER, SSO_NAME, SSO_DAYS, SSO_ADMIN_GROUP];
+    if login_settings.into_iter().any(is_changed) {
         context.changed_for_all_devices();
     }
 }
