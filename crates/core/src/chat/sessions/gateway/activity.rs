@@ -1,7 +1,9 @@
 //! Tells gateway sessions what users do, by comparing the state before and after each change.
 //!
-//! Comparing states instead of translating events means that a duplicate, late or losing event is
-//! not shown, and that a side effect, such as losing a name to an earlier claim, is.
+//! A gateway session serves a client that keeps no state, such as an IRC client.
+//!
+//! Comparing states, instead of translating events, hides events that are duplicates, late or
+//! overruled. It also reveals side effects, such as losing a name to an earlier claim.
 
 use std::collections::BTreeSet;
 
@@ -33,28 +35,33 @@ const ACCOUNT_DELETED: &str = "Account deleted";
 /// The users whose names a change may affect, with their names before it.
 type Names = Vec<(AccountId, String)>;
 
-/// The state that an event may change, from before it is applied.
+/// The state that an event may change, captured before the event is applied.
 pub(crate) enum Before {
-    /// Whether its author was a member of its room.
+    /// The event is a join or a leave. Holds whether its author was a member of the room.
     Membership(bool),
-    /// The names, and whether its author had registered one.
-    Names(Names, bool),
-    /// The account that it deletes, the sessions that know of it, and the names.
-    Deletion(Box<User>, Recipients, Names),
-    /// It creates a room.
+    /// The event may change users' names.
+    Names {
+        names: Names,
+        /// Whether the event's author had registered a name.
+        had_registered: bool,
+    },
+    /// The event deletes this user's account.
+    Deletion { user: Box<User>, recipients: Recipients, names: Names },
+    /// The event creates a room.
     Creation,
-    /// It changes the room setting with this subkey, and the room's name.
-    Setting(u128, Option<String>),
-    /// It assigns an imported identity, and with it rooms.
+    /// The event changes the room setting with this subkey.
+    Setting { subkey: u128, room_name: Option<String> },
+    /// The event assigns an imported identity to an account, which gets the identity's rooms.
     Assignment,
-    /// It is a new message in a group conversation or an imported direct conversation.
+    /// The event is a new message in a group conversation or an imported direct conversation.
     GroupDirect,
 }
 
-/// The sessions that hear of a change to a user.
+/// The sessions that are notified of a change to a user.
 pub(crate) struct Recipients {
+    /// The user's own sessions, and those that have one of the user's rooms open.
     neighbors: BTreeSet<SessionId>,
-    /// Those that only watch the user's name.
+    /// The sessions that only watch the user's name.
     watchers: BTreeSet<SessionId>,
 }
 
@@ -69,40 +76,53 @@ impl GatewayContext<'_> {
     pub(crate) fn before_event(&self, entry: &Entry) -> Option<Before> {
         let event = &entry.event;
         let state = &self.chat.state;
-        let names = |new: Option<&str>| {
-            Before::Names(self.names_before(event.actor, new), state.has_registered(event.actor))
-        };
+
         let (register, value) = match event.kind {
             Join::KIND | Leave::KIND => {
                 return Some(Before::Membership(state.is_member(event.room, event.actor)));
             }
-            Msg::KIND => return is_group_direct(state, event.room).then_some(Before::GroupDirect),
+            Msg::KIND if is_group_direct(state, event.room) => return Some(Before::GroupDirect),
             RoomCreate::KIND => return Some(Before::Creation),
             Nick::KIND | Change::KIND => write_of(entry.log, event)?,
             _ => return None,
         };
 
-        Some(match (register, &value) {
-            (_, Register::Nick { nick, .. }) => names(Some(nick)),
-            (RegisterKey::Feature(ACCOUNT, _, about), Register::Feature { value, by, .. }) => {
-                names(registers::registered_name(*by).decode(value).filter(|_| about == NAME))
+        match (register, &value) {
+            (_, Register::Nick { nick, .. }) => {
+                Some(self.before_name_change(event.actor, Some(nick)))
             }
-            (RegisterKey::Feature(ROOM | IMPORTED_ROOM, _, about), _) => {
-                Before::Setting(about, state.name(event.room).map(str::to_owned))
+            (RegisterKey::Feature(ACCOUNT, _, subkey), Register::Feature { value, by, .. }) => {
+                let name = registers::registered_name(*by).decode(value);
+                let claimed = name.filter(|_| subkey == NAME);
+                Some(self.before_name_change(event.actor, claimed))
             }
-            (RegisterKey::Feature(ASSIGNMENT, ..), _) => Before::Assignment,
-            _ => {
-                let deleted =
-                    deleted_by(&register).filter(|account| !state.is_account_deleted(*account))?;
-                let user = User {
-                    nick: state.display_name(deleted),
-                    online: false,
-                    ..user(self.chat, deleted)
-                };
-                let recipients = self.recipients(deleted, [user.nick.as_str()]);
-                Before::Deletion(Box::new(user), recipients, self.names_before(deleted, None))
+            (RegisterKey::Feature(ROOM | IMPORTED_ROOM, _, subkey), _) => {
+                let room_name = state.name(event.room).map(str::to_owned);
+                Some(Before::Setting { subkey, room_name })
             }
-        })
+            (RegisterKey::Feature(ASSIGNMENT, ..), _) => Some(Before::Assignment),
+            _ => self.before_account_deletion(deleted_by(&register)?),
+        }
+    }
+
+    fn before_name_change(&self, account: AccountId, claimed: Option<&str>) -> Before {
+        Before::Names {
+            names: self.names_before(account, claimed),
+            had_registered: self.chat.state.has_registered(account),
+        }
+    }
+
+    fn before_account_deletion(&self, account: AccountId) -> Option<Before> {
+        let state = &self.chat.state;
+        if state.is_account_deleted(account) {
+            return None;
+        }
+
+        let nick = state.display_name(account);
+        let user = User { nick, online: false, ..user(self.chat, account) };
+        let recipients = self.recipients(account, [user.nick.as_str()]);
+        let names = self.names_before(account, None);
+        Some(Before::Deletion { user: Box::new(user), recipients, names })
     }
 
     /// Announces what an event has changed, just after it is applied.
@@ -110,88 +130,105 @@ impl GatewayContext<'_> {
         let room = entry.event.room;
         let account = entry.event.actor;
         let is_own = entry.log == self.node.own_log();
+
         match before {
-            Before::Membership(was_in) => {
-                match (was_in, self.chat.state.is_member(room, account)) {
-                    (false, true) => {
-                        self.announce_join(room, account);
-                        if is_own {
-                            self.pass_on(room);
-                        }
+            Before::Membership(was_member) => {
+                let is_member = self.chat.state.is_member(room, account);
+                if is_member && !was_member {
+                    self.announce_join(room, account);
+                    if is_own {
+                        self.pass_on(room);
                     }
-                    (true, false) => {
-                        self.announce_leave(room, account, &entry.event.leave_reason())
-                    }
-                    _ => {}
+                } else if was_member && !is_member {
+                    self.announce_leave(room, account, &entry.event.leave_reason());
                 }
             }
-            Before::Names(names, had_registered) => {
-                if !self.chat.state.is_visitor(account) {
-                    self.chat.gateways.homes.forget(account);
-                }
-                self.announce_renames(names);
-                self.update_online(account);
-                if !had_registered && self.chat.state.has_registered(account) {
-                    self.announce(account, UserChange::Registered);
-                }
+            Before::Names { names, had_registered } => {
+                self.after_name_change(account, names, had_registered);
             }
-            Before::Deletion(user, recipients, names) => {
+            Before::Deletion { user, recipients, names } => {
                 self.forget_account(user.account);
                 self.chat.gateways.homes.forget(user.account);
                 self.send_change(recipients, *user, UserChange::Quit(ACCOUNT_DELETED.into()));
                 self.announce_renames(names);
             }
             Before::Creation => {
-                self.chat.gateways.users.public_rooms = None;
-                // Joins can be applied before their room.
-                let members = self.chat.state.members(room);
-                let sessions: Vec<_> =
-                    members.flat_map(|member| own_sessions(self.chat, member)).collect();
-                sessions.into_iter().for_each(|id| self.enter_missing_rooms(id));
+                self.after_room_creation(room);
                 if is_own {
                     self.on_founder_written(room);
                 }
             }
-            Before::Setting(about, name) => {
-                self.chat.gateways.users.public_rooms = None;
-                if self.chat.state.name(room) != name.as_deref() {
-                    for id in sessions_in(self.chat, room).into_iter().collect::<Vec<_>>() {
-                        self.describe_room(id, room);
-                    }
-                }
-
-                if is_own && about == FOUNDER {
+            Before::Setting { subkey, room_name } => {
+                self.after_room_setting(room, room_name.as_deref());
+                if is_own && subkey == FOUNDER {
                     self.on_founder_written(room);
                 }
             }
             Before::GroupDirect => {
                 if is_own && is_dormant(&self.chat.state, room) {
-                    // If this fails, the next message tries again.
-                    let by = Author::without_session(AccountId::new(0));
-                    _ = self.chat.write_change(
-                        self.node,
-                        self.now,
-                        by,
-                        registers::direct_resumed(room),
-                        &true,
-                    );
+                    self.mark_conversation_resumed(room);
                 }
-
-                let open: BTreeSet<_> = sessions_in(self.chat, room).into_iter().collect();
-                let all = self
-                    .chat
-                    .state
-                    .members(room)
-                    .flat_map(|member| own_sessions(self.chat, member));
-                for id in all.filter(|id| !open.contains(id)).collect::<Vec<_>>() {
-                    self.enter_room(id, room);
-                }
+                self.reopen_for_members(room);
             }
             Before::Assignment => {
                 for id in self.chat.gateways.sessions.clone() {
                     self.enter_missing_rooms(id);
                 }
             }
+        }
+    }
+
+    fn after_name_change(&mut self, account: AccountId, names: Names, had_registered: bool) {
+        if !self.chat.state.is_visitor(account) {
+            self.chat.gateways.homes.forget(account);
+        }
+
+        self.announce_renames(names);
+        self.update_online(account);
+        if !had_registered && self.chat.state.has_registered(account) {
+            self.announce(account, UserChange::Registered);
+        }
+    }
+
+    fn after_room_creation(&mut self, room: RoomId) {
+        self.chat.gateways.users.public_rooms = None;
+
+        // Joins can be applied before their room, so it may have members already.
+        let members = self.chat.state.members(room);
+        let sessions: Vec<_> = members.flat_map(|member| own_sessions(self.chat, member)).collect();
+        for id in sessions {
+            self.enter_missing_rooms(id);
+        }
+    }
+
+    fn after_room_setting(&mut self, room: RoomId, former_name: Option<&str>) {
+        self.chat.gateways.users.public_rooms = None;
+
+        if self.chat.state.name(room) != former_name {
+            let sessions: Vec<_> = sessions_in(self.chat, room).collect();
+            for id in sessions {
+                self.describe_room(id, room);
+            }
+        }
+    }
+
+    /// Records that someone has written in an imported direct conversation since the import.
+    fn mark_conversation_resumed(&mut self, room: RoomId) {
+        let nobody = Author::without_session(AccountId::new(0));
+        let register = registers::direct_resumed(room);
+
+        // If this fails, the next message tries again.
+        _ = self.chat.write_change(self.node, self.now, nobody, register, &true);
+    }
+
+    /// Opens a conversation in those of its members' sessions that don't have it open.
+    fn reopen_for_members(&mut self, room: RoomId) {
+        let open: BTreeSet<_> = sessions_in(self.chat, room).collect();
+        let members = self.chat.state.members(room);
+        let sessions = members.flat_map(|member| own_sessions(self.chat, member));
+        let closed: Vec<_> = sessions.filter(|id| !open.contains(id)).collect();
+        for id in closed {
+            self.enter_room(id, room);
         }
     }
 
@@ -206,6 +243,7 @@ impl GatewayContext<'_> {
         let reserved = reserved.map(|claim| claim.nick.as_str());
         let own = [state.wanted_nick(account), state.registered_name(account), reserved];
         let names = own.into_iter().flatten().chain(claimed);
+
         let users: BTreeSet<AccountId> =
             names.flat_map(|name| state.first_claimants(name)).chain([account]).collect();
         users.into_iter().filter_map(|user| Some((user, state.nick(user)?))).collect()
@@ -214,13 +252,18 @@ impl GatewayContext<'_> {
     /// Announces the names that have changed, so that no two users ever seem to have the same one.
     pub(super) fn announce_renames(&mut self, names: Names) {
         let state = &self.chat.state;
-        let renamed = names.into_iter().filter_map(|(account, before)| {
-            let after = state.nick(account).filter(|after| *after != before)?;
-            // Those who get a suffix come first, and those who lose one last.
-            Some(((!after.contains('~'), before.contains('~')), account, before, after))
-        });
+        let mut renamed = BTreeSet::new();
+        for (account, before) in names {
+            if let Some(after) = state.nick(account)
+                && after != before
+            {
+                // Those who get a suffix come first, and those who lose one last.
+                let order = (!after.contains('~'), before.contains('~'));
+                renamed.insert((order, account, before, after));
+            }
+        }
 
-        for (_, account, before, after) in renamed.collect::<BTreeSet<_>>() {
+        for (_, account, before, after) in renamed {
             if fold(&before) != fold(&after) {
                 let former = User { nick: before.clone(), ..user(self.chat, account) };
                 let now_ms = self.clock_ms();
@@ -228,7 +271,7 @@ impl GatewayContext<'_> {
             }
             self.announce(account, UserChange::Renamed(before));
 
-            // A visitor's name changes without an event, which would do this.
+            // An event would trigger these updates, but a visitor's name changes without one.
             self.chat.sessions.subscriptions.account_changed(account);
             self.chat.follow_name(self.now, account);
         }
@@ -249,6 +292,7 @@ impl GatewayContext<'_> {
         self.send_change(recipients, user, change);
     }
 
+    /// Finds the sessions to notify about a user, including the watchers of any of `nicks`.
     fn recipients<'a>(
         &self,
         account: AccountId,
@@ -257,12 +301,19 @@ impl GatewayContext<'_> {
         let chat = &*self.chat;
         let shared = chat.state.memberships(account).flat_map(|room| sessions_in(chat, room));
         let neighbors: BTreeSet<SessionId> = shared.chain(own_sessions(chat, account)).collect();
+
         let watching = nicks.into_iter().map(fold).flat_map(|name| {
             chat.gateways.watchers.range((name.clone(), SessionId(0))..=(name, SessionId(u64::MAX)))
         });
-        let sees = |id: &SessionId| !chat.state.hides_user(chat.sessions.account(*id), account);
-        let watchers =
-            watching.map(|(_, id)| *id).filter(|id| !neighbors.contains(id) && sees(id)).collect();
+        let mut watchers = BTreeSet::new();
+        for &(_, id) in watching {
+            if !neighbors.contains(&id)
+                && !chat.state.hides_user(chat.sessions.account(id), account)
+            {
+                watchers.insert(id);
+            }
+        }
+
         Recipients { neighbors, watchers }
     }
 
@@ -282,7 +333,10 @@ impl GatewayContext<'_> {
         let others = sessions_in(self.chat, room).filter(|id| !own.contains(id)).collect();
         let change = UserChange::Joined(room, privileges(&self.chat.state, room, account));
         self.announce_to(others, account, change);
-        own.into_iter().for_each(|id| self.enter_room(id, room));
+
+        for id in own {
+            self.enter_room(id, room);
+        }
     }
 
     pub(super) fn announce_leave(&mut self, room: RoomId, account: AccountId, reason: &str) {
@@ -291,10 +345,13 @@ impl GatewayContext<'_> {
         self.announce_to(ids, account, UserChange::Left(room, reason.to_owned()));
     }
 
-    /// Tells a user's own sessions that they have closed a group conversation. They remain a member.
+    /// Tells a user's own sessions that they have closed a group conversation. The user remains
+    /// a member.
     pub(crate) fn announce_closed(&mut self, room: RoomId, account: AccountId) {
         let own: BTreeSet<_> = own_sessions(self.chat, account).collect();
-        own.iter().for_each(|id| _ = self.chat.leave_room(*id, room, None));
+        for id in &own {
+            _ = self.chat.leave_room(*id, room, None);
+        }
         self.announce_to(own, account, UserChange::Left(room, String::new()));
     }
 
@@ -308,7 +365,8 @@ impl GatewayContext<'_> {
     fn enter_missing_rooms(&mut self, id: SessionId) {
         let Some(session) = self.chat.sessions.all.get(&id) else { return };
         let rooms = channels_of(&self.chat.state, session.account);
-        for room in rooms.filter(|room| !session.rooms.contains_key(room)).collect::<Vec<_>>() {
+        let missing: Vec<_> = rooms.filter(|room| !session.rooms.contains_key(room)).collect();
+        for room in missing {
             self.enter_room(id, room);
         }
     }
@@ -321,6 +379,7 @@ impl GatewayContext<'_> {
         }
     }
 
+    /// Sends a room's name, topic and members to a session, in as many updates as they need.
     fn describe_room(&mut self, id: SessionId, room: RoomId) {
         let Some(name) = self.chat.state.name(room).map(str::to_owned) else { return };
         let chat = &*self.chat;
@@ -329,6 +388,7 @@ impl GatewayContext<'_> {
         let members: Vec<_> = state.members(room).map(member).collect();
         let hidden = RoomRules::of(state, room).listing == Listing::Hidden;
         let topic = chat.topic_details(room);
+
         for (members, more) in split_into_chunks(members) {
             let name = name.clone();
             let topic = topic.clone();
@@ -338,7 +398,8 @@ impl GatewayContext<'_> {
     }
 }
 
-/// The rooms that a user's gateway sessions open at once. An imported direct conversation waits for a new message.
+/// The rooms that a user's gateway sessions open at once. An imported direct conversation is left
+/// out until it has a new message.
 pub(crate) fn channels_of(
     state: &ReplicatedState,
     account: AccountId,

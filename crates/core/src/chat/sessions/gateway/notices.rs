@@ -1,8 +1,9 @@
-//! Notices: ephemeral events that are applied in order with the logs.
+//! Notices: what servers tell each other about visitors (users without an account) and barriers.
 //!
-//! An ephemeral event needs no disk, so it would overtake messages, and a visitor would quit before
-//! their last one. A notice therefore names the events that it follows. The receiver queues each
-//! server's notices, and applies one when it has delivered those events.
+//! A notice is an ephemeral event. It needs no disk, so it could overtake messages, and a visitor
+//! would seem to quit before their last message. A notice therefore names the events that it
+//! follows. The receiver queues each server's notices, and applies one when it has delivered those
+//! events.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -20,7 +21,8 @@ use crate::wire::frame::RawEphemeral;
 
 /// The number of this [`RawEphemeral`]. Its payload is `(Vec<EventId>, Notice)`.
 pub(crate) const NOTICE_EVENT: u16 = 20;
-/// How long a notice waits for its events, which a crashed server or a failing disk may never supply.
+/// How long a notice waits for its events. A crashed server or a failing disk may never supply
+/// them.
 const WAIT_MAX: Duration = Duration::from_secs(2);
 /// The maximum number of queued notices per server. Beyond it, the oldest stop waiting.
 const QUEUED_MAX: usize = 16_384;
@@ -28,15 +30,15 @@ const QUEUED_MAX: usize = 16_384;
 /// What a server tells the others.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) enum Notice {
-    /// The state of one of its visitors, and their reason if they have just left a room.
+    /// The state of one of the sender's visitors, and their reason if they have just left a room.
     Visitor(Visitor, String),
-    /// One of its visitors is gone, for this reason.
+    /// One of the sender's visitors is gone, for this reason.
     Gone(String),
-    /// It has sent all of its visitors on this new link.
+    /// The sender has sent all of its visitors on this new link.
     AllSent,
-    /// It waits at the barrier with this number.
+    /// The sender waits at the barrier with this number.
     Barrier(u64),
-    /// It has reached the receiver's barriers up to this number.
+    /// The sender has reached the receiver's barriers up to this number.
     Confirmed(u64),
 }
 
@@ -50,8 +52,10 @@ impl Notice {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Queued {
     account: AccountId,
+    /// The events that must be delivered first.
     after: Vec<EventId>,
     notice: Notice,
+    /// When the notice is applied even without those events.
     deadline: Time,
 }
 
@@ -77,14 +81,13 @@ impl GatewayContext<'_> {
 
     /// Handles another server's notice.
     pub(crate) fn on_notice(&mut self, server_name: &ServerName, event: &RawEphemeral) {
-        let sender =
-            self.node.links.values().find(|peer| peer.slot == *server_name).map(|peer| peer.origin);
-        if let (Some(sender), Ok((after, notice))) = (sender, postcard::from_bytes(&event.what)) {
-            self.enqueue(sender, event.account, after, notice);
-        }
+        let peer = self.node.links.values().find(|peer| peer.slot == *server_name);
+        let Some(sender) = peer.map(|peer| peer.origin) else { return };
+        let Ok((after, notice)) = postcard::from_bytes(&event.what) else { return };
+        self.enqueue(sender, event.account, after, notice);
     }
 
-    /// Applies a notice once it is its turn.
+    /// Queues a notice behind its sender's earlier ones, and applies those that are ready.
     pub(super) fn enqueue(
         &mut self,
         sender: Origin,
@@ -117,7 +120,9 @@ impl GatewayContext<'_> {
 
             match queue.pop_front() {
                 Some(queued) => self.apply(sender, queued),
-                None => drop(self.chat.gateways.inboxes.0.remove(&sender)),
+                None => {
+                    self.chat.gateways.inboxes.0.remove(&sender);
+                }
             }
         }
     }
@@ -136,6 +141,7 @@ impl GatewayContext<'_> {
     pub(crate) fn on_link_up(&mut self, link: LinkId, peer: Origin) {
         // The new link may replace one that has not been reported as down.
         self.on_link_down(peer);
+
         let chat = &self.chat;
         let nobody = AccountId::new(0);
         let visitors = chat.gateways.homes.local().filter_map(|account| {
@@ -143,12 +149,16 @@ impl GatewayContext<'_> {
             Some(Notice::Visitor(visitor, String::new()).encode(account, &[]))
         });
         let profiles = chat.gateways.users.events_for_new_link(&chat.presence);
+
+        // `AllSent` makes the peer remove any visitors of this server that it still shows but that
+        // are not listed here.
         let end = chat.gateways.homes.has_had_local.then(|| Notice::AllSent.encode(nobody, &[]));
         let events = profiles.chain(visitors).chain(end);
         ephemeral::send(self.node, &[link], events.collect());
     }
 
-    /// Stops waiting for a server. Its visitors stay for a while.
+    /// Applies a server's queued notices, and stops waiting for it at barriers. Its visitors stay
+    /// for a grace period.
     pub(crate) fn on_link_down(&mut self, peer: Origin) {
         for queued in self.chat.gateways.inboxes.0.remove(&peer).unwrap_or_default() {
             self.apply(peer, queued);

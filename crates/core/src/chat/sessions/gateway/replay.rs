@@ -1,7 +1,7 @@
 //! Replays to a gateway session what its device missed.
 //!
-//! Its client keeps no cursor, so the cluster keeps one for it. The attach then catches up like that of
-//! any returning client.
+//! A gateway's client keeps no cursor (the vector of events that it has seen), so the cluster
+//! stores one for each device. The session then catches up like that of any returning client.
 
 use std::collections::BTreeSet;
 
@@ -26,7 +26,7 @@ const NAMED_LOGS: usize = 64;
 /// What an attaching gateway session catches up on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Replay {
-    /// Nothing, because it is a visitor's or its client fetches history.
+    /// Nothing, because the user is a visitor or the client fetches history itself.
     Nothing,
     /// The unread direct messages, because its device is new.
     Unread,
@@ -56,6 +56,7 @@ pub(crate) fn begin(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) -
     let account = session.account;
     let key = PositionKey::cursor(account, &gateway.device);
     let has_cursor = !gateway.fetches_history && !session.is_visitor();
+
     let blocked = blocked_users(chat, account);
     if !blocked.settings.is_empty() {
         chat.send_update(node, vec![id], &blocked);
@@ -66,6 +67,7 @@ pub(crate) fn begin(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) -
 
     let stored = ReplayEnd(node.broadcast.durable().without_imports());
     chat.send_update(node, vec![id], &stored);
+
     let Some(cursor) = load_cursor(chat, node, key).filter(|_| !bug!(CursorIgnored)) else {
         let shown = chat.withheld.shown(node.broadcast.durable());
         save_cursor(chat, node, now, key, &shown);
@@ -76,20 +78,25 @@ pub(crate) fn begin(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) -
     Some(Replay::Since(cursor))
 }
 
-/// The settings that a gateway applies for its client.
+/// The users whom an account has blocked. A gateway applies these settings for its client.
 pub(crate) fn blocked_users(chat: &Chat, account: AccountId) -> Settings {
     let mut settings = settings_of(&chat.state, account);
     settings.settings.retain(|setting| matches!(setting, Setting::Ignored(_)));
     settings
 }
 
-/// What a session has been sent, unless it has dropped entries whose gap is not reported yet.
+/// The events that a session has been sent. Returns `None` if entries were dropped, and the session
+/// has not been told of the gap yet.
 pub(crate) fn delivered(chat: &mut Chat, node: &Node, id: SessionId) -> Option<Vector> {
-    chat.sessions.all.get(&id).filter(|session| session.pending.gapped.is_empty())?;
+    let session = chat.sessions.all.get(&id)?;
+    if !session.pending.gapped.is_empty() {
+        return None;
+    }
     Some(chat.withheld.shown(node.broadcast.durable()).without_imports())
 }
 
-/// Tells a gateway that is being sent away what it has received. It can't ask, because responses wait for the disk.
+/// Tells a gateway that is being sent away what it has received. The gateway can't ask for that,
+/// because responses wait for the disk.
 pub(crate) fn send_final_cursor(chat: &mut Chat, node: &mut Node, id: SessionId) {
     if chat.sessions.is_live_gateway(id)
         && let Some(cursor) = delivered(chat, node, id)
@@ -98,6 +105,7 @@ pub(crate) fn send_final_cursor(chat: &mut Chat, node: &mut Node, id: SessionId)
     }
 }
 
+/// Reads a device's cursor, and restores the logs that [`compact`] left out.
 fn load_cursor(chat: &Chat, node: &Node, key: PositionKey) -> Option<Vector> {
     let Position { mut events, floor, .. } = chat.positions.get(&chat.state, key)?;
     for (log, upto) in node.broadcast.durable().iter() {
@@ -126,20 +134,28 @@ pub(crate) fn save_cursor(
 
     let running = node.links.values().map(|peer| Log::of(peer.origin)).chain([node.own_log()]);
     let (events, floor) = compact(&cursor, &durable, &running.collect());
-    let after = chat.positions.get(&chat.state, key).map_or(0, |known| known.time_ms + 1);
-    let time_ms = node.clock.client_time_ms(now).max(after);
+
+    let previous = chat.positions.get(&chat.state, key);
+    let earliest_ms = previous.map_or(0, |previous| previous.time_ms + 1);
+    let time_ms = node.clock.client_time_ms(now).max(earliest_ms);
     positions::save(chat, node, now, key, Position { time_ms, events, floor })
 }
 
-/// Leaves out the old logs that have ended and that a cursor covers. Returns the rest and its floor.
+/// Shortens a cursor by leaving out the old logs that have ended and that it covers completely.
+///
+/// Returns the rest, and a floor: a log from before the floor counts as covered unless it is named.
 fn compact(cursor: &Vector, durable: &Vector, running: &BTreeSet<Log>) -> (Vector, Origin) {
-    let old = durable.len().saturating_sub(NAMED_LOGS);
-    let floor = durable.iter().nth(old).filter(|_| old > 0).map(|(log, _)| log.origin);
+    let old_count = durable.len().saturating_sub(NAMED_LOGS);
+    let floor = match durable.iter().nth(old_count) {
+        Some((oldest_named, _)) if old_count > 0 => oldest_named.origin,
+        _ => Origin::default(),
+    };
 
     // A log of which nothing is covered can't be named, so the floor must stay below it.
-    let unread = durable.iter().map(|(log, _)| log).chain(running.iter().copied());
-    let unread = unread.filter(|log| cursor.upto(*log) == 0).map(|log| log.origin);
-    let floor = unread.fold(floor.unwrap_or_default(), Ord::min);
+    let logs = durable.iter().map(|(log, _)| log).chain(running.iter().copied());
+    let unread = logs.filter(|log| cursor.upto(*log) == 0).map(|log| log.origin);
+    let floor = unread.fold(floor, Ord::min);
+
     let is_needed = |(log, upto): &(Log, u64)| {
         log.origin >= floor || running.contains(log) || *upto != durable.upto(*log)
     };

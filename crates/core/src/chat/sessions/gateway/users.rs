@@ -1,7 +1,7 @@
-//! What is known about users besides their registers: their profiles, who is online, and who had a
-//! name before. None of it is persisted.
+//! What gateway sessions are told about users, besides the replicated state: their profiles, who is
+//! online, and who had a name before. None of it is persisted.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque, btree_map};
 
 use chatty_protocol::features::members::activity::UserChange;
 use chatty_protocol::features::members::lookup::{User, UserCounts};
@@ -15,8 +15,8 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::fold;
 use crate::wire::frame::RawEphemeral;
 
-/// The number of this [`RawEphemeral`]. Its payload is `(u64, Profile)`: when the profile was set, in
-/// Unix milliseconds, and the profile. The latest one wins.
+/// The number of the [`RawEphemeral`] that carries a profile. Its payload is `(u64, Profile)`: when
+/// the profile was set, in Unix milliseconds, and the profile. The latest one wins.
 pub(crate) const PROFILE_EVENT: u16 = 21;
 /// The maximum number of former names remembered. The oldest is forgotten first.
 const FORMER_MAX: usize = 1024;
@@ -33,6 +33,7 @@ pub(crate) struct Users {
     pub(crate) moved: BTreeSet<AccountId>,
     /// Users as they were when they gave up a name, with that name folded, oldest first.
     former: VecDeque<(String, User)>,
+    /// The most users that have been online at once.
     online_peak: usize,
     /// The number of public rooms, unless a room has changed since they were counted.
     pub(super) public_rooms: Option<usize>,
@@ -58,6 +59,7 @@ impl Users {
         self.profiles.get(account).is_some_and(|(_, profile)| profile.invisible)
     }
 
+    /// Records that a user has given up their name, for [`Self::former`].
     pub(super) fn remember(&mut self, user: User, now_ms: u64) {
         // One entry for each user and name, so that reconnecting doesn't push out the others.
         let name = fold(&user.nick);
@@ -87,6 +89,7 @@ impl Users {
         attached.map(|(account, since_ms, profile)| profile_event(account, since_ms, profile))
     }
 
+    /// Updates `invisible` after a user's profile or online status has changed.
     fn index_visibility(&mut self, account: AccountId) {
         if self.is_invisible(account) && self.online.contains_key(&account) {
             self.invisible.insert(account);
@@ -100,20 +103,18 @@ impl Users {
 pub(crate) fn user(chat: &Chat, account: AccountId) -> User {
     let state = &chat.state;
     let users = &chat.gateways.users;
-    let online = users.online.get(&account).copied();
-    let former = state.former_visitor_nick(account).map(str::to_owned);
+    let online_since = users.online.get(&account).copied();
+    let former_nick = state.former_visitor_nick(account).map(str::to_owned);
+    let profile = users.profiles.get(account).map(|(_, profile)| profile.clone());
+
     User {
         account,
-        nick: state.nick(account).or(former).unwrap_or_else(|| state.display_name(account)),
+        nick: state.nick(account).or(former_nick).unwrap_or_else(|| state.display_name(account)),
         login: state.registered_name(account).map(str::to_owned),
-        profile: users
-            .profiles
-            .get(account)
-            .map(|(_, profile)| profile.clone())
-            .unwrap_or_default(),
+        profile: profile.unwrap_or_default(),
         away: chat.away_statuses.of(account).map(|(_, reason)| reason.to_owned()),
-        online: online.is_some(),
-        since_ms: online.or_else(|| chat.presence.gone_since(account)).unwrap_or(0),
+        online: online_since.is_some(),
+        since_ms: online_since.or_else(|| chat.presence.gone_since(account)).unwrap_or(0),
     }
 }
 
@@ -122,7 +123,9 @@ impl GatewayContext<'_> {
     pub(crate) fn set_profile(&mut self, account: AccountId, profile: Profile) {
         // This must supersede the previous profile even if its server's clock is ahead.
         let held = self.chat.gateways.users.profiles.get(account);
-        let since_ms = self.now.wall_ms.max(held.map_or(0, |(ms, _)| ms.saturating_add(1)));
+        let earliest_ms = held.map_or(0, |(held_ms, _)| held_ms.saturating_add(1));
+        let since_ms = self.now.wall_ms.max(earliest_ms);
+
         self.chat.ephemeral_outbox.push(profile_event(account, since_ms, &profile));
         self.apply_profile(account, since_ms, profile);
     }
@@ -140,9 +143,10 @@ impl GatewayContext<'_> {
 
     fn apply_profile(&mut self, account: AccountId, since_ms: u64, profile: Profile) {
         let users = &mut self.chat.gateways.users;
-        let before =
-            users.profiles.get(account).map_or("", |(_, before)| before.real_name.as_str());
-        let is_renamed = before != profile.real_name && users.online.contains_key(&account);
+        let previous = users.profiles.get(account);
+        let previous_name = previous.map_or("", |(_, previous)| previous.real_name.as_str());
+        let is_renamed = previous_name != profile.real_name && users.online.contains_key(&account);
+
         users.profiles.set(account, since_ms, profile);
         users.index_visibility(account);
         if is_renamed {
@@ -168,7 +172,7 @@ impl GatewayContext<'_> {
         }
 
         let users = &mut self.chat.gateways.users;
-        if let std::collections::btree_map::Entry::Vacant(entry) = users.online.entry(account) {
+        if let btree_map::Entry::Vacant(entry) = users.online.entry(account) {
             entry.insert(now_ms);
             users.index_visibility(account);
             users.online_peak = users.online_peak.max(users.online.len());

@@ -2,8 +2,11 @@
 //!
 //! A visitor's server broadcasts their whole [`Visitor`] record whenever it changes. Every server,
 //! including that one, compares it with the previous record to find what its clients must be told.
+//!
+//! A visitor is "lost" from when the link to their server goes down until that server reports them
+//! again. Lost visitors are removed after a grace period.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use chatty_protocol::features::members::activity::UserChange;
@@ -27,7 +30,8 @@ use crate::types::time::{Hlc, Key, Time};
 use crate::types::to_bytes;
 use crate::wire::session::{ClosedWhy, ErrorReason, ROOMS_OPEN_MAX};
 
-/// How long the visitors of an unreachable server stay. Some clients take five minutes to reconnect.
+/// How long the visitors of an unreachable server stay. Some clients take five minutes to
+/// reconnect.
 const LOST_GRACE: Duration = Duration::from_secs(6 * 60);
 /// The maximum number of visitors on all servers. Further ones on other servers are not shown.
 const VISITORS_MAX: usize = 1 << 20;
@@ -51,7 +55,8 @@ enum Home {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Homes {
     of: BTreeMap<AccountId, Home>,
-    /// Local visitors whose sessions ended in this tick, with their last events in this server's log.
+    /// Local visitors whose sessions ended in this tick, each with the sequence number of their
+    /// last event in this server's log.
     disconnected: Vec<(AccountId, u64)>,
     /// When the lost visitors of each server are given up.
     deadlines: BTreeMap<Origin, Time>,
@@ -101,8 +106,10 @@ impl Homes {
 }
 
 impl GatewayContext<'_> {
-    /// Chooses the ID of a visitor who attaches. The same address gets the name and the public
-    /// rooms of a visitor whose server is unreachable. It proves nothing, so the ID is always new.
+    /// Chooses the ID of a visitor who attaches.
+    ///
+    /// If a lost visitor has this name and the same address, the new one takes over their name and
+    /// their public rooms. An address proves nothing, so the ID is always new.
     pub(crate) fn admit_visitor(
         &mut self,
         id: SessionId,
@@ -113,16 +120,18 @@ impl GatewayContext<'_> {
         let admission = self.chat.sessions.all.get(&id).map(|session| session.client.admission);
         let admission = admission.unwrap_or_default();
         let address = admission.identifying_address;
+
         let lost = self.lost_holder(nick).filter(|lost| self.chat.addresses.of(*lost) == address);
         if lost.is_none() {
             let is_free = self.chat.require_free_nick(self.node, AccountId::new(0), nick);
             is_free.map_err(|(code, reason)| refusal(SESSION, code, reason))?;
         }
 
-        let too_fast = |ms| {
-            busy(SESSION, text!("newcomers-busy", "too many new guests are joining at once"), ms)
-        };
-        self.chat.sessions.rates.guests.take(self.now.time, 1).map_err(too_fast)?;
+        if let Err(retry_ms) = self.chat.sessions.rates.guests.take(self.now.time, 1) {
+            let reason = text!("newcomers-busy", "too many new guests are joining at once");
+            return Err(busy(SESSION, reason, retry_ms));
+        }
+
         let host = self.node.config.token_key.sign(HOST_CONTEXT, &to_bytes(&admission.from));
         let account = AccountId::of_visitor(self.now.wall_ms, host, self.node.rng.bits128());
         if let Some(reason) = suspend::inherited(&self.chat.state, self.clock_ms(), account, nick) {
@@ -169,6 +178,7 @@ impl GatewayContext<'_> {
         let account = self.chat.sessions.account(id);
         self.chat.gateways.homes.of.insert(account, Home::Local(id));
         self.chat.gateways.homes.has_had_local = true;
+
         let before = self.chat.state.visitor(account).cloned().unwrap_or_default();
         let connected = self.node.clock.stamp(self.now, before.connected);
         let visitor = Visitor { connected, reserved: None, ..before };
@@ -185,10 +195,13 @@ impl GatewayContext<'_> {
 
         let is_free = self.chat.require_free_nick(self.node, account, nick);
         let claim = match (visitor.reserved.take(), &visitor.name) {
+            // An earlier call has reserved the name.
             (Some(reserved), _) => reserved,
+            // Only the spelling changes, so the claim keeps its time.
             (None, Some(own)) if fold(&own.nick) == fold(nick) && is_free.is_ok() => {
                 NameClaim { nick: nick.to_owned(), at: own.at }
             }
+            // Reserve the name, and start again once the other servers know of that.
             (None, _) => {
                 is_free?;
                 let at = self.node.clock.stamp(self.now, Hlc::default());
@@ -205,11 +218,16 @@ impl GatewayContext<'_> {
             visitor.name = Some(claim);
         }
         self.publish(id, visitor, Vec::new(), "");
-        is_free.map(|()| Progress::Done).map_err(|_| nick_taken(nick))
+
+        match is_free {
+            Ok(()) => Ok(Progress::Done),
+            Err(_) => Err(nick_taken(nick)),
+        }
     }
 
     /// Makes a local visitor a member of a room, which may still be being created.
     pub(crate) fn join_as_visitor(&mut self, id: SessionId, room: RoomId) -> Result<(), Refusal> {
+        // The notice follows the session's events. Make those include the room's creation.
         if self.chat.state.name(room).is_none() {
             let last = self.end_of_log();
             if let Some(session) = self.chat.sessions.all.get_mut(&id) {
@@ -234,6 +252,7 @@ impl GatewayContext<'_> {
         Ok(())
     }
 
+    /// Records that a local visitor joins or leaves a room, and tells the other servers.
     fn visit(
         &mut self,
         id: SessionId,
@@ -248,13 +267,10 @@ impl GatewayContext<'_> {
         let seen = self.chat.min_timestamp(self.node, self.now, last, member)?;
         let visit = Visit { room, at: self.node.clock.stamp(self.now, seen), is_join };
 
-        let full = || {
-            (
-                ErrorReason::Full,
-                format!("a visitor can be in at most {ROOMS_OPEN_MAX} rooms").into(),
-            )
+        let Some(visitor) = state.with_visit(account, visit) else {
+            let error = format!("a visitor can be in at most {ROOMS_OPEN_MAX} rooms");
+            return Err((ErrorReason::Full, error.into()));
         };
-        let visitor = state.with_visit(account, visit).ok_or_else(full)?;
         let after = state.join_dependencies(room, account).into_iter().map(Key::event).collect();
         self.publish(id, visitor, after, reason);
         Ok(())
@@ -273,10 +289,13 @@ impl GatewayContext<'_> {
     pub(super) fn quit_visitor(&mut self, account: AccountId, reason: &str) {
         if self.chat.state.is_visitor(account) {
             self.broadcast(account, &[self.end_of_log()], &Notice::Gone(reason.to_owned()));
-            self.remove_visitor(account, reason).into_iter().for_each(|room| self.pass_on(room));
+            for room in self.remove_visitor(account, reason) {
+                self.pass_on(room);
+            }
         }
     }
 
+    /// Ends the visitors whose sessions have closed, each once their last message is delivered.
     pub(super) fn end_disconnected_visitors(&mut self) {
         for (account, seq) in std::mem::take(&mut self.chat.gateways.homes.disconnected) {
             let after = vec![EventId { log: self.node.own_log(), seq }];
@@ -294,6 +313,22 @@ impl GatewayContext<'_> {
         })
     }
 
+    /// Whether to ignore what a server reports about a visitor who connected at this time.
+    fn ignores_visitor(&self, sender: Origin, account: AccountId, connected: Hlc) -> bool {
+        let state = &self.chat.state;
+        let homes = &self.chat.gateways.homes;
+
+        // A server that runs 0.2.0 gives a visitor their ID back, even if their first connection
+        // survives behind a partition. The later connection wins.
+        let known_since = state.visitor(account).map(|visitor| visitor.connected);
+        let known_connection = known_since.zip(self.server_of(account));
+        let is_superseded = known_connection > Some((connected, sender));
+
+        let is_account = state.nick_request(account).is_some() || state.is_account_deleted(account);
+        let is_surplus = known_connection.is_none() && homes.of.len() >= VISITORS_MAX;
+        is_superseded || is_account || is_surplus || homes.stopped == Some(sender)
+    }
+
     /// Handles the state of another server's visitor.
     pub(super) fn on_visitor(
         &mut self,
@@ -302,38 +337,27 @@ impl GatewayContext<'_> {
         visitor: Visitor,
         reason: &str,
     ) {
-        let state = &self.chat.state;
-        let homes = &self.chat.gateways.homes;
-
-        // A server that runs 0.2.0 gives a visitor their ID back, even if their first connection
-        // survives behind a partition.
-        let held =
-            state.visitor(account).map(|visitor| visitor.connected).zip(self.server_of(account));
-        let is_superseded = held > Some((visitor.connected, sender));
-        let is_account = state.nick_request(account).is_some() || state.is_account_deleted(account);
-        let is_surplus = held.is_none() && homes.of.len() >= VISITORS_MAX;
-        if is_superseded || is_account || is_surplus || homes.stopped == Some(sender) {
+        if self.ignores_visitor(sender, account, visitor.connected) {
             return;
         }
 
-        let visits = visitor.visits.iter().map(|visit| visit.at);
-        for at in visits.chain(visitor.claims().map(|claim| claim.at)).chain([visitor.connected]) {
+        let visit_times = visitor.visits.iter().map(|visit| visit.at);
+        let claim_times = visitor.claims().map(|claim| claim.at);
+        for at in visit_times.chain(claim_times).chain([visitor.connected]) {
             self.node.clock.observe(self.now, at);
         }
 
         let before = self.chat.gateways.homes.of.insert(account, Home::Remote(sender));
         if let Some(Home::Local(id)) = before {
             let cause = "you have connected to another server under this name";
-            self.chat.reject_session(
-                self.node,
-                id,
-                refusal(SESSION, ErrorReason::NameTaken, cause),
-            );
+            let rejection = refusal(SESSION, ErrorReason::NameTaken, cause);
+            self.chat.reject_session(self.node, id, rejection);
         }
 
-        // The sender has given up this visitor, or has restarted and never knew them.
-        if let Some(lost) =
-            visitor.reserved.as_ref().and_then(|reserved| self.lost_holder(&reserved.nick))
+        // If the sender has reserved a lost visitor's name, it has given that visitor up, or it has
+        // restarted and never knew them.
+        if let Some(reserved) = &visitor.reserved
+            && let Some(lost) = self.lost_holder(&reserved.nick)
         {
             self.end_lost_visitor(lost);
         }
@@ -344,7 +368,9 @@ impl GatewayContext<'_> {
         if self.server_of(account) == Some(sender) {
             let rooms = self.remove_visitor(account, reason);
             if sender == self.node.config.me.origin {
-                rooms.into_iter().for_each(|room| self.pass_on(room));
+                for room in rooms {
+                    self.pass_on(room);
+                }
             }
         }
     }
@@ -365,26 +391,32 @@ impl GatewayContext<'_> {
         }
 
         let lost = homes.of.iter().filter(|(_, home)| **home == Home::Lost(server));
-        let mut rooms = std::collections::BTreeSet::new();
+        let mut rooms = BTreeSet::new();
         for account in lost.map(|(account, _)| *account).collect::<Vec<_>>() {
             rooms.extend(self.remove_visitor(account, CONNECTION_LOST));
         }
-        rooms.into_iter().for_each(|room| self.pass_on(room));
+
+        for room in rooms {
+            self.pass_on(room);
+        }
     }
 
     fn end_lost_visitor(&mut self, account: AccountId) {
-        self.remove_visitor(account, CONNECTION_LOST)
-            .into_iter()
-            .for_each(|room| self.pass_on(room));
+        for room in self.remove_visitor(account, CONNECTION_LOST) {
+            self.pass_on(room);
+        }
     }
 
     /// Applies a visitor's new state, and tells the sessions what has changed.
     fn replace_visitor(&mut self, account: AccountId, visitor: Visitor, reason: &str) {
         let state = &self.chat.state;
         let names = self.names_before(account, visitor.claims().map(|claim| claim.nick.as_str()));
+
+        // For each room that may be affected, note whether the visitor was in it.
         let visited = visitor.visits.iter().map(|visit| visit.room);
         let mut were_in: BTreeMap<RoomId, bool> = visited.map(|room| (room, false)).collect();
         were_in.extend(state.memberships(account).map(|room| (room, true)));
+
         self.chat.state.set_visitor(account, Some(visitor));
         self.announce_renames(names);
         self.update_online(account);
@@ -405,11 +437,15 @@ impl GatewayContext<'_> {
         let Some(visitor) = self.chat.state.visitor(account) else { return Vec::new() };
         let rooms: Vec<_> = visitor.visits.iter().map(|visit| visit.room).collect();
         let names = self.names_before(account, None);
+
         self.take_offline(account, UserChange::Quit(reason.to_owned()));
         self.chat.state.set_visitor(account, None);
         self.chat.gateways.users.forget_profile(account);
         self.announce_renames(names);
-        rooms.iter().for_each(|room| self.chat.sessions.subscriptions.room_changed(*room));
+
+        for room in &rooms {
+            self.chat.sessions.subscriptions.room_changed(*room);
+        }
         self.chat.follow_name(self.now, account);
         rooms
     }
@@ -422,7 +458,8 @@ impl RequestContext<'_> {
         Some(VisitorTrace { nick, has_own_address: self.chat.addresses.of(account).is_some() })
     }
 
-    /// Stores the requester's rooms if they are a visitor, before their name makes them an account.
+    /// If the requester is a visitor, writes their memberships to the log. Call this before writing
+    /// the name that makes them an account.
     pub(crate) fn persist_visitor(&mut self) -> Result<(), Refusal> {
         let account = self.account();
         if !self.state().is_visitor(account) {
@@ -438,7 +475,8 @@ impl RequestContext<'_> {
             return Err((ErrorReason::Full, reason));
         }
 
-        for room in self.state().memberships(account).into_iter().collect::<Vec<_>>() {
+        let rooms: Vec<_> = self.state().memberships(account).collect();
+        for room in rooms {
             if !self.chat.sessions.uncommitted.kicking.contains_key(&(room, account)) {
                 self.write_join(room, account)?;
             }
