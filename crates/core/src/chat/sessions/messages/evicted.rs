@@ -1,13 +1,20 @@
-//! A Bloom filter of the message IDs that have left the cache. With two bytes for each, it spares a message that has waited in
-//! its sender's queue the lookup on disk.
+//! A Bloom filter of the message IDs that have left the cache of recent IDs.
+//!
+//! A message that has waited in its sender's queue may be older than the cache. To tell whether it
+//! is a duplicate, the server would have to read the disk. This filter rules out most such reads,
+//! and takes two bytes for each ID.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use crate::types::event::Identity;
 
-/// Four IDs share a word of 64 bits, in which each sets four. About one lookup in a hundred is then needless.
+/// How many IDs share a word of 64 bits. About one lookup in a hundred is then a false positive.
 const IDS_PER_WORD: usize = 4;
+/// How many bits each ID sets in its word.
+const BITS_PER_ID: u32 = 4;
 
+/// New IDs go into the young half. When that is full it replaces the old half, whose IDs are
+/// forgotten.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct EvictedIds {
     /// The size of each half, in words.
@@ -26,7 +33,7 @@ struct Half {
 }
 
 impl EvictedIds {
-    /// Remembers at least this many.
+    /// Creates a filter that remembers at least this many IDs.
     pub(super) fn new(ids: usize) -> Self {
         Self { words: ids / IDS_PER_WORD, young: Half::default(), old: Half::default() }
     }
@@ -43,25 +50,47 @@ impl EvictedIds {
         young.bits[word] |= mask;
         young.count += 1;
         young.upto_ms = young.upto_ms.max(identity.mid.unix_ms());
-        (young.count >= self.words * IDS_PER_WORD)
-            .then(|| std::mem::replace(&mut self.old, std::mem::take(young)).upto_ms)
+        if young.count < self.words * IDS_PER_WORD {
+            return None;
+        }
+
+        let full = std::mem::take(young);
+        let forgotten = std::mem::replace(&mut self.old, full);
+        Some(forgotten.upto_ms)
     }
 
-    /// Whether it may have been added.
+    /// Whether an ID may have been added.
     pub(super) fn may_contain(&self, identity: &Identity) -> bool {
-        identity.mid.unix_ms() <= self.young.upto_ms.max(self.old.upto_ms)
-            && self.position(identity).is_some_and(|(word, mask)| {
-                let has = |half: &Half| half.bits.get(word).is_some_and(|bits| bits & mask == mask);
-                has(&self.young) || has(&self.old)
-            })
+        let newest_ms = self.young.upto_ms.max(self.old.upto_ms);
+        if identity.mid.unix_ms() > newest_ms {
+            return false;
+        }
+
+        let Some((word, mask)) = self.position(identity) else { return false };
+        self.young.has_bits(word, mask) || self.old.has_bits(word, mask)
     }
 
+    /// The index of an ID's word, and the mask of its bits. `None` if the filter has no words.
     fn position(&self, identity: &Identity) -> Option<(usize, u64)> {
         let mut hasher = DefaultHasher::new();
         identity.hash(&mut hasher);
         let hash = hasher.finish();
-        let mask = (0..4).fold(0, |mask, nth| mask | (1 << ((hash >> (6 * nth)) & 63)));
-        Some((((hash >> 32) as usize).checked_rem(self.words)?, mask))
+
+        // The hash's low half chooses the bits, six hash bits for each. Its high half chooses the
+        // word.
+        let mut mask = 0_u64;
+        for nth in 0..BITS_PER_ID {
+            let bit = (hash >> (6 * nth)) & 63;
+            mask |= 1_u64 << bit;
+        }
+        let word = ((hash >> 32) as usize).checked_rem(self.words)?;
+        Some((word, mask))
+    }
+}
+
+impl Half {
+    fn has_bits(&self, word: usize, mask: u64) -> bool {
+        self.bits.get(word).is_some_and(|bits| bits & mask == mask)
     }
 }
 

@@ -1,5 +1,5 @@
 //! Finds the users that a text mentions: `@bob` anywhere, `bob:` or `bob,` at the start, or `bob`
-//! as a whole word outside code and links. A user can ask for only the first to count.
+//! as a whole word outside code and links. A user can ask for only `@bob` to count.
 //!
 //! The server that accepts the message decides this once, and stores account IDs with it, because
 //! names can change hands later.
@@ -20,7 +20,8 @@ const NAME_CHARS_MAX: usize = NICK_CHARS_MAX + 7;
 /// The maximum number of lookups for explicit mentions in one text. No real conversation needs
 /// more.
 const EXPLICIT_LOOKUPS_MAX: usize = 128;
-/// The most lookups for names without an `@` in one text, which bounds the work that a long message causes.
+/// The most lookups for names without an `@` in one text. This bounds the work that a long
+/// message causes.
 const WORD_LOOKUPS_MAX: usize = 5000;
 
 /// The eligible users that a text mentions, up to [`MENTIONS_MAX`]. Explicit mentions come first.
@@ -43,8 +44,12 @@ pub(crate) fn mentions(
 
     // The code that highlights names in clients decides which of them count, so that the two agree.
     for span in spans(text, &MentionMatcher::new("", [], names)) {
-        if let Span::Name(name) = span
-            && let Some(account) = name.strip_prefix('@').map_or_else(|| without_at(&name), who)
+        let Span::Name(name) = span else { continue };
+        let account = match name.strip_prefix('@') {
+            Some(name) => who(name),
+            None => without_at(&name),
+        };
+        if let Some(account) = account
             && found.len() < MENTIONS_MAX
             && !found.contains(&account)
         {
@@ -55,6 +60,8 @@ pub(crate) fn mentions(
 }
 
 /// The names that occur in a text. Not all of them need be whole words.
+///
+/// `is_prefix` says whether any name starts with a string, so that the search can stop early.
 fn candidates(
     text: &str,
     is_name: impl Fn(&str) -> bool,
@@ -96,8 +103,8 @@ fn candidates(
     found
 }
 
-/// The accounts that a text mentions explicitly, in its order. `who` looks up a name that follows an `@`, and
-/// `without_at` a leading one.
+/// The accounts that a text mentions explicitly, in its order. `who` looks up a name that follows
+/// an `@`, and `without_at` looks up the name in a leading `name:` or `name,`.
 fn explicit_mentions(
     text: &str,
     who: impl Fn(&str) -> Option<AccountId>,
@@ -109,12 +116,14 @@ fn explicit_mentions(
     leading.into_iter().chain(others).take(MENTIONS_MAX).collect()
 }
 
-/// The accounts that a text mentions with `@`, in its order. It stops at one more than [`MENTIONS_MAX`].
+/// The accounts that a text mentions with `@`, in its order. The search stops at one more than
+/// [`MENTIONS_MAX`].
 pub(crate) fn at_mentions(text: &str, who: impl Fn(&str) -> Option<AccountId>) -> Vec<AccountId> {
     named_after_at(text, who).into_iter().map(|(_, account)| account).collect()
 }
 
-/// Whom a text names with `@`. A name that its previous version had keeps its meaning.
+/// The users that a text names with `@`. If the text is an edit, `before` holds the users of the
+/// previous version, whose names keep their meaning.
 pub(crate) fn mentioned_users(
     text: &str,
     state: &ReplicatedState,
@@ -128,12 +137,12 @@ pub(crate) fn mentioned_users(
         return MentionedUsers::UNRECORDED;
     }
 
-    MentionedUsers::new(
-        found.into_iter().map(|(name, account)| (name.to_owned(), account)).collect(),
-    )
+    let users = found.into_iter().map(|(name, account)| (name.to_owned(), account));
+    MentionedUsers::new(users.collect())
 }
 
-/// Rewrites each `@name` outside code that has changed hands since it was recorded, so that it means the same user.
+/// Rewrites each `@name` outside code that has changed hands since it was recorded, so that it
+/// still means the same user.
 pub(crate) fn with_current_nicks(
     text: &str,
     recorded: &MentionedUsers,
@@ -143,6 +152,7 @@ pub(crate) fn with_current_nicks(
     let mut rest = text;
     let mut is_in_code = false;
     while let Some((before, after)) = rest.split_once('@') {
+        // Each backtick opens or closes code.
         is_in_code ^= before.matches('`').count() % 2 == 1;
         let is_mention = !is_in_code && !before.ends_with(char::is_alphanumeric);
         result.extend([before, "@"]);
@@ -151,7 +161,8 @@ pub(crate) fn with_current_nicks(
         let named = names_after_at(after)
             .into_iter()
             .find_map(|name| Some((name, recorded.account(name)?)));
-        if let Some((name, account)) = named.filter(|_| is_mention)
+        if is_mention
+            && let Some((name, account)) = named
             && state.account(name) != Some(account)
             && let Some(nick) = state.nick(account)
         {
@@ -168,7 +179,7 @@ pub(crate) fn mentioned_groups<'a>(
     state: &'a ReplicatedState,
     author: AccountId,
 ) -> Vec<&'a str> {
-    // A longer name of a user wins.
+    // Users' names are looked up too, as `Some(None)`, so that a longer one wins over a group's.
     let meaning =
         |name: &str| state.mentioned_group(name).map(Some).or(state.account(name).map(|_| None));
     let groups: Vec<_> =
@@ -178,25 +189,40 @@ pub(crate) fn mentioned_groups<'a>(
     }
 
     let names = spans(text, &MentionMatcher::new("", [], groups.iter().copied()));
-    let is_written = |group: &&str| {
-        names.iter().any(|span| matches!(span, Span::Name(name) if name.strip_prefix('@').map(fold) == Some(fold(group))))
-    };
-    groups.into_iter().filter(is_written).collect()
+    groups.into_iter().filter(|group| is_named_with_at(&names, group)).collect()
 }
 
+/// Whether one of these spans is `@group`, in any spelling.
+fn is_named_with_at(spans: &[Span], group: &str) -> bool {
+    spans.iter().any(|span| match span {
+        Span::Name(name) => name.strip_prefix('@').map(fold) == Some(fold(group)),
+        _ => false,
+    })
+}
+
+/// For each `@` in a text, the longest name after it that `who` knows, and what that name means.
+/// Each meaning is listed once. The search stops at one more than [`MENTIONS_MAX`].
 fn named_after_at<T: PartialEq>(text: &str, who: impl Fn(&str) -> Option<T>) -> Vec<(&str, T)> {
     let mut found = Vec::<(&str, T)>::new();
-    let mut left = EXPLICIT_LOOKUPS_MAX;
+    let mut lookups_left = EXPLICIT_LOOKUPS_MAX;
 
-    // `me@bob.org` is not a mention.
-    let signs =
-        text.match_indices('@').filter(|(at, _)| !text[..*at].ends_with(char::is_alphanumeric));
-    for (at, _) in signs {
-        let mut names =
-            names_after_at(&text[at + 1..]).into_iter().take(left).inspect(|_| left -= 1);
-        let named = names.find_map(|name| Some((name, who(name)?)));
-        found.extend(named.filter(|(_, account)| found.iter().all(|(_, other)| other != account)));
-        if left == 0 || found.len() > MENTIONS_MAX {
+    for (at, _) in text.match_indices('@') {
+        // `me@bob.org` is not a mention.
+        if text[..at].ends_with(char::is_alphanumeric) {
+            continue;
+        }
+
+        let names = names_after_at(&text[at + 1..]);
+        for name in names.into_iter().take(lookups_left) {
+            lookups_left -= 1;
+            let Some(meaning) = who(name) else { continue };
+            if found.iter().all(|(_, other)| *other != meaning) {
+                found.push((name, meaning));
+            }
+            break;
+        }
+
+        if lookups_left == 0 || found.len() > MENTIONS_MAX {
             break;
         }
     }
@@ -205,10 +231,12 @@ fn named_after_at<T: PartialEq>(text: &str, who: impl Fn(&str) -> Option<T>) -> 
 
 /// The longest prefix of a text that could be a name.
 fn name_in(text: &str) -> &str {
-    let mut chars = text.char_indices();
-    let end = chars.by_ref().take(NAME_CHARS_MAX).find(|(_, c)| is_invisible(*c));
-    let end = end.or_else(|| chars.next()).map_or(text.len(), |(at, _)| at);
-    &text[..end]
+    for (count, (at, c)) in text.char_indices().enumerate() {
+        if count == NAME_CHARS_MAX || is_invisible(c) {
+            return &text[..at];
+        }
+    }
+    text
 }
 
 /// The possible names in a leading `name:` or `name,`, longest first.
@@ -223,11 +251,11 @@ fn addressed(text: &str) -> Vec<&str> {
 fn names_after_at(text: &str) -> Vec<&str> {
     let name = name_in(text);
     let mut names = vec![name];
-    let mut is_end = true;
+    let mut is_trailing = true;
     for (end, c) in name.char_indices().rev() {
         if c.is_alphanumeric() {
-            is_end = false;
-        } else if is_end || !matches!(c, '-' | '_' | '~') {
+            is_trailing = false;
+        } else if is_trailing || !matches!(c, '-' | '_' | '~') {
             names.push(&name[..end]);
         }
     }

@@ -1,7 +1,8 @@
 //! The responses to refused requests.
 //!
-//! Every client gets a [`Refused`] with the closest first-release code. Clients that can decode it
-//! first get the code of its text and the exact reason, if it has those.
+//! Every client gets a [`Refused`], with the closest error code that the first release knew. Newer
+//! clients may get two updates before it: a [`TextCode`], with which they can translate the
+//! message, and a [`RefusalDetail`] with the exact reason.
 
 use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::refusal_detail::RefusalDetail;
@@ -32,6 +33,7 @@ pub(crate) struct RequestRejection {
     pub(crate) retry_ms: u32,
 }
 
+/// Builds a refusal. If its code is `Busy`, it has the default retry delay.
 pub(crate) fn refusal(
     request: RequestId,
     code: ErrorReason,
@@ -82,12 +84,16 @@ impl Chat {
     fn rejection_items(&self, id: SessionId, rejection: RequestRejection) -> Vec<Item> {
         let RequestRejection { request, code: cause, reason, retry_ms } = rejection;
         let session = self.sessions.all.get(&id);
-        // An attached client retries these without showing them.
-        let is_retried = cause == ErrorReason::Busy && session.is_some_and(Session::is_live);
-        let mut items: Vec<_> =
-            if is_retried { None } else { self.text_code(id, &reason) }.into_iter().collect();
+        let mut items = Vec::new();
 
-        // These tell a client how to go on with a login, so it needs them before its version is known.
+        // An attached client retries a busy request without showing the text.
+        let is_retried = cause == ErrorReason::Busy && session.is_some_and(Session::is_live);
+        if !is_retried {
+            items.extend(self.text_code(id, &reason));
+        }
+
+        // These reasons tell a client how to go on with a login, so it needs them even before its
+        // version is known.
         let is_login_step = matches!(
             cause,
             ErrorReason::CodeRequired
@@ -114,11 +120,15 @@ impl Chat {
         items
     }
 
-    /// The update with which a session can translate a text. Gateways and unattended clients show only English.
+    /// The update with which a session can translate a text. Gateways and unattended clients show
+    /// only English.
     pub(crate) fn text_code(&self, id: SessionId, text: &Text) -> Option<Item> {
         let session = self.sessions.all.get(&id)?;
         let translates =
             session.client.text_codes && !session.client.unattended && session.gateway.is_none();
-        (translates && text.code().is_some()).then(|| TextCode::of(text).to_item())
+        if !translates || text.code().is_none() {
+            return None;
+        }
+        Some(TextCode::of(text).to_item())
     }
 }

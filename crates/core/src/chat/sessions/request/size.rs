@@ -15,20 +15,25 @@ const FEATURE_BYTES_MAX: usize = 4096;
 
 /// The size of a request in memory, in bytes.
 pub(crate) fn bytes(request: &Request) -> usize {
-    let more = match unread(request) {
+    let heap_bytes = match unread(request) {
         Some(payload) => payload.len(),
         None => {
             with_texts(request, |texts| texts.iter().map(|text| text.text.len()).sum::<usize>())
         }
     };
-    size_of::<Request>() + more
+    size_of::<Request>() + heap_bytes
 }
 
 /// The error message for a request that is too long, if it is.
 pub(crate) fn too_long(request: &Request) -> Option<Text> {
-    let text = with_texts(request, |texts| {
+    field_too_long(request).or_else(|| payload_too_long(request))
+}
+
+/// The error message for the first text field that exceeds its own limit.
+fn field_too_long(request: &Request) -> Option<Text> {
+    with_texts(request, |fields| {
         let TextField { what: label, text, max } =
-            texts.iter().find(|text| text.text.len() > text.max)?;
+            fields.iter().find(|field| field.text.len() > field.max)?;
         Some(text!(
             "field-too-long",
             "the {label} is {length} bytes long; the limit is {max}",
@@ -36,27 +41,34 @@ pub(crate) fn too_long(request: &Request) -> Option<Text> {
             length = text.len(),
             max
         ))
-    });
-
-    let has_message = || with_texts(request, |texts| texts.iter().any(|t| t.max == TEXT_BYTES_MAX));
-    let has_list = || feature(request).is_some_and(|handler| handler.has_bounded_list());
-    text.or_else(|| match request {
-        // The other fields of a reply or an edit have fixed sizes.
-        Request::Feature(feature_request)
-            if feature_request.what.len() > FEATURE_BYTES_MAX && !has_message() && !has_list() =>
-        {
-            let bytes = feature_request.what.len();
-            Some(text!(
-                "request-too-long",
-                "the request is {length} bytes long; the limit is {max}",
-                length = bytes,
-                max = FEATURE_BYTES_MAX
-            ))
-        }
-        _ => None,
     })
 }
 
+/// The error message for a feature request that is too long as a whole.
+fn payload_too_long(request: &Request) -> Option<Text> {
+    let Request::Feature(feature_request) = request else { return None };
+    let bytes = feature_request.what.len();
+    if bytes <= FEATURE_BYTES_MAX {
+        return None;
+    }
+
+    // A message has its own limit, and the other fields of a reply or an edit have fixed sizes.
+    let has_message =
+        with_texts(request, |fields| fields.iter().any(|field| field.max == TEXT_BYTES_MAX));
+    if has_message || feature(request).is_some_and(|handler| handler.has_bounded_list()) {
+        return None;
+    }
+
+    Some(text!(
+        "request-too-long",
+        "the request is {length} bytes long; the limit is {max}",
+        length = bytes,
+        max = FEATURE_BYTES_MAX
+    ))
+}
+
+/// Calls `look` with a request's text fields. They can't be returned, because they may borrow from
+/// a handler that is decoded here.
 fn with_texts<R>(request: &Request, look: impl FnOnce(&[TextField<'_>]) -> R) -> R {
     match request {
         Request::Send(send) => {

@@ -5,8 +5,9 @@
 //!
 //! Attachments come last. The driver fetches a damaged one again while the server keeps running.
 //!
-//! A room that does not match its summary is counted again if entries were added or removed in the
-//! part already read, because those are in only one of the two totals.
+//! Each room's entries are counted in steps, and compared with the room's stored summary. If they
+//! differ, but entries were added or removed in the part already read, the room is counted again:
+//! such entries are in only one of the two totals.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,8 +31,11 @@ use crate::wire::session::{Item, Verified};
 /// The interval between progress reports to the client.
 const PROGRESS: Duration = Duration::from_secs(1);
 
-/// How many times a changing room is counted before its summary is reported as unverified. That
-/// every entry has its event is checked regardless.
+/// The retry delay for a request that finds another verification running, in milliseconds.
+const RETRY_MS: u32 = 1000;
+
+/// How many times a changing room is counted before its summary is reported as unverified. Even
+/// then, each of its entries has been checked to have its event.
 const COUNTS_MAX: u8 = 8;
 
 /// The progress of counting one timeline.
@@ -42,8 +46,7 @@ struct Counting {
     changed: bool,
     /// The lowest key that changed since the last chunk was read.
     least: Option<Key>,
-    /// The number of earlier attempts.
-    before: u8,
+    earlier_attempts: u8,
 }
 
 impl Counting {
@@ -64,12 +67,14 @@ pub(crate) struct Verifying {
     session: SessionId,
     request: RequestId,
     token: ReadToken,
+    /// The events to verify: those that were on disk when the verification began.
     within: Arc<Vector>,
     rooms: Arc<[RoomId]>,
     counting: Option<Counting>,
     /// The file being read, and whether it has turned out to be damaged.
     file: Option<(Identity, bool)>,
     damaged_files: usize,
+    /// How many events have been verified so far.
     events: u64,
     reported_at: Time,
 }
@@ -98,30 +103,35 @@ impl Verifying {
         }
     }
 
-    /// Processes a chunk. Returns where to continue, and any confirmed damage.
+    /// Processes a chunk. Returns where to continue, and any confirmed damage. The error is a
+    /// mismatch that stays unconfirmed, because its room changed during every count.
     fn take(
         &mut self,
         piece: ScrubStep,
     ) -> (Option<ScrubPosition>, Result<Option<String>, ChecksumMismatch>) {
+        // The room that is being counted has more chunks.
         if let Some(ScrubPosition::Room(at)) = &piece.next
-            && let Some(counting) = self.counting.as_mut().filter(|c| c.room == at.room)
+            && let Some(counting) = &mut self.counting
+            && counting.room == at.room
         {
             counting.read(at.after);
             return (piece.next, Ok(piece.damage));
         }
 
-        let before = self.counting.take();
-        if let (Some(mut counting), Some(miscount)) = (before, piece.mismatch) {
+        let finished = self.counting.take();
+        if let Some(mut counting) = finished
+            && let Some(miscount) = piece.mismatch
+        {
             counting.read(miscount.last);
             if !counting.changed {
                 return (None, Ok(Some(miscount.why)));
             }
-            if counting.before + 1 < COUNTS_MAX {
-                self.count(counting.room, counting.before + 1);
-                return (
-                    Some(ScrubPosition::Room(RoomPosition::start_of(counting.room))),
-                    Ok(None),
-                );
+
+            let attempts = counting.earlier_attempts + 1;
+            if attempts < COUNTS_MAX {
+                self.count(counting.room, attempts);
+                let restart = ScrubPosition::Room(RoomPosition::start_of(counting.room));
+                return (Some(restart), Ok(None));
             }
 
             self.begin(piece.next.as_ref());
@@ -136,15 +146,37 @@ impl Verifying {
     fn count_file_damage(&mut self, step: &mut ScrubStep) {
         if let Some((_, is_damaged)) = &mut self.file
             && step.damage.take().is_some()
+            && !*is_damaged
         {
-            self.damaged_files += usize::from(!std::mem::replace(is_damaged, true));
+            *is_damaged = true;
+            self.damaged_files += 1;
         }
     }
 
+    /// Moves on to the next attachment that this disk has in full, and returns where to read.
     fn next_file(&mut self, ledger: &FileLedger) -> Option<ScrubPosition> {
         let message = ledger.next_whole(self.file.as_ref().map(|(message, _)| message))?;
         self.file = Some((message, false));
         Some(ScrubPosition::File(message, 0))
+    }
+
+    /// Turns the result of a read into a step. A failed read counts as damage.
+    fn step_from(&mut self, rows: &Rows) -> ScrubStep {
+        match rows {
+            Rows::Scrubbed(piece) => {
+                let mut piece = piece.clone();
+                self.count_file_damage(&mut piece);
+                piece
+            }
+            // If this is damage, the driver already knows. It may also be a full disk.
+            Rows::Failed(error) => {
+                ScrubStep { damage: Some(error.clone()), ..ScrubStep::default() }
+            }
+            _ => ScrubStep {
+                damage: Some("unexpected response from storage".into()),
+                ..ScrubStep::default()
+            },
+        }
     }
 
     fn describe_file_damage(&self) -> Option<String> {
@@ -156,14 +188,15 @@ impl Verifying {
         Some(format!("{files} damaged, and will be fetched from any server that has a good copy"))
     }
 
+    /// Starts counting a room, if this position is in one.
     fn begin(&mut self, at: Option<&ScrubPosition>) {
         if let Some(ScrubPosition::Room(at)) = at {
             self.count(at.room, 0);
         }
     }
 
-    fn count(&mut self, room: RoomId, before: u8) {
-        let counting = Counting { room, changed: false, least: None, before };
+    fn count(&mut self, room: RoomId, earlier_attempts: u8) {
+        let counting = Counting { room, changed: false, least: None, earlier_attempts };
         self.counting = Some(counting);
     }
 }
@@ -185,10 +218,11 @@ impl Sessions {
 }
 
 impl Chat {
+    /// Starts a verification, unless one is running.
     pub(crate) fn verify(&mut self, node: &mut Node, now: Now, id: SessionId, request: RequestId) {
         if self.sessions.reads.verifying.is_some() {
             let reason = "this server's disk is already being verified";
-            self.refuse_at_once(node, id, busy(request, reason, 1000));
+            self.refuse_at_once(node, id, busy(request, reason, RETRY_MS));
             return;
         }
 
@@ -241,23 +275,9 @@ impl Chat {
 
         let session = task.session;
         let request = task.request;
-        let gone = !self.sessions.all.contains_key(&session);
+        let is_client_gone = !self.sessions.all.contains_key(&session);
 
-        let piece = match rows {
-            Rows::Scrubbed(piece) => {
-                let mut piece = piece.clone();
-                task.count_file_damage(&mut piece);
-                piece
-            }
-            // If this is damage, the driver already knows. It may also be a full disk.
-            Rows::Failed(error) => {
-                ScrubStep { damage: Some(error.clone()), ..ScrubStep::default() }
-            }
-            _ => ScrubStep {
-                damage: Some("unexpected response from storage".into()),
-                ..ScrubStep::default()
-            },
-        };
+        let piece = task.step_from(rows);
         task.events = task.events.saturating_add(piece.events);
 
         let events = task.events;
@@ -269,16 +289,19 @@ impl Chat {
             node.emit(Output::Log(Severity::Warn, error));
             None
         });
-        if gone && damage.is_none() {
+
+        if is_client_gone && damage.is_none() {
             self.sessions.reads.verifying = None; // nobody waits for it any more
             return true;
         }
 
-        if let (Some(at), None) = (next, &damage) {
-            let reported_at =
-                self.sessions.reads.verifying.as_mut().map(|task| &mut task.reported_at);
-            if let Some(reported_at) = reported_at.filter(|at| now.time.since(**at) >= PROGRESS) {
-                *reported_at = now.time;
+        if damage.is_none()
+            && let Some(at) = next
+        {
+            if let Some(task) = &mut self.sessions.reads.verifying
+                && now.time.since(task.reported_at) >= PROGRESS
+            {
+                task.reported_at = now.time;
                 let verified = Verified { request, events, done: false, damage: None };
                 self.deliver_answer(node, vec![session], Item::Verified(verified));
             }
@@ -290,7 +313,10 @@ impl Chat {
         let reported = damage.as_deref().map(|error| self.redact_damage(error)).or(file_damage);
         let verified = Verified { request, events, done: true, damage: reported };
         self.deliver_answer(node, vec![session], Item::Verified(verified));
-        if let (Some(error), Rows::Scrubbed(_)) = (damage, rows) {
+
+        if let Some(error) = damage
+            && matches!(rows, Rows::Scrubbed(_))
+        {
             node.log(Severity::Error, format!("DAMAGED: {error}"));
             node.emit(Output::Damaged(error));
         }
@@ -300,13 +326,13 @@ impl Chat {
     /// Removes references to non-public rooms from a damage report. A room's ID derives from its
     /// name, so anyone who guesses the name would recognise it.
     fn redact_damage(&self, reason: &str) -> String {
-        let mut words = reason.split(' ').filter_map(|word| word.parse::<RoomId>().ok());
+        let mut rooms = reason.split(' ').filter_map(|word| word.parse::<RoomId>().ok());
         let is_public = |room| {
             self.state.name(room).is_some()
                 && access::is_public(&self.state, room)
                 && !self.state.has_external_members()
         };
-        if reason.starts_with("room ") && !words.next().is_some_and(is_public) {
+        if reason.starts_with("room ") && !rooms.next().is_some_and(is_public) {
             return "data in a non-public room is corrupt".into();
         }
         reason.to_string()

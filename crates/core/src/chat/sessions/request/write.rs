@@ -1,5 +1,7 @@
-//! Writes clients' changes. Each is ordered after the register's current value so that it takes
-//! effect, and a feature's changes are written only once all servers support it.
+//! Writes clients' changes to registers, the replicated values that hold the chat's state.
+//!
+//! Each write is ordered after the register's current value, so that it takes effect. A feature's
+//! changes are written only once all servers support the feature.
 
 use serde::Serialize;
 
@@ -41,17 +43,27 @@ impl Chat {
     pub(crate) fn check_writable(node: &Node, request: RequestId) -> Result<(), RequestRejection> {
         node.writable().map_err(|error| match error {
             Unwritable::Clock => {
-                let reason = text!("server-clock-off", "this server's clock is off, so it is not accepting writes");
+                let reason = text!(
+                    "server-clock-off",
+                    "this server's clock is off, so it is not accepting writes"
+                );
                 refusal(request, ErrorReason::ClockSkew, reason)
             }
             Unwritable::Forked => {
-                let reason = text!("server-cloned", "this server is running twice (its machine was cloned), so it is not accepting writes");
+                let reason = text!(
+                    "server-cloned",
+                    "this server is running twice (its machine was cloned), so it is not accepting writes"
+                );
                 refusal(request, ErrorReason::NotReady, reason)
             }
             Unwritable::Leaving => {
-                refusal(request, ErrorReason::NotReady, text!("server-leaving", "this server is leaving the cluster"))
+                let reason = text!("server-leaving", "this server is leaving the cluster");
+                refusal(request, ErrorReason::NotReady, reason)
             }
-            Unwritable::Disk(reason) => refusal(request, ErrorReason::Storage, text!("server-disk-unwritable", "{reason}", reason)),
+            Unwritable::Disk(reason) => {
+                let reason = text!("server-disk-unwritable", "{reason}", reason);
+                refusal(request, ErrorReason::Storage, reason)
+            }
             Unwritable::Behind => busy(request, "the disk can't keep up", BUSY_MS),
         })
     }
@@ -71,15 +83,15 @@ impl Chat {
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         let account = session.account;
         let seen = session.causal.seen;
-        let name = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
-        let EncodedBody(kind, bytes) = body.into();
+        let change_id = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
+        let body: EncodedBody = body.into();
 
-        let identity = Identity { room, account, mid: name };
+        let identity = Identity { room, account, mid: change_id };
         let key = self
-            .append_write(node, now, seen, register, identity, EncodedBody(kind, bytes))
+            .append_write(node, now, seen, register, identity, body)
             .map_err(|error| (ErrorReason::Invalid, error))?;
         if mid.is_some() {
-            self.sessions.record_change(account, name, key);
+            self.sessions.record_change(account, change_id, key);
         }
         self.sessions.await_own(id, key);
         Ok(())
@@ -99,7 +111,8 @@ impl Chat {
         self.append_change(node, now, author, register.room(), register.change(value), None)
     }
 
-    /// `filter` is that of the request that causes the change, if one does.
+    /// Appends a feature's change, preceded by its audit record if it has one. If a request causes
+    /// the change, `filter` is that request's audit filter.
     pub(crate) fn append_change(
         &mut self,
         node: &mut Node,
@@ -110,7 +123,7 @@ impl Chat {
         filter: Option<&mut AuditFilter>,
     ) -> Result<Key, Refusal> {
         let Author { account, mid, seen } = author;
-        let name = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
+        let change_id = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
         Self::check_writable(node, RequestId(0))?;
 
         let register = RegisterKey::Feature(change.feature, room, change.about);
@@ -123,17 +136,18 @@ impl Chat {
             record.write(&self.state, node, now, mid, seen);
         }
 
-        let identity = Identity { room, account, mid: name };
+        let identity = Identity { room, account, mid: change_id };
         let body = EncodedBody(Change::KIND, change.encode());
         let key = node
             .check_feature(change.feature)
             .and_then(|()| self.append_write(node, now, seen, register, identity, body))
             .map_err(|error| (ErrorReason::Forbidden, error))?;
-        self.sessions.record_change(account, name, key);
+        self.sessions.record_change(account, change_id, key);
         Ok(key)
     }
 
-    /// Appends a write that supersedes the register's current value, even if that is dated in the future.
+    /// Appends a write that supersedes the register's current value, even if that is dated in the
+    /// future.
     pub(crate) fn append_write(
         &self,
         node: &mut Node,
@@ -149,6 +163,8 @@ impl Chat {
             return node.append_kind(now, seen, about, (kind, bytes));
         }
 
+        // The current value is too far ahead for this server's clock to follow. Write the event as
+        // usual, and then a copy that is dated to override that value.
         let key = node.append_kind(now, seen, about, (kind, bytes.clone()))?;
         let winner = self.state.winner(&register).unwrap_or(key);
         node.append_override(now, winner.hlc, identity, EncodedBody(kind, bytes));
@@ -173,8 +189,8 @@ impl Chat {
             return Err((ErrorReason::ClockSkew, reason));
         }
 
-        // The clock does not follow a timestamp too far ahead, which must not mask the one within
-        // reach.
+        // The clock ignores a timestamp that is too far ahead. If `seen` is one, returning it would
+        // make the clock miss the winner's timestamp too.
         let seen = if node.clock.is_within_skew(now, seen) { seen } else { Hlc::default() };
         Ok(seen.max(winner.hlc))
     }

@@ -1,4 +1,7 @@
 //! Seals restrictions for clients, and applies those that clients bring from other servers.
+//!
+//! A restriction is a ban, kick, suspension or revocation. Until it is replicated, clients carry an
+//! encrypted ("sealed") copy of its event to their next server. The parent module explains why.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,13 +18,16 @@ use crate::types::time::{Key, Now};
 use crate::types::to_bytes;
 use crate::wire::session::{ErrorReason, Item, Plain};
 
+/// The context with which the token key encrypts a restriction.
 const PURPOSE: &str = "chatty 1 restrictions";
 /// The maximum number of requests that wait for the disk. Further ones are refused as busy.
 pub(super) const WAITING_MAX: usize = 4096;
 
-/// What a client carries. It is encrypted, because it may concern rooms and accounts that the client must not know of.
+/// What a client carries. It is encrypted, because it may concern rooms and accounts that the
+/// client must not know of.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Contents {
+    /// The key of the original event.
     pub(super) key: Key,
     /// The entry in the audit log. Copies of one entry count as one.
     pub(super) audit: Option<Event>,
@@ -46,13 +52,15 @@ pub(super) struct WaitingResend {
     /// The account that made the restriction, and its ID for that change.
     author: AccountId,
     mid: Mid,
+    /// The event on the server where the restriction was made.
     original: Key,
-    /// The event that puts it into force here.
+    /// The event that puts the restriction into force here.
     pub(super) local: Key,
 }
 
 impl RequestContext<'_> {
-    /// Puts a restriction from another server into force, and responds once later messages would name it.
+    /// Puts a restriction from another server into force. The response waits until the restriction
+    /// is on this server's disk.
     pub(crate) fn resend_restriction(&mut self, sealed: &[u8]) -> Result<(), Refusal> {
         let invalid = || (ErrorReason::Invalid, "no server of this chat has sealed that".into());
         let contents = Contents::open(self.node, sealed).ok_or_else(invalid)?;
@@ -65,17 +73,20 @@ impl RequestContext<'_> {
             ));
         }
 
-        // Many clients may bring the same restriction, and any of them can bring it again. It is copied once.
+        // Many clients may bring the same restriction, and any of them can bring it again. It is
+        // copied only once.
         let original = contents.key;
         let is_held = self.node.broadcast.held_of(original.event().log) >= original.seq;
-        let copied = self.chat.restrictions.waiting.iter().find(|other| other.original == original);
-        let known = is_held
-            .then_some(original)
-            .or(copied.map(|other| other.local))
-            .or_else(|| deciding_write(self.state(), &register, &value, original));
-        let local = match known {
-            Some(key) => key,
-            None => self.copy(&contents)?,
+        let waiting = &self.chat.restrictions.waiting;
+        let copied = waiting.iter().find(|other| other.original == original);
+        let local = if is_held {
+            original
+        } else if let Some(other) = copied {
+            other.local
+        } else if let Some(key) = deciding_write(self.state(), &register, &value, original) {
+            key
+        } else {
+            self.copy(&contents)?
         };
 
         let Event { actor: author, mid, .. } = contents.event;
@@ -86,6 +97,7 @@ impl RequestContext<'_> {
         Ok(())
     }
 
+    /// Appends a restriction and its audit record here, with their original timestamps.
     fn copy(&mut self, contents: &Contents) -> Result<Key, Refusal> {
         Chat::check_writable(self.node, self.request)?;
         let mut event = contents.event.clone();
