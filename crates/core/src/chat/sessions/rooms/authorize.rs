@@ -50,6 +50,8 @@ impl Chat {
     ) -> ConversationKind {
         let join_policy = RoomRules::of(&self.state, room).door;
         let rank = access::rank(&self.state, room, account, join_policy);
+
+        // The reason why the member can't post, or empty if they can.
         let silence = match self.check_access(now_ms, account, room, Permission::Say) {
             Ok(()) => String::new(),
             Err(denied) => denied.to_refusal(&name, Permission::Say).1.into(),
@@ -68,12 +70,8 @@ impl Chat {
         name: &str,
         permission: Permission,
     ) -> Result<(), Refusal> {
-        let authorized = self.check_access(
-            node.clock.client_time_ms(now),
-            self.sessions.account(id),
-            room,
-            permission,
-        );
+        let now_ms = node.clock.client_time_ms(now);
+        let authorized = self.check_access(now_ms, self.sessions.account(id), room, permission);
         authorized.map_err(|denied| denied.to_refusal(name, permission))
     }
 
@@ -102,7 +100,8 @@ impl Chat {
         id: SessionId,
         room: RoomId,
     ) -> Result<(), Refusal> {
-        // A direct conversation has no name and no rules. To an external member it would look like a hidden room.
+        // A direct conversation has no name and no rules. To an external member it would look like
+        // a hidden room.
         if room != RoomId::new(0)
             && self.state.name(room).is_none()
             && !self.state.is_deleted(room)
@@ -111,12 +110,9 @@ impl Chat {
             return Ok(());
         }
 
-        let authorized = self.check_access(
-            node.clock.client_time_ms(now),
-            self.sessions.account(id),
-            room,
-            Permission::Read,
-        );
+        let now_ms = node.clock.client_time_ms(now);
+        let account = self.sessions.account(id);
+        let authorized = self.check_access(now_ms, account, room, Permission::Read);
         authorized.map_err(|denied| denied.to_refusal_by_id(&self.state, room, Permission::Read))
     }
 
@@ -159,7 +155,7 @@ impl Chat {
         self.sessions.index.in_room(room).map(|id| self.sessions.account(id)).collect()
     }
 
-    /// Closes a room for those of these accounts that are not allowed to watch it.
+    /// Closes a room for any of these accounts, and of their apps, that may not watch it.
     pub(crate) fn evict_unauthorized(
         &mut self,
         node: &mut Node,
@@ -174,17 +170,28 @@ impl Chat {
             let authorized = self.check_access(now_ms, account, room, Permission::Watch);
             if authorized.is_err() && !bug!(StrangersStay) {
                 if let Err(denied) = self.check_access(now_ms, account, room, Permission::Join) {
-                    let is_affected = |id: &SessionId| {
-                        let session = self.sessions.all.get(id);
-                        session.is_some_and(|s| s.supports_updates() && s.rooms.contains_key(&room))
-                    };
-                    let ids: Vec<_> = self.sessions.index.of(account).filter(is_affected).collect();
-                    if !ids.is_empty() {
-                        self.send_update(node, ids, &removed_because(room, &denied));
-                    }
+                    self.send_removal_reason(node, room, account, &denied);
                 }
                 self.close_rooms(node, room, account, None, reason);
             }
+        }
+    }
+
+    /// Tells those of a user's sessions that have a room open why the user is removed from it.
+    fn send_removal_reason(
+        &mut self,
+        node: &mut Node,
+        room: RoomId,
+        account: AccountId,
+        denied: &Denied,
+    ) {
+        let is_affected = |id: &SessionId| {
+            let Some(session) = self.sessions.all.get(id) else { return false };
+            session.supports_updates() && session.rooms.contains_key(&room)
+        };
+        let ids: Vec<_> = self.sessions.index.of(account).filter(is_affected).collect();
+        if !ids.is_empty() {
+            self.send_update(node, ids, &removed_because(room, denied));
         }
     }
 }

@@ -20,8 +20,9 @@ use crate::wire::session::ErrorReason;
 /// The context that the token key signs to derive a new group's ID.
 const GROUP_ID_CONTEXT: &str = "chatty 1 ids of rooms";
 
-/// A deleted room leaves a tombstone for ever, and counts towards no limit. This multiple of each limit bounds the
-/// tombstones of the cluster, and those that one account leaves in a month.
+/// A deleted room doesn't count towards the limits on rooms, but it leaves a tombstone for ever.
+/// Multiplied by this factor, those limits also bound the cluster's rooms including tombstones, and
+/// the tombstones that one account leaves in a month.
 const TOMBSTONES_FACTOR: usize = 10;
 
 impl Chat {
@@ -49,6 +50,11 @@ impl Chat {
         check_not_of_conversation(&node.config.token_key, name)?;
         self.check_name(node, now, name)?;
 
+        self.check_cluster_room_limit(node, name)?;
+        self.check_own_room_limit(node, now, self.sessions.account(id), name)
+    }
+
+    fn check_cluster_room_limit(&self, node: &Node, name: &str) -> Result<(), Refusal> {
         let limits = &node.config.limits;
         let existing = self.state.existing_count() + self.sessions.uncommitted.creating.len();
         if existing >= limits.rooms
@@ -63,15 +69,29 @@ impl Chat {
             );
             return Err((ErrorReason::Full, reason));
         }
+        Ok(())
+    }
 
+    /// Checks the limits on an account's existing rooms, and on its recently deleted ones.
+    fn check_own_room_limit(
+        &self,
+        node: &Node,
+        now: Now,
+        account: AccountId,
+        name: &str,
+    ) -> Result<(), Refusal> {
+        let limits = &node.config.limits;
         let now_ms = node.clock.client_time_ms(now);
+
         let mut founded = 0;
         let mut deleted = 0;
-        for room in self.state.created_by(self.sessions.account(id)) {
-            match self.state.written_ms(registers::room_deletion(room)) {
-                0 => founded += 1,
-                _ if bug!(DeletedRoomsCount) => founded += 1,
-                deleted_ms => deleted += usize::from(now_ms.saturating_sub(deleted_ms) < RECENT_MS),
+        for room in self.state.created_by(account) {
+            // This is 0 for a room that has not been deleted.
+            let deleted_ms = self.state.written_ms(registers::room_deletion(room));
+            if deleted_ms == 0 || bug!(DeletedRoomsCount) {
+                founded += 1;
+            } else if now_ms.saturating_sub(deleted_ms) < RECENT_MS {
+                deleted += 1;
             }
         }
 
@@ -116,12 +136,12 @@ impl Chat {
     }
 }
 
-/// It keeps the name as typed if the ID derives from it, and otherwise stores its composed form.
+/// The event that creates a room. It keeps the name as typed if the ID derives from that spelling,
+/// and otherwise stores the name's composed form.
 fn creation(room: RoomId, name: &str) -> Body {
-    let is_released = RoomId::public(name) == room;
-    Body::RoomCreate(RoomCreate {
-        name: if is_released { name.to_string() } else { composed(name) },
-    })
+    let id_derives_from_name = RoomId::public(name) == room;
+    let name = if id_derives_from_name { name.to_string() } else { composed(name) };
+    Body::RoomCreate(RoomCreate { name })
 }
 
 impl RequestContext<'_> {
@@ -145,13 +165,17 @@ impl RequestContext<'_> {
     ) -> Result<(), Refusal> {
         self.chat.check_can_create(self.node, self.now, self.id, room, name, Naming::Explicit)?;
         Chat::check_writable(self.node, self.request)?;
+
         let mid = Mid::at(self.now.wall_ms, self.node.rng.bits128());
         let identity = Identity { room, account: founder, mid };
         let register = RegisterKey::Room(room);
         let body = EncodedBody::from(&creation(room, name));
-        let key =
-            self.chat.append_write(self.node, self.now, Hlc::default(), register, identity, body);
-        self.chat.sessions.await_own(self.id, key.map_err(|error| (ErrorReason::Invalid, error))?);
+        let key = self
+            .chat
+            .append_write(self.node, self.now, Hlc::default(), register, identity, body)
+            .map_err(|error| (ErrorReason::Invalid, error))?;
+
+        self.chat.sessions.await_own(self.id, key);
         self.chat.sessions.charge_extra(self.now, self.id, NEW_ROOM);
         self.chat.sessions.uncommitted.creating.insert(room);
         Ok(())

@@ -5,6 +5,8 @@
 //! This is the only place where IDs are translated, both in what such a session receives and in
 //! what it requests. It sees each room once: opening a room under a second name closes it under the
 //! first.
+//!
+//! The ID and name under which a session sees a room are called the room's alias.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -29,8 +31,8 @@ const ALIASES_MAX: usize = 2 * ROOMS_OPEN_MAX;
 pub(crate) enum RoomAddressing {
     /// By the IDs that the server sends.
     Ids,
-    /// By IDs derived from names. The listed rooms appear under this ID and name instead of their
-    /// own.
+    /// By IDs derived from names. The map leads from a room's real ID to the ID and name of its
+    /// alias, if it needs one.
     Names(BTreeMap<RoomId, (RoomId, String)>),
 }
 
@@ -100,8 +102,8 @@ impl RoomAddressing {
 }
 
 impl Session {
-    /// Whether its client can decode a [`RawUpdate`](crate::wire::session::RawUpdate), which first-release
-    /// clients cannot.
+    /// Whether its client can decode a [`RawUpdate`](crate::wire::session::RawUpdate), which
+    /// first-release clients cannot.
     pub(crate) fn supports_updates(&self) -> bool {
         self.client.addressing == RoomAddressing::Ids
     }
@@ -120,9 +122,12 @@ impl Sessions {
         else {
             return keys.to_vec();
         };
-        let own =
-            |room: RoomId| names.iter().find(|(_, (names, _))| *names == room).map(|(own, _)| *own);
-        keys.iter().map(|(room, key)| (own(*room).unwrap_or(*room), *key)).collect()
+
+        let real_id = |shown: RoomId| {
+            let aliased = names.iter().find(|(_, (alias, _))| *alias == shown);
+            aliased.map_or(shown, |(real, _)| *real)
+        };
+        keys.iter().map(|(room, key)| (real_id(*room), *key)).collect()
     }
 }
 
@@ -132,23 +137,19 @@ impl Chat {
         if self.state.all_have_original_names() && name.is_ascii() {
             return true;
         }
-        let has_name = |name: &str| RoomId::public(name) == room;
-        has_name(name) && self.state.name(room).is_none_or(has_name)
+        let yields_id = |name: &str| RoomId::public(name) == room;
+        yields_id(name) && self.state.name(room).is_none_or(yields_id)
     }
 
     /// Records that a session uses this name for a room. An open room keeps the name under which it
     /// was opened.
     pub(crate) fn record_alias(&mut self, id: SessionId, room: RoomId, name: &str) {
-        if self
-            .sessions
-            .all
-            .get(&id)
-            .is_none_or(|session| session.client.addressing == RoomAddressing::Ids)
-        {
+        let Some(session) = self.sessions.all.get(&id) else { return };
+        if session.client.addressing == RoomAddressing::Ids {
             return;
         }
 
-        let is_expected = self.needs_no_alias(room, name);
+        let needs_no_alias = self.needs_no_alias(room, name);
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
         let RoomAddressing::Names(names) = &mut session.client.addressing else { return };
         if session.rooms.contains_key(&room) {
@@ -159,7 +160,7 @@ impl Chat {
             names.retain(|room, _| session.rooms.contains_key(room));
         }
 
-        if is_expected {
+        if needs_no_alias {
             names.remove(&room);
         } else {
             names.insert(room, (RoomId::public(name), name.to_owned()));
@@ -184,7 +185,9 @@ impl Chat {
         }
 
         let is_other = |open: &&RoomId| {
-            (**open == room) != (session.client.addressing.id(**open) == legacy_id)
+            let is_same_room = **open == room;
+            let has_same_name = session.client.addressing.id(**open) == legacy_id;
+            is_same_room != has_same_name
         };
         let others: Vec<RoomId> = session.rooms.keys().filter(is_other).copied().collect();
         for other in others {
@@ -205,17 +208,18 @@ impl Chat {
         item: Item,
         cost: usize,
     ) {
-        // A list contains rooms that the requester never named.
+        // A list of rooms needs translating even without aliases, because it contains rooms that
+        // the requester never named.
         let is_list = matches!(item, Item::Rooms(_));
         if self.sessions.index.with_aliases.is_empty() && !is_list {
             node.emit(Output::Deliver { sessions: ids, item: Arc::new(item), cost });
             return;
         }
 
-        let (apart, alike): (Vec<SessionId>, Vec<SessionId>) = ids
+        let (translated, unchanged): (Vec<SessionId>, Vec<SessionId>) = ids
             .into_iter()
             .partition(|id| is_list || self.sessions.index.with_aliases.contains(id));
-        for id in apart {
+        for id in translated {
             let mut item = item.clone();
             if let Some(session) = self.sessions.all.get(&id) {
                 session.client.addressing.translate(&mut item);
@@ -223,8 +227,8 @@ impl Chat {
             node.emit(Output::Deliver { sessions: vec![id], item: Arc::new(item), cost });
         }
 
-        if !alike.is_empty() {
-            node.emit(Output::Deliver { sessions: alike, item: Arc::new(item), cost });
+        if !unchanged.is_empty() {
+            node.emit(Output::Deliver { sessions: unchanged, item: Arc::new(item), cost });
         }
     }
 }

@@ -1,4 +1,5 @@
-//! What room modes need from the sessions: who is notified of a change, and who set a recent topic.
+//! Queries on sessions for room modes (settings such as the key and the member limit): which rooms
+//! are open, whom to notify of a change, and who set a recent topic.
 
 use chatty_protocol::features::room::modes::TopicDetails;
 

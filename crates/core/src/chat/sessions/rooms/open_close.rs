@@ -6,7 +6,6 @@ use chatty_protocol::features::{Close, Open};
 use crate::chat::Chat;
 use crate::chat::access::Permission;
 use crate::chat::gate::Joinable;
-use crate::chat::sessions::OpenRoom;
 use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::delivery::pages::newest_entries;
 use crate::chat::sessions::gateway::GatewayContext;
@@ -14,6 +13,7 @@ use crate::chat::sessions::messages::recent::CachedEntry;
 use crate::chat::sessions::request::disk_reads::{PendingOpen, ReadPurpose};
 use crate::chat::sessions::request::refuse::refusal;
 use crate::chat::sessions::request::write::RegisterWrite;
+use crate::chat::sessions::{OpenRoom, Session};
 use crate::chat::state::imported_direct::is_group_direct;
 use crate::chat::state::rules::is_archived;
 use crate::chat::state::{Naming, Refusal};
@@ -69,31 +69,21 @@ impl Chat {
     ) -> Result<(), Refusal> {
         let (room, name) = self.room_to_enter(node, now, id, &open.room)?;
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
-        let is_gateway = session.gateway.is_some();
-        let is_exempt = |room: RoomId| {
-            is_gateway && (is_group_direct(&self.state, room) || is_archived(&self.state, room))
-        };
-        let is_new = !session.rooms.contains_key(&room);
+        self.check_open_room_limit(session, room)?;
 
-        // A gateway hears of a room when its user becomes a member, which they already are here.
-        let needs_announcing = is_new && is_gateway && is_group_direct(&self.state, room);
-        let counted = session.rooms.keys().filter(|open| !is_exempt(**open)).count();
-        if is_new && !is_exempt(room) && counted >= ROOMS_OPEN_MAX {
-            let reason = text!(
-                "limit-open-rooms",
-                "you have {max} rooms open; close one first",
-                max = ROOMS_OPEN_MAX
-            );
-            return Err((ErrorReason::Full, reason));
-        }
+        // A gateway is told of a room when its user becomes a member. The user is a member of such
+        // a conversation already, so it has to be announced here.
+        let needs_announcing = !session.rooms.contains_key(&room)
+            && session.gateway.is_some()
+            && is_group_direct(&self.state, room);
 
         let account = session.account;
         let now_ms = node.clock.client_time_ms(now);
         let joinable = match open.mode {
-            Mode::Join => Some(
-                self.permit_joining(now_ms, account, room)
-                    .map_err(|denied| denied.to_refusal(name, Permission::Join))?,
-            ),
+            Mode::Join => {
+                let permit = self.permit_joining(now_ms, account, room);
+                Some(permit.map_err(|denied| denied.to_refusal(name, Permission::Join))?)
+            }
             Mode::Watch => {
                 self.authorize(node, now, id, room, name, Permission::Watch)?;
                 None
@@ -113,39 +103,62 @@ impl Chat {
             // The membership must be on the disk before the room is shown as open.
             let own = node.own_log();
             let durable = node.broadcast.durable().upto(own);
-            let waits = self.sessions.all.get(&id).is_some_and(|s| s.causal.barrier > durable);
-            if waits {
+            let session = self.sessions.all.get(&id);
+            if session.is_some_and(|session| session.causal.barrier > durable) {
                 let open = Open { mode: Mode::Watch, ..open };
                 self.sessions.requeue_front(id, open.into());
                 return Ok(());
             }
         }
 
+        self.read_initial_history(node, now, id, open, room);
+        Ok(())
+    }
+
+    /// Checks that a session can open one more room, unless this one is open already.
+    fn check_open_room_limit(&self, session: &Session, room: RoomId) -> Result<(), Refusal> {
+        let is_gateway = session.gateway.is_some();
+        let is_exempt = |room: RoomId| {
+            is_gateway && (is_group_direct(&self.state, room) || is_archived(&self.state, room))
+        };
+
+        let is_new = !session.rooms.contains_key(&room);
+        let counted = session.rooms.keys().filter(|open| !is_exempt(**open)).count();
+        if is_new && !is_exempt(room) && counted >= ROOMS_OPEN_MAX {
+            let reason = text!(
+                "limit-open-rooms",
+                "you have {max} rooms open; close one first",
+                max = ROOMS_OPEN_MAX
+            );
+            return Err((ErrorReason::Full, reason));
+        }
+        Ok(())
+    }
+
+    /// Reads the messages that the client asked for, if any. [`Self::finish_open`] comes next.
+    fn read_initial_history(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        id: SessionId,
+        open: Open,
+        room: RoomId,
+    ) {
         let position = self.sessions.recent.entries.end();
         let limit = open.last.min(PAGE_LINES_MAX) as usize;
+        let pending = PendingOpen { open, room, position };
         if limit == 0 {
-            self.finish_open(
-                node,
-                now,
-                id,
-                PendingOpen { open, room, position },
-                Vec::new(),
-                false,
-            );
-            return Ok(());
+            let has_more = false;
+            self.finish_open(node, now, id, pending, Vec::new(), has_more);
+            return;
         }
 
         let within = node.broadcast.durable().clone();
         let query = Query::Page { room, before: Key::MAX, limit, within };
-        self.sessions.read(
-            node,
-            id,
-            ReadPurpose::Open(PendingOpen { open, room, position }),
-            query,
-        );
-        Ok(())
+        self.sessions.read(node, id, ReadPurpose::Open(pending), query);
     }
 
+    /// Makes a session's user a member of a room, and creates the room first if needed.
     fn join(
         &mut self,
         node: &mut Node,
@@ -216,8 +229,9 @@ impl Chat {
         let since = node.clock.last();
         let opened = self.opened_room(id, room, name, since);
         let newest = entries.last().map_or(Key::MIN, Line::key);
-        let was = self.sessions.all.get(&id).and_then(|session| session.rooms.get(&room));
-        let newest = newest.max(was.map_or(Key::MIN, |view| view.newest));
+        let already_open = self.sessions.all.get(&id).and_then(|session| session.rooms.get(&room));
+        let newest = newest.max(already_open.map_or(Key::MIN, |view| view.newest));
+
         let (entries, _) = newest_entries(entries);
         let complete = self.is_complete(node, now);
         let unreachable = node.unreachable();
@@ -279,13 +293,14 @@ impl Chat {
     ) -> Result<(), Refusal> {
         let (room, name) = self.resolve_room(node, id, &close.room)?;
         let account = self.sessions.account(id);
-        let open = self.sessions.all.get(&id).is_some_and(|s| s.rooms.contains_key(&room));
+        let session = self.sessions.all.get(&id);
+        let is_open = session.is_some_and(|session| session.rooms.contains_key(&room));
 
-        // This may be a retry after a failover.
-        let left = matches!(self.state.membership(room, account), Some((_, Membership::Left)));
-        let leaves =
+        // Having left already is no error, because this may be a retry after a failover.
+        let had_left = matches!(self.state.membership(room, account), Some((_, Membership::Left)));
+        let leaves_now =
             close.mode == CloseMode::Leave && self.end_membership(node, now, id, room, mid, "")?;
-        if !leaves && !open && !left {
+        if !leaves_now && !is_open && !had_left {
             return Err((ErrorReason::NotIn, text!("not-in-room", "you are not in {name}", name)));
         }
 
@@ -296,9 +311,11 @@ impl Chat {
 }
 
 /// Merges a recent disk read with the entries delivered since, giving the last `limit` messages
-/// that a read would find now. If the room has more, messages older than all those read belong to
-/// the previous page. Returns `None` if a message moved there, because its replacement was not
-/// read.
+/// that a read would find now.
+///
+/// `more` says that the room has messages before those read. A new message that is older than all
+/// those read then belongs to the previous page. Returns `None` if a message has moved to that
+/// page, because the one that takes its place was not read.
 fn with_recent<'a>(
     mut entries: Vec<Line>,
     more: bool,
@@ -306,7 +323,7 @@ fn with_recent<'a>(
     limit: usize,
 ) -> Option<Vec<Line>> {
     let oldest = entries.first().filter(|_| more).map(Line::key);
-    let read = entries.len();
+    let read_count = entries.len();
     for cached in since.filter(|cached| cached.entry.identity().is_some()) {
         if let Some(from) = cached.from {
             entries.retain(|entry| entry.key() != from);
@@ -320,11 +337,11 @@ fn with_recent<'a>(
         }
     }
 
-    if entries.len() < read {
+    if entries.len() < read_count {
         return None;
     }
 
-    let over = entries.len().saturating_sub(limit);
-    entries.drain(..over);
+    let excess = entries.len().saturating_sub(limit);
+    entries.drain(..excess);
     Some(entries)
 }

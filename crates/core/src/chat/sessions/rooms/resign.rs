@@ -16,8 +16,8 @@ use crate::types::event::{Body, Rank, Role};
 use crate::types::id::{RequestId, RoomId, SessionId};
 use crate::types::time::Now;
 
-/// Writes what precedes a user's leave. Only the leave carries the change ID, so that a retry
-/// completes the work of a server that crashed in between.
+/// Writes the role changes that precede a user's leave. Only the leave carries the change ID, so
+/// that a retry completes the work of a server that crashed in between.
 pub(super) fn before_leave(
     chat: &mut Chat,
     node: &mut Node,
@@ -47,13 +47,8 @@ pub(super) fn before_leave(
             chat.state.next_founder(room, |member| is_removed(&chat.state, now_ms, member))
     {
         set_role(chat, node, heir, Rank::Founder)?;
-        chat.write_change(
-            node,
-            now,
-            Author::without_session(leaver),
-            registers::founder(room),
-            &heir,
-        )?;
+        let author = Author::without_session(leaver);
+        chat.write_change(node, now, author, registers::founder(room), &heir)?;
     } else {
         // A leave has one entry in the audit log, which for a founder is the transfer.
         Chat::check_writable(node, RequestId(0))?;

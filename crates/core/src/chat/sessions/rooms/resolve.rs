@@ -7,6 +7,7 @@
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{self, Denied, DirectoryVisibility, Permission};
+use crate::chat::sessions::Session;
 use crate::chat::sessions::context::RequestContext;
 use crate::chat::sessions::messages::recent::MidLookup;
 use crate::chat::state::{NameResolution, Naming, Refusal};
@@ -79,8 +80,9 @@ impl Chat {
     /// Whether an ID belongs to a room and not, for example, to a direct conversation. An unknown
     /// ID counts as a room not replicated here yet if the name would yield it.
     fn is_room(&self, node: &Node, id: SessionId, room: RoomId, name: &str) -> bool {
-        (self.state.name(room).is_some() && !self.state.hides_room(self.sessions.account(id), room))
-            || self.id_for_name(node, id, name).is_ok_and(|found| found == room)
+        let is_visible = self.state.name(room).is_some()
+            && !self.state.hides_room(self.sessions.account(id), room);
+        is_visible || self.id_for_name(node, id, name).is_ok_and(|found| found == room)
     }
 
     /// Resolves a name for a session, whether or not the room exists.
@@ -97,20 +99,22 @@ impl Chat {
 
     fn id_for_name(&self, node: &Node, id: SessionId, name: &str) -> Result<RoomId, Refusal> {
         let account = self.sessions.account(id);
-        if let Some(room) =
-            self.state.find(name).filter(|room| !self.state.hides_room(account, *room))
+        if let Some(room) = self.state.find(name)
+            && !self.state.hides_room(account, room)
         {
             return Ok(room);
         }
         validate_room(name).map_err(|error| (ErrorReason::Invalid, error))?;
 
-        // The ID that the name would get tells how many rooms have had it.
+        // The ID that the name would get reveals how many rooms have had it, and an external member
+        // must not learn that.
         if self.state.is_external(account) {
             return Ok(NO_ROOM);
         }
+
         // First-release servers know only one spelling, and must derive the same room from it.
-        let all_know = node.check_changes_supported().is_ok();
-        Ok(if all_know { self.state.next_id_for(name) } else { RoomId::public(name) })
+        let all_upgraded = node.check_changes_supported().is_ok();
+        Ok(if all_upgraded { self.state.next_id_for(name) } else { RoomId::public(name) })
     }
 
     /// The room that a session meant at the time it wrote this message.
@@ -124,23 +128,23 @@ impl Chat {
     ) -> Result<RoomId, Refusal> {
         let (by_id, name) = id_and_name(room_ref);
         if let Some(room) = by_id {
-            let found = self.room_to_enter(node, now, id, room_ref);
-            return found.map(|(room, _)| room).or_else(|unknown| {
-                let account = self.sessions.account(id);
-                if self.was_accepted(Identity { room, account, mid }) {
-                    return Ok(room); // an accepted message stays accepted
-                }
+            let unknown = match self.room_to_enter(node, now, id, room_ref) {
+                Ok((found, _)) => return Ok(found),
+                Err(unknown) => unknown,
+            };
 
-                let was_in = self.state.membership(room, account).is_some();
-                if was_in && self.state.is_deleted(room) {
-                    let reason = text!(
-                        "target-room-deleted",
-                        "the room this was meant for has been deleted"
-                    );
-                    return Err((ErrorReason::Expired, reason));
-                }
-                Err(unknown)
-            });
+            let account = self.sessions.account(id);
+            if self.was_accepted(Identity { room, account, mid }) {
+                return Ok(room); // an accepted message stays accepted
+            }
+
+            let was_in = self.state.membership(room, account).is_some();
+            if was_in && self.state.is_deleted(room) {
+                let reason =
+                    text!("target-room-deleted", "the room this was meant for has been deleted");
+                return Err((ErrorReason::Expired, reason));
+            }
+            return Err(unknown);
         }
 
         let found = self.id_for_name(node, id, name)?;
@@ -156,8 +160,9 @@ impl Chat {
         Ok(room)
     }
 
-    /// Picks the intended room when the name now resolves to `found`, or `None` if that room is
-    /// deleted. A retried message resolves to the room that accepted it.
+    /// Picks the room that a message was meant for, given that its name now resolves to `found`.
+    /// Returns `None` if the intended room is deleted. A retried message resolves to the room that
+    /// accepted it.
     fn resolve_by_send_time(
         &self,
         node: &Node,
@@ -170,6 +175,7 @@ impl Chat {
             return Some(found);
         }
         let Some(session) = self.sessions.all.get(&id) else { return Some(found) };
+
         let rooms = self.state.rooms_named(name);
         let is_known = |(room, _): &&(RoomId, u64)| {
             self.was_accepted(Identity { room: *room, account: session.account, mid })
@@ -178,33 +184,35 @@ impl Chat {
             return Some(*room);
         }
 
-        let mut ms = mid.unix_ms();
-        let skew = node.config.timing.max_skew_ms;
-
-        // Names change at timestamps, which run ahead of the time after a fast clock's return.
-        if ms.saturating_add(skew) >= session.causal.welcomed_ms && node.are_timestamps_ahead() {
-            ms = node.clock.last().ms();
-        }
-
+        let sent_ms = name_lookup_ms(node, session, mid);
         let meant_at = |ms| self.state.resolve_historic_for(session.account, name, ms);
-        let meant = meant_at(ms);
+        let meant = meant_at(sent_ms);
         if meant == NameResolution::Deleted && !bug!(DeadNameReturns) {
             return None;
         }
 
         // With clock skew it could be the name's previous or next room, so prefer the one that the
         // session has open. For a client that does not follow renames, this also applies later.
-        let [early, late] = [ms.saturating_sub(skew), ms.saturating_add(skew)];
-        let near = [early, late].map(meant_at);
-        let may_be = |(room, since_ms): &&(RoomId, u64)| {
+        let skew = node.config.timing.max_skew_ms;
+        let earliest_ms = sent_ms.saturating_sub(skew);
+        let latest_ms = sent_ms.saturating_add(skew);
+        let near = [earliest_ms, latest_ms].map(meant_at);
+        let is_candidate = |(room, since_ms): &&(RoomId, u64)| {
             let is_near = near.contains(&NameResolution::Room(*room));
-            session.rooms.contains_key(room) && (is_near || (!session.follows && *since_ms <= late))
+            let may_keep_old_name = !session.follows && *since_ms <= latest_ms;
+            session.rooms.contains_key(room) && (is_near || may_keep_old_name)
         };
-        let mut open = rooms.iter().filter(may_be);
-        if let (Some((room, _)), None) = (open.next(), open.next()) {
-            return Some(*room);
+        let mut candidates = rooms.iter().filter(is_candidate);
+        if let Some((only, _)) = candidates.next()
+            && candidates.next().is_none()
+        {
+            return Some(*only);
         }
-        Some(if let NameResolution::Room(room) = meant { room } else { found })
+
+        match meant {
+            NameResolution::Room(room) => Some(room),
+            NameResolution::Deleted | NameResolution::Nothing => Some(found),
+        }
     }
 
     /// Whether this message was accepted, according to the in-memory cache.
@@ -241,8 +249,8 @@ impl Chat {
         // A client that has that room open under another name already knows that this name has
         // moved.
         let is_named_otherwise = |room: RoomId| {
-            let is_it = |other: &Opened| self.state.find(&other.room) == Some(room);
-            all.iter().any(|other| is_it(other) && fold(&other.room) != fold(name))
+            let is_same_room = |other: &Opened| self.state.find(&other.room) == Some(room);
+            all.iter().any(|other| is_same_room(other) && fold(&other.room) != fold(name))
         };
         let account = self.sessions.account(id);
         if let Ok(found) = self.id_for_name(node, id, name)
@@ -251,7 +259,8 @@ impl Chat {
                 self.state.resolve_historic_for(account, name, since.ms())
             && !is_named_otherwise(room)
         {
-            // Alternatively, the room was renamed to a name that another room had at that time.
+            // The client may instead have had `found` open, which was renamed to this name later.
+            // Assume so if the user is a member of only that room.
             if self.state.is_member(room, account) || !self.state.is_member(found, account) {
                 self.record_alias(id, room, name);
                 return Ok(room);
@@ -281,8 +290,24 @@ impl Chat {
     }
 }
 
+/// The time as of which to resolve the room name in a message, in Unix milliseconds. It is usually
+/// the time in the message's ID.
+fn name_lookup_ms(node: &Node, session: &Session, mid: Mid) -> u64 {
+    let sent_ms = mid.unix_ms();
+    let skew = node.config.timing.max_skew_ms;
+
+    // Changes of name are dated by event timestamps. After a fast clock has been corrected, those
+    // stay ahead of real time for a while, so a message from this session uses the latest one.
+    let is_from_this_session = sent_ms.saturating_add(skew) >= session.causal.welcomed_ms;
+    if is_from_this_session && node.are_timestamps_ahead() {
+        return node.clock.last().ms();
+    }
+    sent_ms
+}
+
 impl RequestContext<'_> {
-    /// Whether the user may give a room that name: it is not reserved, and passes [`Chat::check_name`].
+    /// Whether the user may give a room that name: it is not reserved, and passes
+    /// [`Chat::check_name`].
     pub(crate) fn check_name(&self, name: &str) -> Result<(), Refusal> {
         self.state().check_unreserved(self.account(), name, Naming::Explicit)?;
         self.chat.check_name(self.node, self.now, name)
