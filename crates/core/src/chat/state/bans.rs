@@ -13,7 +13,7 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 use crate::types::token::AddressHash;
 
-/// How long a ban also applies to new accounts from the same address.
+/// How long a ban also applies to new accounts from the same address: one day.
 pub(crate) const ADDRESS_BAN_MS: u64 = 86_400_000;
 
 /// A stored ban, which may have expired.
@@ -70,8 +70,8 @@ pub(crate) struct AddressBan {
 }
 
 impl AddressBan {
-    /// Decodes it from a ban's value, after the expiry and reason. Returns `None` if the ban has
-    /// expired or was lifted.
+    /// The address ban that is stored with a user's ban. Returns `None` if there is none, or if the
+    /// ban has expired or was lifted.
     pub(crate) fn stored(
         state: &ReplicatedState,
         now_ms: u64,
@@ -81,8 +81,9 @@ impl AddressBan {
         let (Some((until_ms, _)), address_ban) = state.get(registers::ban(room, account))? else {
             return None;
         };
-        // 0 means permanent.
-        address_ban.or_default().filter(|_| until_ms == 0 || now_ms <= until_ms)
+
+        let is_permanent = until_ms == 0;
+        if is_permanent || now_ms <= until_ms { address_ban.or_default() } else { None }
     }
 
     pub(crate) const fn is_active(&self, now_ms: u64) -> bool {
@@ -106,24 +107,25 @@ impl AddressBanIndex {
         room: RoomId,
         account: AccountId,
         before: Option<&Register>,
-        now: &Register,
+        after: &Register,
     ) {
         let address_of = |ban: &Register| {
             let Register::Feature { value, .. } = ban else { return None };
             let (ban, address_ban) = registers::ban(room, account).decode(value)?;
             ban.and(address_ban.or_default()).map(|address_ban| address_ban.address)
         };
-        if let Some(from) = before.and_then(address_of)
-            && let Some(accounts) = self.0.get_mut(&(room, from))
+
+        if let Some(address) = before.and_then(address_of)
+            && let Some(accounts) = self.0.get_mut(&(room, address))
         {
             accounts.remove(&account);
             if accounts.is_empty() {
-                self.0.remove(&(room, from));
+                self.0.remove(&(room, address));
             }
         }
 
-        if let Some(from) = address_of(now) {
-            self.0.entry((room, from)).or_default().insert(account);
+        if let Some(address) = address_of(after) {
+            self.0.entry((room, address)).or_default().insert(account);
         }
     }
 
@@ -131,8 +133,8 @@ impl AddressBanIndex {
     pub(crate) fn of(
         &self,
         room: RoomId,
-        from: AddressHash,
+        address: AddressHash,
     ) -> impl Iterator<Item = AccountId> + '_ {
-        self.0.get(&(room, from)).into_iter().flatten().copied()
+        self.0.get(&(room, address)).into_iter().flatten().copied()
     }
 }

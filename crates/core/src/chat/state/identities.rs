@@ -1,4 +1,7 @@
 //! What imported identities have besides their rooms: contact details, profiles and invitations.
+//!
+//! An identity is the placeholder account of a user of another chat. Once it is assigned to an
+//! account here, that account "holds" it. See `imported.rs`.
 
 use std::iter::once;
 
@@ -16,7 +19,7 @@ impl ReplicatedState {
         self.get(registers::identity_contact(identity)).unwrap_or_default()
     }
 
-    /// Whether an identity is an active person's, and nobody holds it.
+    /// Whether an identity belongs to an active person, not a bot, and nobody holds it.
     pub(crate) fn is_identity_claimable(&self, identity: AccountId) -> bool {
         self.identity(identity).is_some_and(|profile| !profile.is_bot)
             && self.identity_holder(identity).is_none()
@@ -49,8 +52,10 @@ impl ReplicatedState {
         self.identities.invitations.range((identity, 0)..=(identity, u128::MAX)).map(|(_, id)| *id)
     }
 
-    /// A register of a profile, and whose it is. What an account has never set comes from its identities, so that
-    /// correcting a wrong assignment also takes back the name and the photo.
+    /// The account or identity whose register supplies one part of an account's profile.
+    ///
+    /// What an account has never set comes from its identities, so that correcting a wrong
+    /// assignment also removes the name and the photo.
     pub(crate) fn profile_source<V>(
         &self,
         account: AccountId,

@@ -1,13 +1,13 @@
 //! Imported identities and rooms, and what an account gets when an identity is assigned to it.
 //!
 //! An identity is the placeholder account of a user of another chat. It is a member of nothing
-//! itself. The account that holds it is a member of its rooms and the creator of those that it owned.
-//! This is derived from the registers, so an assignment is one write, and replacing it undoes all of
-//! that on every server.
+//! itself. The account that it is assigned to, its holder, is a member of its rooms and the creator
+//! of those that it owned. This is derived from the registers, so an assignment is one write, and
+//! replacing it undoes all of that on every server.
 //!
 //! Everything that an import writes is only a default. A join, leave or kick of the account, and a
-//! room's own topic and join policy, take precedence whenever they were written. Repeating an import
-//! therefore undoes nothing, even on a server that has not heard of those changes.
+//! room's own topic and join policy, take precedence whenever they were written. Repeating an
+//! import therefore undoes nothing, even on a server that has not heard of those changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -22,7 +22,7 @@ use crate::store::register::Register;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 
-/// Derived from the registers, and rebuilt at start.
+/// The indexes of imported identities. They are derived from the registers, and rebuilt at start.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct IdentityIndex {
     /// The identities that have a profile.
@@ -100,10 +100,13 @@ impl ReplicatedState {
         self.get(registers::imported_topic(room)).unwrap_or_default()
     }
 
-    /// Since when an account's identities make it a member of a room. Earlier messages count as read.
+    /// Since when an account's identities make it a member of a room. Earlier messages count as
+    /// read.
     pub(crate) fn joined_by_identity(&self, room: RoomId, account: AccountId) -> Option<Key> {
+        // Each identity counts from when it was both listed as a member and assigned.
         let since = |(identity, assigned): (&AccountId, &Key)| {
-            Some(*self.identities.rooms.get(&(*identity, room))?.max(assigned))
+            let listed = self.identities.rooms.get(&(*identity, room))?;
+            Some(*listed.max(assigned))
         };
         self.identities.held.get(&account)?.iter().filter_map(since).min()
     }
@@ -135,19 +138,31 @@ impl ReplicatedState {
         };
         let previous = previous.filter(|_| !bug!(FormerHolderStays));
         let holder = self.identity_holder(identity);
+
         let held = &mut self.identities.held;
-        if let Some(previous) = previous {
-            held.entry(previous).or_default().remove(&identity);
-            held.extract_if(previous..=previous, |_, left| left.is_empty()).for_each(drop);
+        if let Some(previous) = previous
+            && let Some(remaining) = held.get_mut(&previous)
+        {
+            remaining.remove(&identity);
+            if remaining.is_empty() {
+                held.remove(&previous);
+            }
         }
 
         if let Some(holder) = holder {
             held.entry(holder).or_default().insert(identity, key);
         }
 
-        previous.into_iter().chain(holder).for_each(|who| self.reindex_profile(who));
-        for room in self.identity_rooms(identity).collect::<Vec<_>>() {
-            previous.into_iter().chain(holder).for_each(|who| self.reindex_member(room, who));
+        let affected = [previous, holder];
+        for account in affected.into_iter().flatten() {
+            self.reindex_profile(account);
+        }
+
+        let rooms: Vec<_> = self.identity_rooms(identity).collect();
+        for room in rooms {
+            for account in affected.into_iter().flatten() {
+                self.reindex_member(room, account);
+            }
             self.choose_heir(room);
         }
     }

@@ -1,5 +1,9 @@
-//! How each account logs in besides its password: its second factor, and its identity at the sign-on provider. Decision
-//! 31 has the reasons.
+//! How each account logs in besides its password: its second factor, and its link to a user at the
+//! single sign-on provider.
+//!
+//! A login at the provider confirms an account. When that confirmation has run out, a [`Lapse`]
+//! pauses the account until its next login. `docs/internals/decisions/0031-logins.md` has the
+//! reasons.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,8 +16,8 @@ use crate::types::id::{AccountId, DeviceId, Mid, RoomId};
 use crate::types::time::{Hlc, Key};
 use crate::types::token::LoginClaims;
 
-/// The subkey of an account's only register under [`SECOND_FACTOR`] and [`PROVIDER_LINK`]. Its value is the ID of the
-/// change, and an optional [`StoredFactor`] or [`Subject`].
+/// The subkey of an account's only register under [`SECOND_FACTOR`] and [`PROVIDER_LINK`]. Its
+/// value is the ID of the change, and an optional [`StoredFactor`] or [`Subject`].
 pub(crate) const CURRENT: u128 = 0;
 /// The subkey of a [`Confirmation`] under [`PROVIDER_STATE`].
 pub(crate) const CONFIRMED: u128 = 1;
@@ -22,7 +26,8 @@ pub(crate) const LAPSED: u128 = 2;
 /// The subkey of the time until which a lapse does not count, in Unix milliseconds.
 pub(crate) const EXTENDED: u128 = 3;
 
-/// One state of an account's credentials. Tokens name it, and end with it.
+/// One state of an account's credentials. A login token names a generation, and becomes invalid
+/// when the generation changes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Generation {
     pub(crate) id: Mid,
@@ -45,7 +50,8 @@ pub(crate) struct CredentialChanges {
 }
 
 impl CredentialChanges {
-    /// It depends on all three, so a token ends if its server lacked any of them. With a password alone, it is what
+    /// Combines the three changes into one generation. A token is therefore invalid if the server
+    /// that issued it lacked any of them. For an account with only a password, the result is what
     /// every release puts into tokens.
     pub(crate) fn generation(self) -> Generation {
         let Self { password, factor, link } = self;
@@ -68,7 +74,7 @@ pub(crate) struct StoredFactor {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Subject {
     pub(crate) issuer: u128,
-    /// Covers the issuer too.
+    /// The hash of the user's ID together with the issuer.
     pub(crate) id: u128,
 }
 
@@ -82,7 +88,8 @@ pub(crate) struct Confirmation {
     pub(crate) full_name: String,
 }
 
-/// Says which confirmations and extensions have run out. It doesn't affect later ones that its writer lacked.
+/// Records that an account's confirmations and extensions up to these times have run out. Later
+/// ones, which the writing server may have lacked, stay valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Lapse {
     pub(crate) confirmed_by_ms: u64,
@@ -90,12 +97,12 @@ pub(crate) struct Lapse {
 }
 
 impl Lapse {
-    /// For a user whom the provider has refused. No extension overrides it.
+    /// The lapse for a user whom the provider has refused. No extension overrides it.
     pub(crate) const fn refusal(confirmed_by_ms: u64) -> Self {
         Self { confirmed_by_ms, extended_to_ms: u64::MAX }
     }
 
-    /// For an account that another has replaced. No login leads to it any more.
+    /// The lapse for an account that another has replaced. No login leads to it any more.
     pub(crate) const REPLACED: Self = Self::refusal(u64::MAX);
 
     fn is_refusal(self) -> bool {
@@ -105,7 +112,8 @@ impl Lapse {
 
 impl ReplicatedState {
     pub(crate) fn credential_changes(&self, account: AccountId) -> CredentialChanges {
-        // The link with which a provider account is created has no ID, so that all servers agree without a write.
+        // The link with which a provider account is created has no ID, so that all servers agree
+        // without a write.
         let generation =
             |id: Mid, key: Key| (id != Mid::default()).then_some(Generation { id, since: key.hlc });
         let factor = self
@@ -152,20 +160,22 @@ impl ReplicatedState {
             && !self.has_second_factor(account)
     }
 
-    /// Whether a second factor is required, and an account has neither a password nor a provider that could ask for one.
+    /// Whether a second factor is required, and an account has neither a password nor a provider
+    /// that could ask for one.
     pub(crate) fn lacks_required_login(&self, account: AccountId) -> bool {
         self.requires_second_factor()
             && self.password(account).is_none()
             && !self.is_linked(account)
     }
 
-    /// The subject that an account is linked to. The outer option says whether it ever was.
+    /// The subject that an account is linked to. `None` if it was never linked, and `Some(None)` if
+    /// the link was removed.
     pub(crate) fn link(&self, account: AccountId) -> Option<Option<Subject>> {
         self.get(registers::provider_link(account)).map(|(_, subject, _)| subject)
     }
 
-    /// Whether the password from before an account's link still works. Only the owner's does, and a user who becomes
-    /// owner later doesn't get theirs back.
+    /// Whether the password from before an account's link still works. Only the owner's does, and a
+    /// user who becomes owner later doesn't get theirs back.
     pub(crate) fn link_keeps_password(&self, account: AccountId) -> bool {
         self.get(registers::provider_link(account))
             .is_some_and(|(.., keeps_password)| keeps_password)
@@ -173,7 +183,10 @@ impl ReplicatedState {
 
     /// Whether an account has an identity at a provider, which may no longer be in use.
     pub(crate) fn is_linked(&self, account: AccountId) -> bool {
-        self.link(account).map_or(account.is_of_provider(), |subject| subject.is_some())
+        match self.link(account) {
+            Some(subject) => subject.is_some(),
+            None => account.is_of_provider(),
+        }
     }
 
     /// Whether the provider decides on an account's access, so that it can have no password.
@@ -193,21 +206,20 @@ impl ReplicatedState {
 
     /// Whether an account is paused until its next login at the provider.
     pub(crate) fn is_login_expired(&self, account: AccountId) -> bool {
-        self.get(registers::lapse(account)).is_some_and(|lapse| {
-            self.confirmation(account).at_ms <= lapse.confirmed_by_ms
-                && self.extended_until_ms(account) <= lapse.extended_to_ms
-                && self.owner != Some(account)
-                && self.password(account).is_none()
-        })
+        let Some(lapse) = self.get(registers::lapse(account)) else { return false };
+        self.confirmation(account).at_ms <= lapse.confirmed_by_ms
+            && self.extended_until_ms(account) <= lapse.extended_to_ms
+            && self.owner != Some(account)
+            && self.password(account).is_none()
     }
 
-    /// Whether it is paused because the provider has refused its user.
+    /// Whether an account is paused because the provider has refused its user.
     pub(crate) fn is_refused_by_provider(&self, account: AccountId) -> bool {
         self.get(registers::lapse(account)).is_some_and(Lapse::is_refusal)
             && self.is_login_expired(account)
     }
 
-    /// Whether it is paused because its user has linked another account.
+    /// Whether an account is paused because its user has linked another account.
     pub(crate) fn is_replaced(&self, account: AccountId) -> bool {
         self.get(registers::lapse(account)) == Some(Lapse::REPLACED)
             && self.is_login_expired(account)
@@ -215,14 +227,14 @@ impl ReplicatedState {
 
     /// Whether a group at the provider makes an account an administrator.
     pub(crate) fn is_provider_admin(&self, account: AccountId) -> bool {
-        self.confirmation(account).admin_group.is_some_and(|group| {
-            self.cluster_setting(SSO_ADMIN_GROUP) == Some(group)
-                && self.is_provider_managed(account)
-                && !self.is_login_expired(account)
-        })
+        let Some(group) = self.confirmation(account).admin_group else { return false };
+        self.cluster_setting(SSO_ADMIN_GROUP) == Some(group)
+            && self.is_provider_managed(account)
+            && !self.is_login_expired(account)
     }
 
-    /// When an account was created, in Unix milliseconds. The ID of a provider account has no time.
+    /// When an account was created, in Unix milliseconds. The ID of a provider account holds no
+    /// time, so the time of its link is used.
     pub(crate) fn account_created_ms(&self, account: AccountId) -> u64 {
         if account.is_of_provider() {
             return self.written_ms(registers::provider_link(account));

@@ -13,6 +13,8 @@
 //! All of this is derived from the registers in any arrival order, as is what a name resolved to in
 //! the past: see `naming/history.rs`. Rooms that still have their original name and its derived ID
 //! take no space here.
+//!
+//! A "folded" name is the form that all spellings of a name share: see [`fold`].
 
 mod history;
 mod private;
@@ -82,7 +84,7 @@ enum ClaimState {
     Deleted(Key, u64),
 }
 
-/// The suffix that distinguishes rooms of the same name.
+/// The suffix that distinguishes rooms of the same name: the ID's first six hexadecimal digits.
 fn room_suffix(room: RoomId) -> String {
     format!("{:06x}", room.bits() >> 104)
 }
@@ -90,20 +92,21 @@ fn room_suffix(room: RoomId) -> String {
 impl ReplicatedState {
     /// Resolves a name, in any spelling, to a room.
     pub fn find(&self, name: &str) -> Option<RoomId> {
-        let released = RoomId::public(name);
-        let is_there = self.registers.contains_key(&RegisterKey::Room(released));
-        if is_there && !self.room_names.changed.contains_key(&released) {
-            return Some(released); // the common case
+        let derived = RoomId::public(name);
+        let exists = self.registers.contains_key(&RegisterKey::Room(derived));
+        if exists && !self.room_names.changed.contains_key(&derived) {
+            return Some(derived); // the common case
         }
 
-        self.resolve_at(name, NOW).or_else(|| {
-            let (name, end) = name.rsplit_once('~')?;
-            let claims = self.claims(&fold(name), NOW);
-            let is_it = |claim: &&Claim| {
-                claim.holds == ClaimState::Current && room_suffix(claim.room) == end
-            };
-            claims.iter().find(is_it).map(|claim| claim.room)
-        })
+        self.resolve_at(name, NOW).or_else(|| self.find_by_room_suffix(name))
+    }
+
+    /// Resolves `name~suffix` to the room that has that name and that suffix.
+    fn find_by_room_suffix(&self, full_name: &str) -> Option<RoomId> {
+        let (name, suffix) = full_name.rsplit_once('~')?;
+        let claims = self.claims(&fold(name), NOW);
+        let mut current = claims.iter().filter(|claim| claim.holds == ClaimState::Current);
+        current.find(|claim| room_suffix(claim.room) == suffix).map(|claim| claim.room)
     }
 
     /// The folded names that find these rooms, starting with the current ones.
@@ -139,8 +142,8 @@ impl ReplicatedState {
         let first = RoomId::public(&fold(name));
         let next = self.next_id_for(name);
         let rooms = successors(Some(first), |room| Some(room.successor()));
-        let is_it = |room| self.written_by(&RegisterKey::Room(room)) == Some(event);
-        rooms.take_while(|room| *room != next).any(is_it)
+        let is_created_by_event = |room| self.written_by(&RegisterKey::Room(room)) == Some(event);
+        rooms.take_while(|room| *room != next).any(is_created_by_event)
     }
 
     /// Whether a room was deleted. Its id is never used again.
@@ -155,9 +158,13 @@ impl ReplicatedState {
 
     /// The folded name, if a deleted room had it.
     fn deleted_name(&self, name: &str) -> Option<String> {
-        let gone = &self.room_names.deleted_names;
-        let folded = (!gone.is_empty()).then(|| fold(name))?;
-        gone.contains(&folded).then_some(folded)
+        let deleted_names = &self.room_names.deleted_names;
+        if deleted_names.is_empty() {
+            return None;
+        }
+
+        let folded = fold(name);
+        deleted_names.contains(&folded).then_some(folded)
     }
 
     /// Messages to this name with IDs up to this Unix millisecond were meant for a deleted room. 0
@@ -166,6 +173,8 @@ impl ReplicatedState {
         let Some(folded) = self.deleted_name(name) else { return 0 };
         let found = self.find(name);
         let claims = self.claims(&folded, NOW);
+
+        // If the name resolves to a room, only deletions from before that room got it count.
         let taken = claims.iter().find(|claim| Some(claim.room) == found).map(|claim| claim.since);
         let freed = claims.iter().filter_map(|claim| match claim.holds {
             ClaimState::Deleted(at, ms) if taken.is_none_or(|taken| at < taken) => Some(ms),
@@ -197,7 +206,8 @@ impl ReplicatedState {
         }
 
         if about == DELETED {
-            for account in self.members(room).into_iter().collect::<Vec<_>>() {
+            let members: Vec<_> = self.members(room).collect();
+            for account in members {
                 self.reindex_member(room, account);
             }
         }
@@ -238,14 +248,16 @@ impl ReplicatedState {
             return false;
         };
 
-        let now = self.last_name(room);
-        let otherwise = (now.as_ref() != Some(name)).then_some(now);
-        let before = self.room_names.changed.remove(&room);
-        let is_news = before != otherwise;
-        if let Some(now) = otherwise {
-            self.room_names.changed.insert(room, now);
+        // Only a room that no longer has its original name has an entry in `changed`.
+        let current = self.last_name(room);
+        let entry = if current.as_ref() == Some(name) { None } else { Some(current) };
+
+        let previous_entry = self.room_names.changed.remove(&room);
+        let has_changed = previous_entry != entry;
+        if let Some(current) = entry {
+            self.room_names.changed.insert(room, current);
         }
-        is_news
+        has_changed
     }
 
     /// An existing room's latest name, with a suffix if it resolves to another room. `None` if the
@@ -259,20 +271,24 @@ impl ReplicatedState {
         Some(if is_its_own { name.to_owned() } else { format!("{name}~{}", room_suffix(room)) })
     }
 
-    /// The room that a name resolved to at this Unix millisecond, by the rules above.
+    /// The room that a name resolved to at this Unix millisecond, by the three rules in the
+    /// module's comment.
     fn resolve_at(&self, name: &str, at_ms: u64) -> Option<RoomId> {
-        let released = RoomId::public(name);
-        let last = self.names_at(released, at_ms).last().copied();
-        let has_name = last.is_some_and(|(_, last)| RoomId::public(last) == released);
-        if has_name && self.deletion_at(released, at_ms).is_none() {
-            return Some(released);
+        let derived = RoomId::public(name);
+        let last_name = self.names_at(derived, at_ms).last().copied();
+        let has_name = last_name.is_some_and(|(_, last)| RoomId::public(last) == derived);
+        if has_name && self.deletion_at(derived, at_ms).is_none() {
+            return Some(derived);
         }
 
         let claims = self.claims(&fold(name), at_ms);
-        let now = claims.iter().filter(|claim| claim.holds == ClaimState::Current);
-        let last = claims.iter().max_by_key(|claim| claim.since);
-        let last = last.filter(|claim| claim.holds == ClaimState::Former);
-        now.min_by_key(|claim| claim.since).or(last).map(|claim| claim.room)
+        let current = claims.iter().filter(|claim| claim.holds == ClaimState::Current);
+        if let Some(earliest) = current.min_by_key(|claim| claim.since) {
+            return Some(earliest.room);
+        }
+
+        let latest = claims.iter().max_by_key(|claim| claim.since)?;
+        if latest.holds == ClaimState::Former { Some(latest.room) } else { None }
     }
 
     /// All claims to a folded name as of this Unix millisecond.
@@ -283,6 +299,7 @@ impl ReplicatedState {
         rooms.filter_map(|room| self.claim(room, name, at_ms)).collect()
     }
 
+    /// A room's claim to a folded name as of this Unix millisecond, if it had had the name by then.
     fn claim(&self, room: RoomId, name: &str, at_ms: u64) -> Option<Claim> {
         let names = self.names_at(room, at_ms);
         let since = names.iter().rfind(|(_, given)| fold(given) == name).map(|(key, _)| *key)?;
@@ -298,20 +315,20 @@ impl ReplicatedState {
     fn names_of(&self, room: RoomId) -> Vec<(Key, &str)> {
         let founded = self.registers.get(&RegisterKey::Room(room));
         let Some(Register::Room { key, name, .. }) = founded else { return Vec::new() };
+
         let all = RegisterKey::Feature(kinds::ROOM, room, 0)
             ..=RegisterKey::Feature(kinds::ROOM, room, u128::MAX);
-        let given =
-            self.registers.range(all).filter_map(|(register, value)| match (register, value) {
-                (RegisterKey::Feature(_, _, about), Register::Feature { key, value, .. })
-                    if is_name(*about) =>
-                {
-                    Some((*key, registers::room_name(room, *about).decode(value)?))
-                }
-                _ => None,
-            });
-
         let mut names = vec![(*key, name.as_str())];
-        names.extend(given);
+        for (register, stored) in self.registers.range(all) {
+            if let RegisterKey::Feature(_, _, about) = register
+                && let Register::Feature { key, value, .. } = stored
+                && is_name(*about)
+                && let Some(name) = registers::room_name(room, *about).decode(value)
+            {
+                names.push((*key, name));
+            }
+        }
+
         names.sort_unstable();
         names
     }

@@ -35,25 +35,26 @@ impl ReplicatedState {
     /// received it.
     pub fn rooms_named(&self, name: &str) -> Vec<(RoomId, u64)> {
         let claims = self.claims(&fold(name), NOW).into_iter();
-        let there = claims.filter(|claim| !matches!(claim.holds, ClaimState::Deleted(..)));
-        there.map(|claim| (claim.room, claim.since.hlc.ms())).collect()
+        let existing = claims.filter(|claim| !matches!(claim.holds, ClaimState::Deleted(..)));
+        existing.map(|claim| (claim.room, claim.since.hlc.ms())).collect()
     }
 
     /// What a name referred to at this Unix millisecond. Before any room had the name, it refers to
     /// the first one that did.
     pub fn resolve_historic(&self, name: &str, at_ms: u64) -> NameResolution {
         let claims = self.claims(&fold(name), NOW);
-        // A deleted room's messages are gone up to shortly after the deletion.
-        let went_with = |claim: &Claim| match claim.holds {
+
+        // Deleting a room also deletes the messages that are written shortly afterwards.
+        let covers_time = |claim: &Claim| match claim.holds {
             ClaimState::Deleted(at, upto_ms) => at.hlc.ms() <= at_ms && at_ms <= upto_ms,
             ClaimState::Current | ClaimState::Former => false,
         };
 
         let room = match self.resolve_at(name, at_ms) {
-            None if claims.iter().any(went_with) => return NameResolution::Deleted,
+            None if claims.iter().any(covers_time) => return NameResolution::Deleted,
             None => {
-                let next = claims.iter().filter(|claim| claim.since.hlc.ms() > at_ms);
-                next.min_by_key(|claim| claim.since).map(|claim| claim.room)
+                let later = claims.iter().filter(|claim| claim.since.hlc.ms() > at_ms);
+                later.min_by_key(|claim| claim.since).map(|claim| claim.room)
             }
             found => found,
         };
