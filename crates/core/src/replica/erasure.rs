@@ -1,4 +1,7 @@
 //! Lets the driver finish pending erasure at once, before it purges the disk.
+//!
+//! The driver is the code that does the replica's I/O. It starts each step here, and then asks
+//! whether the step is still in progress.
 
 use super::Replica;
 use crate::chat::history::retention;

@@ -1,4 +1,4 @@
-//! Lets the driver import messages.
+//! Lets the driver, which does the replica's I/O, import messages from another chat.
 //!
 //! The driver calls [`Replica::begin_import`], and waits until the servers have
 //! [stored](Replica::check_stored) the [events so far](Replica::held_events). It then
@@ -36,8 +36,8 @@ pub enum ImportBlocked {
 }
 
 impl Replica {
-    /// Starts an import log. The first import writes a marker that keeps older servers away from the
-    /// cluster and its data, because they would deliver its messages as new.
+    /// Starts an import log. The first import writes a marker that keeps older servers away from
+    /// the cluster and its data, because they would deliver its messages as new.
     ///
     /// # Errors
     /// This server can't write, or another is too old.
@@ -72,7 +72,7 @@ impl Replica {
     /// Checks that this server can import now.
     ///
     /// # Errors
-    /// Why not.
+    /// This server is stopping, behind, without a quorum or unable to write, or another is too old.
     pub fn check_import(&self) -> Result<(), ImportBlocked> {
         let node = &self.node;
         match node.reported_state() {
@@ -92,27 +92,29 @@ impl Replica {
         node.check_feature(IMPORTS_USED).map_err(|reason| ImportBlocked::Refused(reason.into()))
     }
 
-    /// The events that this server holds, except those of other logs that are forked and so can't be
-    /// copied.
+    /// The events that this server holds, except those of other logs that are forked and so can't
+    /// be copied.
     pub fn held_events(&self, import: Option<&ImportLog>) -> Vector {
         let broadcast = &self.node.broadcast;
         let held = broadcast.held();
         let mut events: Vector =
             held.iter().filter(|(log, _)| !broadcast.is_forked(*log)).collect();
-        import.iter().for_each(|log| events.join(&log.written()));
+        if let Some(log) = import {
+            events.join(&log.written());
+        }
         events
     }
 
     /// Checks that these events are on this disk, on those of all linked servers and on a quorum.
     ///
     /// # Errors
-    /// What they still wait for.
+    /// The events are not stored everywhere yet, or never will be because their log is forked.
     pub fn check_stored(&self, events: &Vector) -> Result<(), ImportBlocked> {
         let broadcast = &self.node.broadcast;
         let mut behind = self.servers_behind(events);
-
-        // A site fetches an import at the speed of its link.
+        // Don't wait for a remote site, which fetches an import only at the speed of its link.
         behind.retain(|name| self.members().relies_on(name));
+
         if events.iter().any(|(log, _)| broadcast.is_forked(log)) {
             Err(ImportBlocked::Refused("a server is running twice (its machine was cloned)".into()))
         } else if !broadcast.durable().covers_all(events) {
@@ -126,8 +128,8 @@ impl Replica {
         }
     }
 
-    /// Writes messages to an import log, oldest first, and returns the outcome of each. Without a log,
-    /// it only returns what the outcomes would be.
+    /// Writes messages to an import log, oldest first, and returns the outcome of each. Without a
+    /// log, it only returns what the outcomes would be.
     ///
     /// # Errors
     /// The import is too far ahead of a server, or can't go on.
@@ -142,6 +144,7 @@ impl Replica {
             self.check_import()?;
             self.check_stored(&log.due())?;
         }
+
         let Self { node, chat } = self;
         let mut writer = MessageWriter { chat, node, now, log };
         Ok(messages.iter().map(|plan| writer.write(plan)).collect())
@@ -150,6 +153,9 @@ impl Replica {
     /// How many more messages a room retains, if its policy limits their number.
     pub fn retention_capacity(&self, room: RoomId) -> Option<u64> {
         let limit = self.chat.retention_of(&self.node, room).messages;
-        (limit > 0).then(|| limit.saturating_sub(self.chat.state.sum(room).messages))
+        if limit == 0 {
+            return None;
+        }
+        Some(limit.saturating_sub(self.chat.state.sum(room).messages))
     }
 }

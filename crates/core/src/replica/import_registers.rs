@@ -1,6 +1,8 @@
-//! Imports pins, custom emoji, and which rooms are archived, defaults or favourites.
+//! Imports the state of another chat apart from its messages: pins, custom emoji, sections, and
+//! which rooms are archived, defaults or favourites.
 //!
-//! Each is written only if its register has never been, so importing again undoes nothing that a user has changed.
+//! Each value is written only if its register has never been written, so importing again undoes
+//! nothing that a user has changed.
 
 use chatty_protocol::features::account::favourites::FAVOURITES_MAX;
 use chatty_protocol::features::room::defaults::DEFAULT_ROOMS_MAX;
@@ -25,6 +27,7 @@ use crate::types::image::{ImageChange, check_image, digest};
 use crate::types::time::Now;
 use crate::types::to_bytes;
 
+/// The author of imported values that belong to no user.
 const OPERATOR: AccountId = AccountId::new(0);
 
 /// State of another chat that is stored in a register.
@@ -64,10 +67,19 @@ pub enum StateOutcome {
 }
 
 impl ImportedState {
-    /// Those with the same scope count towards the same limit.
+    /// The feature and room of its register. Values with the same scope share one limit.
     pub fn scope(&self) -> (u16, RoomId) {
         let FeatureKey { feature, room, .. } = self.register();
         (feature, room)
+    }
+
+    /// Whether its name and its image, if it has them, are acceptable.
+    fn is_valid(&self) -> bool {
+        match self {
+            Self::Emoji(name, image) => is_emoji_name(name) && check_image(image).is_ok(),
+            Self::Section(_, name) => section::normalize(name).as_ref() == Some(name),
+            Self::Pin(_) | Self::Archived(_) | Self::Default(_) | Self::Favourite(..) => true,
+        }
     }
 
     fn register(&self) -> FeatureKey {
@@ -83,45 +95,51 @@ impl ImportedState {
 }
 
 impl Replica {
-    /// What importing this would do, after `pending` more pins in its room, or emoji, than are on disk.
+    /// What importing `state` would do. `pending` is the number of values in the same
+    /// [scope](ImportedState::scope) that are not on disk, but count towards its limit.
     pub fn preview_import_state(&self, state: &ImportedState, pending: usize) -> StateOutcome {
         let replicated = &self.chat.state;
         let FeatureKey { feature, room, about } = state.register();
-        let is_taken =
-            |name| emoji_named(replicated, name).is_ok_and(|emoji| emoji.creator != OPERATOR);
+
+        if let ImportedState::Emoji(name, _) = state
+            && emoji_named(replicated, name).is_ok_and(|emoji| emoji.creator != OPERATOR)
+        {
+            return StateOutcome::InUse;
+        }
+        if replicated.feature(feature, room, about).is_some() || replicated.is_deleted(room) {
+            return StateOutcome::Present;
+        }
+        if !state.is_valid() {
+            return StateOutcome::Invalid;
+        }
+        if let ImportedState::Favourite(user, _) = state
+            && replicated.is_account_deleted(*user)
+        {
+            return StateOutcome::Present;
+        }
+
         let in_effect =
             || replicated.features(feature, room).filter(|register| !register.1.is_empty()).count();
-        let defaults = || default_rooms(replicated).map_or(0, |defaults| defaults.rooms.len());
+        let is_full = match state {
+            ImportedState::Emoji(..) => in_effect() + pending >= EMOJI_MAX,
+            ImportedState::Favourite(..) => in_effect() + pending >= FAVOURITES_MAX,
+            ImportedState::Pin(_) => {
+                let pins = usize::from(pin_count(replicated, room).lines);
+                pins + pending >= PINS_MAX
+            }
+            ImportedState::Default(_) => {
+                let count = default_rooms(replicated).map_or(0, |defaults| defaults.rooms.len());
+                count + pending >= DEFAULT_ROOMS_MAX
+            }
+            ImportedState::Archived(_) | ImportedState::Section(..) => false,
+        };
 
-        let pins = || usize::from(pin_count(replicated, room).lines);
-        match state {
-            ImportedState::Emoji(name, _) if is_taken(name) => StateOutcome::InUse,
-            _ if replicated.feature(feature, room, about).is_some()
-                || replicated.is_deleted(room) =>
-            {
-                StateOutcome::Present
-            }
-            ImportedState::Emoji(name, image)
-                if !is_emoji_name(name) || check_image(image).is_err() =>
-            {
-                StateOutcome::Invalid
-            }
-            ImportedState::Section(_, name) if section::normalize(name).as_ref() != Some(name) => {
-                StateOutcome::Invalid
-            }
-            ImportedState::Emoji(..) if in_effect() + pending >= EMOJI_MAX => StateOutcome::Full,
-            ImportedState::Pin(_) if pins() + pending >= PINS_MAX => StateOutcome::Full,
-            ImportedState::Default(_) if defaults() + pending >= DEFAULT_ROOMS_MAX => {
-                StateOutcome::Full
-            }
-            ImportedState::Favourite(user, _) if replicated.is_account_deleted(*user) => {
-                StateOutcome::Present
-            }
-            ImportedState::Favourite(..) if in_effect() + pending >= FAVOURITES_MAX => {
-                StateOutcome::Full
-            }
-            _ if self.node.check_feature(feature).is_err() => StateOutcome::NeedsUpgrade,
-            _ => StateOutcome::Added,
+        if is_full {
+            StateOutcome::Full
+        } else if self.node.check_feature(feature).is_err() {
+            StateOutcome::NeedsUpgrade
+        } else {
+            StateOutcome::Added
         }
     }
 
@@ -171,7 +189,8 @@ impl Replica {
         written.map(drop).map_err(|(_, reason)| ImportBlocked::Refused(reason.into()))
     }
 
-    /// Lets imported replies stay in their threads once this is on disk, unless a server is too old for that.
+    /// Writes the marker that lets imported replies stay in their threads. It takes effect once it
+    /// is on disk. Nothing is written if a server is too old for it.
     ///
     /// # Errors
     /// This server can't write.

@@ -1,4 +1,7 @@
-//! Stored grants of ownership, and who owns the cluster as a result.
+//! Works out who owns the cluster.
+//!
+//! Each time that a user becomes the owner, a [`Grant`] is stored in a register of its own. The
+//! newest grant names the current owner.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +23,7 @@ pub(crate) struct Grant {
     pub(crate) account: AccountId,
 }
 
-/// All grants ever made, with their subkeys.
+/// All grants ever made, each with the subkey of its register.
 fn grants(state: &ReplicatedState) -> impl Iterator<Item = (u128, Grant)> + '_ {
     state
         .subjects(OWNER, RoomId::cluster())
@@ -58,7 +61,7 @@ pub const fn owner(state: &ReplicatedState) -> Option<AccountId> {
     state.owner
 }
 
-/// The owner, computed from all grants.
+/// Computes the owner from all grants. [`owner`] returns the cached result.
 pub(crate) fn granted_to(state: &ReplicatedState) -> Option<AccountId> {
     effective(state).map(|(_, grant)| grant.account)
 }
@@ -66,10 +69,17 @@ pub(crate) fn granted_to(state: &ReplicatedState) -> Option<AccountId> {
 /// The owner, and the event since which they have owned the cluster without interruption.
 pub(crate) fn owned_since(state: &ReplicatedState) -> Option<(AccountId, Key)> {
     let (about, Grant { since_ms, account: owner }) = effective(state)?;
-    let of_others = grants(state).filter(|(_, grant)| grant.account != owner);
-    let interrupted = of_others.map(|(about, grant)| (grant.since_ms, about));
-    let interrupted = interrupted.filter(|other| *other < (since_ms, about)).max();
-    let since = grants(state).filter(|(about, grant)| Some((grant.since_ms, *about)) > interrupted);
-    let event = |(about, _)| state.written_by(&registers::ownership(about).raw());
-    Some((owner, since.filter_map(event).min()?))
+
+    // The newest of the earlier grants that went to somebody else.
+    let interruption = grants(state)
+        .filter(|(_, grant)| grant.account != owner)
+        .map(|(about, grant)| (grant.since_ms, about))
+        .filter(|other| *other < (since_ms, about))
+        .max();
+
+    let first_event = grants(state)
+        .filter(|(about, grant)| Some((grant.since_ms, *about)) > interruption)
+        .filter_map(|(about, _)| state.written_by(&registers::ownership(about).raw()))
+        .min()?;
+    Some((owner, first_event))
 }

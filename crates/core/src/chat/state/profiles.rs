@@ -13,7 +13,8 @@ use crate::chat::registers::TypedKey;
 use crate::types::id::AccountId;
 use crate::types::strings::name::fold;
 
-/// Each field is a register in its account's own room, so that changes to different ones don't compete.
+/// A text field of a profile. Each is a separate register in its account's own room, so that
+/// changes to different fields don't compete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ProfileField {
     Name = 0,
@@ -21,7 +22,7 @@ pub(crate) enum ProfileField {
     TimeZone = 2,
 }
 
-/// Derived from the registers. It has every account with a nickname.
+/// An index of every account that has a nickname. It is derived from the registers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct ProfileIndex {
     entries: BTreeMap<AccountId, IndexEntry>,
@@ -46,15 +47,20 @@ pub(crate) fn searchable(text: &str) -> String {
     fold(text).replace('ß', "ss").nfd().filter(|c| !is_accent(*c)).collect()
 }
 
-/// The letters and digits of a name, with one form for all that look alike (Unicode Technical Standard 39).
+/// The letters and digits of a name, with one form for all that look alike (Unicode Technical
+/// Standard 39).
 pub(crate) fn skeleton(name: &str) -> String {
     let simplify = |text: &str| unicode_security::skeleton(text).into_iter().collect::<String>();
-    let simple = simplify(&simplify(&name.nfkc().into_iter().collect::<String>()).to_lowercase());
+    let normalized: String = name.nfkc().collect();
+    let lowercase = simplify(&normalized).to_lowercase();
+    let simple = simplify(&lowercase);
+
     // A capital I has already become an l.
     simple.replace('i', "l").replace(|c: char| !c.is_alphanumeric(), "")
 }
 
-/// Hashes of a name's skeletons. A capital can resemble another letter than its lower case does.
+/// Hashes of the [`skeleton`] of a name, as written and with its case folded. Both are needed,
+/// because a capital and its lower case can resemble different letters.
 fn appearances(name: &str) -> [u64; 2] {
     [name, &fold(name)].map(|form| crate::types::image::digest(skeleton(form).as_bytes()) as u64)
 }
@@ -74,7 +80,7 @@ impl ProfileIndex {
         }
     }
 
-    /// The first other account that looks like this.
+    /// The first other account whose name or nickname has the appearance `hash`.
     fn namesake(&self, account: AccountId, hash: u64) -> Option<AccountId> {
         let all = (hash, AccountId::new(0))..=(hash, AccountId::new(u128::MAX));
         self.by_appearance.range(all).map(|(_, other)| *other).find(|other| *other != account)
@@ -98,21 +104,18 @@ impl ReplicatedState {
             .unwrap_or_default()
     }
 
-    /// Updates the index after an account's nickname or profile has changed, or that of an identity that it holds.
+    /// Updates the index after an account's nickname or profile has changed. For an identity that
+    /// an account holds, it updates the holder's entry.
     pub(super) fn reindex_profile(&mut self, account: AccountId) {
         let account = self.identity_holder(account).unwrap_or(account);
         let entry = self.nick_request(account).map(|(_, nick)| {
-            let [name, title]: [String; 2] = [ProfileField::Name, ProfileField::Title]
-                .map(|field| self.profile_field(account, field));
+            let name = self.profile_field(account, ProfileField::Name);
+            let title = self.profile_field(account, ProfileField::Title);
+            let text = searchable(format!("{name}\n{nick}\n{title}").trim());
+
             let names = [&name, nick].into_iter().filter(|name| !name.is_empty());
-            IndexEntry {
-                text: searchable(format!("{name}\n{nick}\n{title}").trim()).into(),
-                appearances: names
-                    .flat_map(appearances)
-                    .collect::<BTreeSet<_>>()
-                    .into_iter()
-                    .collect(),
-            }
+            let hashes: BTreeSet<u64> = names.flat_map(appearances).collect();
+            IndexEntry { text: text.into(), appearances: hashes.into_iter().collect() }
         });
         self.profiles.replace(account, entry);
     }
@@ -129,14 +132,19 @@ impl ReplicatedState {
     /// The users whose full name is this one, or else starts with it as a first name.
     pub(crate) fn with_name(&self, name: &str) -> Vec<AccountId> {
         let name = searchable(name);
-        let starting_with = |start: String| {
-            let from = self.directory(Some((&start, AccountId::new(0))));
-            from.take_while(|(text, _)| text.starts_with(&start))
-                .map(|(_, account)| account)
-                .collect::<Vec<_>>()
-        };
-        let full = starting_with(format!("{name}\n"));
-        if full.is_empty() { starting_with(format!("{name} ")) } else { full }
+        let by_full_name = self.accounts_with_text_prefix(&format!("{name}\n"));
+        if !by_full_name.is_empty() {
+            return by_full_name;
+        }
+        self.accounts_with_text_prefix(&format!("{name} "))
+    }
+
+    /// The accounts whose searchable text starts with `prefix`.
+    fn accounts_with_text_prefix(&self, prefix: &str) -> Vec<AccountId> {
+        self.directory(Some((prefix, AccountId::new(0))))
+            .take_while(|(text, _)| text.starts_with(prefix))
+            .map(|(_, account)| account)
+            .collect()
     }
 
     /// Whether an account's full name looks like another user's name or nickname.
@@ -145,14 +153,11 @@ impl ReplicatedState {
             || self.account(name).is_some_and(|holder| holder != account)
     }
 
-    /// The accounts whose names may have been unique before this one got its names.
+    /// For each appearance of this account's names, the first other account that shares it. Their
+    /// names may have been unique until this account got its own.
     pub(crate) fn namesakes(&self, account: AccountId) -> impl Iterator<Item = AccountId> {
-        let hashes = self
-            .profiles
-            .entries
-            .get(&account)
-            .into_iter()
-            .flat_map(|profile| &profile.appearances);
+        let entry = self.profiles.entries.get(&account);
+        let hashes = entry.into_iter().flat_map(|entry| &entry.appearances);
         hashes.filter_map(move |hash| self.profiles.namesake(account, *hash))
     }
 }

@@ -70,7 +70,12 @@ impl ReplicatedState {
         self.visitors.contains_key(&account)
     }
 
-    /// The earlier visitors whose restriction of this kind, with a value of type `T`, also applies to a visitor.
+    /// The earlier visitors whose restriction also applies to `visitor`, because they are probably
+    /// the same person: they had the same address, and either the same nick or a recent restriction
+    /// at an address that is not known to be shared.
+    ///
+    /// `restriction` gives a user's register for one kind of restriction, and `trace_in` extracts
+    /// the trace from that register's value.
     pub(crate) fn restricted_predecessors<'a, V: Deserialize<'a>>(
         &'a self,
         restriction: impl Fn(AccountId) -> TypedKey<V>,
@@ -81,13 +86,14 @@ impl ReplicatedState {
         let FeatureKey { feature, room, .. } = restriction(visitor).key;
         let restricted = self.subjects(feature, room).map(AccountId::new);
         let same_host = restricted.filter(|account| account.host_bits() == visitor.host_bits());
+
         let predecessors = same_host.filter_map(|account| {
             let Written { value, key, .. } = self.written(restriction(account))?;
             let trace = trace_in(value)?;
             let age_ms = visitor.made_ms().checked_sub(key.hlc.ms());
             let is_recent = age_ms.is_some_and(|ms| ms < ADDRESS_BAN_MS);
-            (fold(&trace.nick) == fold(nick) || (trace.has_own_address && is_recent))
-                .then_some(account)
+            let applies = fold(&trace.nick) == fold(nick) || (trace.has_own_address && is_recent);
+            applies.then_some(account)
         });
         predecessors.collect()
     }
@@ -96,14 +102,12 @@ impl ReplicatedState {
     pub(crate) fn require_account(&self, account: AccountId) -> Result<(), Refusal> {
         if self.is_visitor(account) {
             let nick = self.display_name(account);
-            return Err((
-                ErrorReason::Forbidden,
-                text!(
-                    "user-has-no-account",
-                    "{nick} has no account; ask them to register first",
-                    nick
-                ),
-            ));
+            let reason = text!(
+                "user-has-no-account",
+                "{nick} has no account; ask them to register first",
+                nick
+            );
+            return Err((ErrorReason::Forbidden, reason));
         }
         Ok(())
     }
@@ -112,15 +116,15 @@ impl ReplicatedState {
     pub(crate) fn set_visitor(&mut self, account: AccountId, visitor: Option<Visitor>) {
         let before = self.visitors.remove(&account).unwrap_or_default();
         let after = visitor.clone().unwrap_or_default();
-        match (visitor, &before.name) {
-            (Some(visitor), _) => {
-                self.former_visitors.forget(account);
-                self.visitors.insert(account, visitor);
-            }
-            (None, Some(name)) if self.nick_request(account).is_none() => {
-                self.former_visitors.set(account, account.made_ms(), name.nick.clone());
-            }
-            (None, _) => {}
+
+        if let Some(visitor) = visitor {
+            self.former_visitors.forget(account);
+            self.visitors.insert(account, visitor);
+        } else if let Some(name) = &before.name
+            && self.nick_request(account).is_none()
+        {
+            // The visitor has left without registering, so no register holds their name.
+            self.former_visitors.set(account, account.made_ms(), name.nick.clone());
         }
 
         self.names.on_visitor_change(account, &before, &after);

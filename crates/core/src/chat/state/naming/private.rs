@@ -1,14 +1,16 @@
-//! Protects the names of private rooms, so that a message meant for one never reaches somebody else's room.
+//! Protects the names of private rooms, so that a message meant for one never reaches somebody
+//! else's room.
 //!
 //! Scripts keep using a name after its room was renamed or deleted. Two rules cover that:
 //!
-//! 1. Every name that a private room has or had is reserved. Only its members can give the name to another room, and
-//!    only on purpose: sending to the name or joining it creates no room.
-//! 2. Another room may get the name anyway: during a partition, on an older server, or before the room became private.
-//!    The name is then ambiguous for everyone who has been in the private room, and their requests are refused.
+//! 1. Every name that a private room has or had is reserved. Only its members can give the name to
+//!    another room, and only on purpose: sending to the name or joining it creates no room.
+//! 2. Another room may get the name anyway: during a partition, on an older server, or before the
+//!    room became private. The name is then ambiguous for everyone who has been in the private
+//!    room, and their requests are refused.
 //!
-//! An ambiguous name is not redirected to the private room. Anyone can add a user to a group, so a redirect would be
-//! another way to capture messages.
+//! An ambiguous name is not redirected to the private room. Anyone can add a user to a group, so a
+//! redirect would be another way to capture messages.
 
 use chatty_protocol::features::room::policy::{Door, RoomRules};
 
@@ -24,7 +26,8 @@ use crate::types::strings::name::fold;
 use crate::types::time::Key;
 use crate::wire::session::ErrorReason;
 
-/// The number at the end of a group conversation's name starts with this many secret digits. Those of version 0.4.0 have no others.
+/// The number at the end of a group conversation's name starts with this many secret digits. In
+/// names that version 0.4.0 made, they are the whole number.
 pub(crate) const SECRET_DIGITS: usize = 10;
 
 /// How a room is about to get its name.
@@ -34,6 +37,12 @@ pub(crate) enum Naming {
     Explicit,
     /// The user joins or sends to a room that does not exist.
     Implicit,
+}
+
+/// The secret digits of the number at the end of a group conversation's name.
+fn secret_number(name: &str) -> Option<u64> {
+    let (_, digits) = name.rsplit_once('-')?;
+    digits.get(..SECRET_DIGITS).unwrap_or(digits).parse().ok()
 }
 
 impl ReplicatedState {
@@ -52,17 +61,20 @@ impl ReplicatedState {
         // The cluster's owner deletes an abandoned room in order to get its name back.
         let deleted = |room| self.author(registers::room_deletion(room)) == Some(account);
         let may_reuse = |claim: &Claim| self.is_insider(claim.room, account) || deleted(claim.room);
-        let reason = match (private.iter().all(may_reuse), naming) {
-            (true, Naming::Explicit) => return Ok(()),
-            (true, Naming::Implicit) => text!(
-                "room-name-was-private",
-                "{name} was a private room; to reuse its name, create a room with `new` or `group`",
-                name
-            ),
-            (false, _) => {
-                text!("room-name-taken", "the name {name} is taken; choose another name", name)
-            }
-        };
+        if !private.iter().all(may_reuse) {
+            let reason =
+                text!("room-name-taken", "the name {name} is taken; choose another name", name);
+            return Err((ErrorReason::NameTaken, reason));
+        }
+        if naming == Naming::Explicit {
+            return Ok(());
+        }
+
+        let reason = text!(
+            "room-name-was-private",
+            "{name} was a private room; to reuse its name, create a room with `new` or `group`",
+            name
+        );
         Err((ErrorReason::NameTaken, reason))
     }
 
@@ -79,12 +91,14 @@ impl ReplicatedState {
                 .filter(|room| *room != found && !bug!(LostNameIsFree))
         });
         let Some(private) = private else { return Ok(()) };
+
         let mut reason = text!(
             "room-ambiguous",
             "{name} is ambiguous: a private room you have been in has or had that name",
             name
         );
 
+        // Tell the user how to address each of the two rooms, if they may see it.
         for room in [private, found] {
             let is_visible = RoomRules::of(self, room).door == Door::Open || may_see(room);
             let Some(current) = self.name(room).filter(|_| is_visible) else { continue };
@@ -105,15 +119,11 @@ impl ReplicatedState {
         Err((ErrorReason::NameTaken, reason))
     }
 
-    /// The user's group conversation whose name ends with the same number. The two sides of a partition may have given it
-    /// different names, of which only one is stored.
+    /// The user's group conversation whose name ends with the same number as `name`. The two sides
+    /// of a partition may have given it different names, of which only one is stored.
     fn conversation_numbered(&self, account: AccountId, name: &str) -> Option<RoomId> {
-        let number_in = |name: &str| {
-            let (_, digits) = name.rsplit_once('-')?;
-            digits.get(..SECRET_DIGITS).unwrap_or(digits).parse::<u64>().ok()
-        };
-        let number = number_in(name)?;
-        let has_number = |room: &RoomId| self.name(*room).and_then(number_in) == Some(number);
+        let number = secret_number(name)?;
+        let has_number = |room: &RoomId| self.name(*room).and_then(secret_number) == Some(number);
         self.memberships(account).filter(|room| room.is_conversation()).find(has_number)
     }
 
@@ -122,7 +132,8 @@ impl ReplicatedState {
         if !(self.shares_a_name(found) || name.contains('~')) || bug!(PrivateNameMisleads) {
             return None;
         }
-        // Joining settles it. Being added to a group does not, because that needs no consent.
+        // A user who has joined `found` means that room. Being added to a group proves nothing,
+        // because that needs no consent.
         if self.is_member(found, account) && !found.is_group() {
             return None;
         }
@@ -142,7 +153,8 @@ impl ReplicatedState {
         self.private_claims(name).into_iter().find(is_confusable).map(|claim| claim.room)
     }
 
-    /// The private rooms, deleted ones included, that have or had a name, with or without its suffix.
+    /// The private rooms, deleted ones included, that have or had this name. If the name ends in a
+    /// `~` suffix, they include the room that the suffix identifies.
     fn private_claims(&self, name: &str) -> Vec<Claim> {
         let name = fold(name);
         let mut claims = self.claims(&name, NOW);
@@ -170,6 +182,7 @@ impl ReplicatedState {
             ClaimState::Deleted(at, _) => Some(at),
             ClaimState::Current | ClaimState::Former => None,
         };
-        names.find(|key| *key > first.since).or(deleted).is_some_and(|until| until < next.since)
+        let renamed = names.find(|key| *key > first.since);
+        renamed.or(deleted).is_some_and(|given_up| given_up < next.since)
     }
 }
