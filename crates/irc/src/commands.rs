@@ -1,4 +1,8 @@
-//! The table of commands. Each group of handlers has a file.
+//! The table of IRC commands, and the code that checks a client's line against it and runs the
+//! handler. Each group of handlers has its own module.
+//!
+//! "The welcome" is the reply that ends IRC's registration, once a client has sent `NICK` and
+//! `USER`.
 
 mod accounts;
 mod cap;
@@ -29,7 +33,7 @@ enum Kind {
     Registration,
     /// At any time.
     Anytime,
-    /// After the welcome.
+    /// After the welcome, once earlier messages have taken effect.
     Ordered,
     /// After the welcome, without waiting for the effects of earlier messages.
     Pipelined,
@@ -45,6 +49,8 @@ struct Command {
     help: &'static str,
 }
 
+/// Defines `COMMANDS` and `run_handler`. Each row has a command's name, its minimum number of
+/// parameters, its [`Kind`], its handler and its help.
 macro_rules! commands {
     ($($name:literal $params:literal $kind:ident => $handler:ident, $help:literal;)*) => {
         const COMMANDS: &[Command] =
@@ -130,9 +136,10 @@ impl<H: Host> Connection<H> {
     pub(crate) async fn execute(&mut self, line: &Line) -> Outcome {
         let name = line.command.as_str();
         let is_welcomed = self.client.is_welcomed();
-        let command = find(name);
-        let command = command
-            .ok_or_else(|| Error::numeric(ERR_UNKNOWNCOMMAND, &[name], "Unknown command"))?;
+        let Some(command) = find(name) else {
+            return Err(Error::numeric(ERR_UNKNOWNCOMMAND, &[name], "Unknown command"));
+        };
+
         match command.kind {
             Kind::Registration if is_welcomed => {
                 return Err(Error::numeric(
@@ -147,6 +154,7 @@ impl<H: Host> Connection<H> {
             _ if line.params.len() < command.params_min => return Err(need_more_params(line)),
             _ => {}
         }
+
         self.run_handler(line).await?;
         if command.kind == Kind::Pipelined { Ok(()) } else { self.synchronize().await }
     }

@@ -1,4 +1,4 @@
-//! Logging in and creating accounts, whichever command asks for it.
+//! Logging in and creating accounts. SASL, `PASS`, `REGISTER` and NickServ share these steps.
 
 use chatty_protocol::features::account::gateway::Quit;
 use chatty_protocol::features::account::login::Login;
@@ -49,7 +49,8 @@ impl<H: Host> Connection<H> {
         Some(Credentials { account: logged_in.account, name, device, token: logged_in.token })
     }
 
-    /// Makes the client the user of an account: at its welcome, or now if it was a visitor.
+    /// Makes the client the user of an account. A client that is still connecting becomes that user
+    /// at its welcome. One that is connected as a visitor, without an account, switches now.
     pub(super) async fn adopt(&mut self, credentials: Credentials, is_sasl: bool) -> Outcome {
         self.client.login = Some(credentials.name.clone());
         self.confirm_login(credentials.account);
@@ -73,23 +74,23 @@ impl<H: Host> Connection<H> {
     async fn replace_visitor(&mut self, credentials: &Credentials) -> Outcome {
         self.synchronize().await?;
         let channels = self.client.rooms.clone();
-        channels.keys().for_each(|room| self.client.show_own_part(*room, "Logging in"));
+        for room in channels.keys() {
+            self.client.show_own_part(*room, "Logging in");
+        }
+
         self.request(&Quit("Logged in".into())).await?;
         let welcome = self.attach(Some(credentials)).await?;
         self.client.rename(&welcome.nick);
 
         if self.client.has(Cap::ChangeHost) {
-            let line = self
-                .client
-                .own_line("CHGHOST")
-                .param(mask::USER)
-                .param(mask::host(welcome.account));
+            let host = mask::host(welcome.account);
+            let line = self.client.own_line("CHGHOST").param(mask::USER).param(host);
             self.client.out.reply(&line);
         }
         self.client.account = welcome.account;
         self.release_deliveries()?;
 
-        // Its response also follows the account's rooms.
+        // The response to this request comes after the updates about the account's rooms.
         self.watch_monitored().await?;
         for channel in channels.values() {
             let outcome = self.join_channel(channel, "").await;
@@ -101,8 +102,8 @@ impl<H: Host> Connection<H> {
     fn confirm_login(&mut self, account: AccountId) {
         let client = &mut self.client;
         let login = names::nick(client.login.as_deref().unwrap_or_default());
-        let source =
-            names::source(if client.is_welcomed() { &client.name } else { &login }, account);
+        let name = if client.is_welcomed() { &client.name } else { &login };
+        let source = names::source(name, account);
         client.reply(RPL_LOGGEDIN, &[&source, &login], format!("You are now logged in as {login}"));
     }
 
@@ -121,7 +122,7 @@ impl<H: Host> Connection<H> {
 
         let name = names::parse_nick(account)
             .ok_or_else(|| fail("BAD_ACCOUNT_NAME", "That is not a valid nick"))?;
-        let is_named = chatty_protocol::session::check_nick(&name).is_ok();
+        let is_name_valid = chatty_protocol::session::check_nick(&name).is_ok();
         let request = RegisterAccount {
             name: name.clone(),
             password: Secret::new(password),
@@ -135,7 +136,7 @@ impl<H: Host> Connection<H> {
 
             let code = match cause {
                 ErrorReason::NameTaken => "ACCOUNT_EXISTS",
-                ErrorReason::Invalid if is_named => "WEAK_PASSWORD",
+                ErrorReason::Invalid if is_name_valid => "WEAK_PASSWORD",
                 ErrorReason::Invalid => "BAD_ACCOUNT_NAME",
                 _ => "TEMPORARILY_UNAVAILABLE",
             };
@@ -164,7 +165,7 @@ pub(super) const fn needs_second_factor(rejection: &Rejection) -> bool {
     matches!(rejection.why, ErrorReason::CodeRequired | ErrorReason::SecondFactorRequired)
 }
 
-/// IRC has no way to ask for a code.
+/// Suggests an app password if a second factor is needed, because IRC can't ask for a code.
 fn with_advice(mut rejection: Rejection) -> Rejection {
     if needs_second_factor(&rejection) {
         rejection.reason +=
@@ -173,7 +174,7 @@ fn with_advice(mut rejection: Rejection) -> Rejection {
     rejection
 }
 
-/// Splits `NAME` or `NAME@DEVICE`.
+/// Splits `NAME` or `NAME@DEVICE` into the account's name and the full name of the device.
 fn name_and_device(account: &str) -> (String, String) {
     match account.split_once('@') {
         Some((name, device)) => (names::unescape(name), format!("{DEVICE} {device}")),

@@ -1,4 +1,5 @@
-//! Joining and leaving channels, and their topics, members and invitations.
+//! The commands for channels and their members: `JOIN`, `PART`, `TOPIC`, `NAMES`, `KICK` and
+//! `INVITE`.
 
 use std::time::Duration;
 
@@ -24,12 +25,13 @@ use crate::numeric::*;
 /// How long a `PART` waits for a `QUIT`.
 const PART_DELAY: Duration = Duration::from_millis(300);
 
-/// The `PART`s that a logged-in user has just sent. Some clients leave every channel before they quit,
-/// which must not end the user's memberships.
+/// The `PART`s that a logged-in user has just sent. Some clients leave every channel before they
+/// quit, which must not end the user's memberships.
 #[derive(Debug, Default)]
 pub(crate) struct DeferredParts {
     /// The channels and the reasons.
     waiting: Vec<(String, String)>,
+    /// When they take effect, on the clock of [`Host::elapsed`].
     until: Duration,
 }
 
@@ -41,6 +43,7 @@ impl DeferredParts {
 
 impl<H: Host> Connection<H> {
     pub(super) async fn join(&mut self, line: &Line) -> Outcome {
+        // `JOIN 0` means leaving every channel.
         if line.param(0) == "0" {
             let channels =
                 self.client.rooms.values().map(|channel| (channel.clone(), String::new()));
@@ -68,16 +71,7 @@ impl<H: Host> Connection<H> {
         let room = names::parse_channel(channel).ok_or_else(invalid)?;
         match self.change(&JoinRoom { room, key: key.to_owned(), last: 0 }).await {
             Err(Error::Rejected(Rejection { why: cause, reason, .. })) => {
-                let number = match cause {
-                    ErrorReason::Invalid => ERR_BADCHANMASK,
-                    ErrorReason::ByInvitation | ErrorReason::Kicked => ERR_INVITEONLYCHAN,
-                    ErrorReason::Banned | ErrorReason::AddressBanned => ERR_BANNEDFROMCHAN,
-                    ErrorReason::WrongKey => ERR_BADCHANNELKEY,
-                    ErrorReason::RoomFull => ERR_CHANNELISFULL,
-                    ErrorReason::Full => ERR_TOOMANYCHANNELS,
-                    _ => ERR_NOSUCHCHANNEL,
-                };
-                Err(Error::numeric(number, &[channel], reason))
+                Err(Error::numeric(join_error_numeric(cause), &[channel], reason))
             }
             outcome => outcome.map(drop),
         }
@@ -87,6 +81,7 @@ impl<H: Host> Connection<H> {
         let reason = line.param(1).replace(char::is_control, "");
         self.parts.waiting.extend(line.list(0).map(|channel| (channel.to_owned(), reason.clone())));
         self.parts.until = self.host.elapsed() + PART_DELAY;
+
         let can_wait = self.client.login.is_some() && !self.client.out.is_labeled();
         if can_wait && self.parts.waiting.len() <= ROOMS_OPEN_MAX {
             Ok(())
@@ -119,9 +114,10 @@ impl<H: Host> Connection<H> {
 
     /// The error for a channel that the client is not in, which depends on whether it exists.
     async fn not_joined(&mut self, channel: &str) -> Error {
-        let not_on_channel =
-            Error::numeric(ERR_NOTONCHANNEL, &[channel], "You are not on that channel");
-        self.room_modes(channel).await.err().unwrap_or(not_on_channel)
+        match self.room_modes(channel).await {
+            Ok(_) => Error::numeric(ERR_NOTONCHANNEL, &[channel], "You are not on that channel"),
+            Err(error) => error,
+        }
     }
 
     pub(super) async fn topic(&mut self, line: &Line) -> Outcome {
@@ -158,8 +154,9 @@ impl<H: Host> Connection<H> {
 
     async fn channel_members(&mut self, channel: &str) -> Outcome {
         let modes = self.room_modes(channel).await?;
-        let found =
-            self.find_users(FindUsers::InRoom(self.client.room_reference(channel)?)).await?;
+        let room = self.client.room_reference(channel)?;
+        let found = self.find_users(FindUsers::InRoom(room)).await?;
+
         let members =
             found.iter().filter_map(|member| Some((&member.user, member.rooms.first()?.1)));
         let is_hidden = modes.modes.contains(&RoomMode::Hidden(true));
@@ -168,7 +165,7 @@ impl<H: Host> Connection<H> {
     }
 
     pub(super) async fn kick(&mut self, line: &Line) -> Outcome {
-        // One channel applies to all nicks. Several pair up with them.
+        // A single channel applies to all nicks. Several channels pair up with the nicks in order.
         let channels: Vec<_> = line.list(0).into_iter().collect();
         for (nick, channel) in line.list(1).zip(channels.iter().cycle()) {
             let outcome = self.kick_user(channel, nick, line.param(2)).await;
@@ -190,9 +187,8 @@ impl<H: Host> Connection<H> {
             [] => {
                 let InvitedRooms(rooms) = self.query(&ListInvitedRooms).await?;
                 for room in rooms {
-                    self.client
-                        .out
-                        .reply(&self.client.numeric(RPL_INVITELIST).param(names::channel(&room)));
+                    let entry = self.client.numeric(RPL_INVITELIST).param(names::channel(&room));
+                    self.client.out.reply(&entry);
                 }
                 self.client.reply(RPL_ENDOFINVITELIST, &[], "End of INVITE list");
             }
@@ -210,15 +206,29 @@ impl<H: Host> Connection<H> {
     }
 }
 
+/// The numeric that tells a client why it can't join a channel.
+fn join_error_numeric(cause: ErrorReason) -> u16 {
+    match cause {
+        ErrorReason::Invalid => ERR_BADCHANMASK,
+        ErrorReason::ByInvitation | ErrorReason::Kicked => ERR_INVITEONLYCHAN,
+        ErrorReason::Banned | ErrorReason::AddressBanned => ERR_BANNEDFROMCHAN,
+        ErrorReason::WrongKey => ERR_BADCHANNELKEY,
+        ErrorReason::RoomFull => ERR_CHANNELISFULL,
+        ErrorReason::Full => ERR_TOOMANYCHANNELS,
+        _ => ERR_NOSUCHCHANNEL,
+    }
+}
+
 impl Client {
     pub(crate) fn show_topic(&mut self, channel: &str, topic: &TopicDetails) {
         self.reply(RPL_TOPIC, &[channel], &topic.text);
-        let by = topic.by.as_deref().map_or_else(|| self.settings.server_name.clone(), names::nick);
-        let line = self.numeric(RPL_TOPICWHOTIME).params([
-            channel,
-            &by,
-            &(topic.at_ms / 1000).to_string(),
-        ]);
+
+        let by = match &topic.by {
+            Some(name) => names::nick(name),
+            None => self.settings.server_name.clone(),
+        };
+        let at_seconds = (topic.at_ms / 1000).to_string();
+        let line = self.numeric(RPL_TOPICWHOTIME).params([channel, &by, &at_seconds]);
         self.out.reply(&line);
     }
 
@@ -238,7 +248,10 @@ impl Client {
                 format!("{}{name}", self.prefix(privileges))
             })
             .collect();
-        let start = self.numeric(RPL_NAMREPLY).params([if is_hidden { "@" } else { "=" }, channel]);
+
+        // IRC marks a secret channel with `@`, and a public one with `=`.
+        let visibility = if is_hidden { "@" } else { "=" };
+        let start = self.numeric(RPL_NAMREPLY).params([visibility, channel]);
         self.reply_list(&start, ' ', entries);
     }
 

@@ -19,12 +19,40 @@ use crate::numeric::*;
 /// The maximum number of changes with a parameter in one line.
 pub(super) const MODES_PER_LINE_MAX: usize = 4;
 
-/// Each list's letter, and the numerics of its entries and of its end.
-const LISTS: [(MaskList, char, u16, u16); 3] = [
-    (MaskList::Bans, 'b', RPL_BANLIST, RPL_ENDOFBANLIST),
-    (MaskList::BanExceptions, 'e', RPL_EXCEPTLIST, RPL_ENDOFEXCEPTLIST),
-    (MaskList::Invited, 'I', RPL_INVEXLIST, RPL_ENDOFINVEXLIST),
+/// How IRC represents one of a room's lists of masks.
+#[derive(Clone, Copy)]
+struct ListMode {
+    list: MaskList,
+    letter: char,
+    entry_numeric: u16,
+    end_numeric: u16,
+}
+
+const LISTS: [ListMode; 3] = [
+    ListMode {
+        list: MaskList::Bans,
+        letter: 'b',
+        entry_numeric: RPL_BANLIST,
+        end_numeric: RPL_ENDOFBANLIST,
+    },
+    ListMode {
+        list: MaskList::BanExceptions,
+        letter: 'e',
+        entry_numeric: RPL_EXCEPTLIST,
+        end_numeric: RPL_ENDOFEXCEPTLIST,
+    },
+    ListMode {
+        list: MaskList::Invited,
+        letter: 'I',
+        entry_numeric: RPL_INVEXLIST,
+        end_numeric: RPL_ENDOFINVEXLIST,
+    },
 ];
+
+/// The list that a mode's letter stands for, if any.
+fn list_mode(letter: char) -> Option<ListMode> {
+    LISTS.into_iter().find(|known| known.letter == letter)
+}
 
 impl<H: Host> Connection<H> {
     pub(super) async fn mode(&mut self, line: &Line) -> Outcome {
@@ -37,30 +65,22 @@ impl<H: Host> Connection<H> {
             let RoomModes { name, created_ms, modes, .. } = self.room_modes(channel).await?;
             let client = &mut self.client;
             let channel = names::channel(&name);
-            client
-                .out
-                .reply(&client.numeric(RPL_CHANNELMODEIS).param(&channel).params(format(&modes)));
-            client.out.reply(
-                &client
-                    .numeric(RPL_CREATIONTIME)
-                    .params([channel, (created_ms / 1000).to_string()]),
-            );
+            let current = client.numeric(RPL_CHANNELMODEIS).param(&channel).params(format(&modes));
+            client.out.reply(&current);
+
+            let created_seconds = (created_ms / 1000).to_string();
+            client.out.reply(&client.numeric(RPL_CREATIONTIME).params([channel, created_seconds]));
             return Ok(());
         }
 
+        // Collect the changes as they take effect, so that they can be echoed together.
         self.client.own_modes = Some(Vec::new());
         let outcome = self.change_modes(line).await;
-        let name = self.client.name.clone();
-        let login = self.client.login.clone();
-        let client = &mut self.client;
-        let changes = client.own_modes.take().unwrap_or_default();
-        for changes in changes.chunk_by(|one, other| one.0 == other.0) {
-            let modes: Vec<_> = changes.iter().map(|(_, mode)| mode.clone()).collect();
-            client.show_modes(client.account, &name, login.as_deref(), changes[0].0, &modes);
-        }
+        self.client.echo_own_modes();
         outcome
     }
 
+    /// Handles each letter of a `MODE` command, which either changes a mode or asks for a list.
     async fn change_modes(&mut self, line: &Line) -> Outcome {
         let channel = line.param(0);
         let mut params = line.params[2..].iter();
@@ -73,11 +93,11 @@ impl<H: Host> Connection<H> {
 
             let takes_param = "Ibekov".contains(letter) || (letter == 'l' && is_on);
             let param = if takes_param { params.next().map(String::as_str) } else { None };
-            let outcome = match (LISTS.iter().find(|list| list.1 == letter), param) {
-                (Some(&(list, _, entry, end)), None) => {
-                    self.list_masks(channel, list, entry, end).await
-                }
-                (_, None) if takes_param && (is_on || letter != 'k') => Err(need_more_params(line)),
+            // A key can be removed without naming it.
+            let needs_param = takes_param && (is_on || letter != 'k');
+            let outcome = match (list_mode(letter), param) {
+                (Some(list), None) => self.list_masks(channel, list).await,
+                (None, None) if needs_param => Err(need_more_params(line)),
                 _ => self.change_mode(channel, is_on, letter, param.unwrap_or_default()).await,
             };
 
@@ -102,35 +122,32 @@ impl<H: Host> Connection<H> {
         param: &str,
     ) -> Outcome {
         let name = letter.to_string();
+        // An error must not repeat a channel's key.
+        let shown_param = if letter == 'k' { "*" } else { param };
         let invalid = |reason: &str| {
-            // A key is not repeated.
-            Error::numeric(
-                ERR_INVALIDMODEPARAM,
-                &[channel, &name, if letter == 'k' { "*" } else { param }],
-                reason,
-            )
+            Error::numeric(ERR_INVALIDMODEPARAM, &[channel, &name, shown_param], reason)
         };
 
-        let mode = match (letter, LISTS.iter().find(|list| list.1 == letter)) {
-            (_, Some(list)) => RoomMode::Mask(list.0, complete_mask(param), is_on),
-            ('i', _) => RoomMode::Private(is_on),
-            ('s', _) => RoomMode::Hidden(is_on),
-            ('m', _) => RoomMode::Moderated(is_on),
-            ('n', _) => RoomMode::MembersOnly(is_on),
-            ('t', _) => RoomMode::TopicLocked(is_on),
-            ('k', _) => RoomMode::Key(is_on.then(|| param.to_owned())),
-            ('l', _) if !is_on => RoomMode::Limit(None),
-            ('l', _) => RoomMode::Limit(Some(
-                param.parse().map_err(|_| invalid("The limit must be a positive number"))?,
-            )),
-            ('o', _) => RoomMode::Moderator(names::unescape(param), is_on),
-            ('v', _) => RoomMode::Voice(names::unescape(param), is_on),
+        let mode = match letter {
+            'i' => RoomMode::Private(is_on),
+            's' => RoomMode::Hidden(is_on),
+            'm' => RoomMode::Moderated(is_on),
+            'n' => RoomMode::MembersOnly(is_on),
+            't' => RoomMode::TopicLocked(is_on),
+            'k' => RoomMode::Key(is_on.then(|| param.to_owned())),
+            'l' if !is_on => RoomMode::Limit(None),
+            'l' => match param.parse() {
+                Ok(limit) => RoomMode::Limit(Some(limit)),
+                Err(_) => return Err(invalid("The limit must be a positive number")),
+            },
+            'o' => RoomMode::Moderator(names::unescape(param), is_on),
+            'v' => RoomMode::Voice(names::unescape(param), is_on),
             _ => {
-                return Err(Error::numeric(
-                    ERR_UNKNOWNMODE,
-                    &[&name],
-                    "is not a channel mode here",
-                ));
+                let Some(ListMode { list, .. }) = list_mode(letter) else {
+                    let text = "is not a channel mode here";
+                    return Err(Error::numeric(ERR_UNKNOWNMODE, &[&name], text));
+                };
+                RoomMode::Mask(list, complete_mask(param), is_on)
             }
         };
 
@@ -146,16 +163,18 @@ impl<H: Host> Connection<H> {
         })
     }
 
-    async fn list_masks(&mut self, channel: &str, list: MaskList, entry: u16, end: u16) -> Outcome {
+    async fn list_masks(&mut self, channel: &str, mode: ListMode) -> Outcome {
+        let ListMode { list, entry_numeric, end_numeric, .. } = mode;
         let modes = self.room_modes(channel).await?;
         let client = &mut self.client;
         let channel = names::channel(&modes.name);
         for mask in modes.masks.iter().filter(|mask| mask.list == list) {
             let by = names::nick(&mask.by);
             let at = (mask.at_ms / 1000).to_string();
-            client.out.reply(&client.numeric(entry).params([&channel, &mask.mask, &by, &at]));
+            let entry = client.numeric(entry_numeric).params([&channel, &mask.mask, &by, &at]);
+            client.out.reply(&entry);
         }
-        client.reply(end, &[&channel], "End of list");
+        client.reply(end_numeric, &[&channel], "End of list");
         Ok(())
     }
 
@@ -171,6 +190,19 @@ impl<H: Host> Connection<H> {
 }
 
 impl Client {
+    /// Shows the changes that were collected in `own_modes`, and stops collecting.
+    fn echo_own_modes(&mut self) {
+        let name = self.name.clone();
+        let login = self.login.clone();
+        let changes = self.own_modes.take().unwrap_or_default();
+
+        for in_one_room in changes.chunk_by(|(one, _), (other, _)| one == other) {
+            let room = in_one_room[0].0;
+            let modes: Vec<_> = in_one_room.iter().map(|(_, mode)| mode.clone()).collect();
+            self.show_modes(self.account, &name, login.as_deref(), room, &modes);
+        }
+    }
+
     /// Shows a user's changes to a room.
     pub(crate) fn show_modes(
         &mut self,
@@ -200,7 +232,7 @@ impl Client {
     }
 }
 
-/// A mode's sign, letter and parameter.
+/// Whether a mode is switched on, its letter, and its parameter if it has one.
 fn letter(mode: &RoomMode) -> (bool, char, Option<String>) {
     match mode {
         RoomMode::Private(on) => (*on, 'i', None),
@@ -212,11 +244,10 @@ fn letter(mode: &RoomMode) -> (bool, char, Option<String>) {
         RoomMode::Limit(limit) => (limit.is_some(), 'l', limit.map(|limit| limit.to_string())),
         RoomMode::Moderator(name, on) => (*on, 'o', Some(names::nick(name))),
         RoomMode::Voice(name, on) => (*on, 'v', Some(names::nick(name))),
-        RoomMode::Mask(list, mask, on) => (
-            *on,
-            LISTS.iter().find(|known| known.0 == *list).map_or('b', |known| known.1),
-            Some(mask.clone()),
-        ),
+        RoomMode::Mask(list, mask, on) => {
+            let known = LISTS.iter().find(|known| known.list == *list);
+            (*on, known.map_or('b', |known| known.letter), Some(mask.clone()))
+        }
     }
 }
 
@@ -238,10 +269,11 @@ fn format(modes: &[RoomMode]) -> Vec<String> {
 
 /// Fills in the missing parts of a `nick!user@host` mask.
 ///
-/// Clients build masks from the user name that `WHO` shows, which masks don't match. It is dropped if
-/// the host identifies the user anyway.
+/// Clients build masks from the user name that `WHO` shows, but the server doesn't match masks
+/// against that name. So the user name is dropped if the host identifies the user anyway.
 fn complete_mask(mask: &str) -> String {
     let (rest, host) = mask.split_once('@').unwrap_or((mask, "*"));
+    // Without a `!`, the part before an `@` is the user name, and a lone word is the nick.
     let bare = if mask.contains('@') { ("*", rest) } else { (rest, "*") };
     let (nick, user) = rest.split_once('!').unwrap_or(bare);
     let is_exact = host.len() == HOST_LETTERS && !host.contains(['*', '?']);

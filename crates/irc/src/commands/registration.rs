@@ -1,4 +1,5 @@
-//! Connecting: `NICK`, `USER` and `PASS`, and attaching the session once they are complete.
+//! IRC's registration: a client introduces itself with `NICK`, `USER` and `PASS`, and then gets a
+//! session on the server and its welcome. Later changes of nick, and `QUIT`, are also here.
 
 use chatty_protocol::features::Nick;
 use chatty_protocol::features::account::gateway::StartGateway;
@@ -20,7 +21,7 @@ use crate::line::Line;
 use crate::names;
 use crate::numeric::*;
 
-/// What a client has said while connecting.
+/// What a client has sent while connecting.
 #[derive(Debug, Default)]
 pub(crate) struct Registration {
     /// Whether capability negotiation holds back the welcome.
@@ -51,6 +52,7 @@ impl<H: Host> Connection<H> {
         let mut real_name = line.param(3).replace(char::is_control, "");
         real_name.truncate(real_name.floor_char_boundary(REAL_NAME_BYTES_MAX));
         self.client.profile.real_name = real_name;
+
         let letters =
             line.param(0).chars().take_while(|c| *c != '@').filter(char::is_ascii_alphanumeric);
         self.client.profile.user_name = letters.take(USER_NAME_BYTES_MAX).collect();
@@ -88,10 +90,13 @@ impl<H: Host> Connection<H> {
         Ok(())
     }
 
-    /// Welcomes the client, if it has said everything that is needed.
+    /// Welcomes the client, if it has sent everything that is needed.
     pub(super) async fn complete_registration(&mut self) -> Outcome {
-        let is_ready = !self.registration.is_negotiating && !self.client.name.is_empty();
-        let Some(user) = self.registration.user.clone().filter(|_| is_ready) else { return Ok(()) };
+        if self.registration.is_negotiating || self.client.name.is_empty() {
+            return Ok(());
+        }
+        let Some(user) = self.registration.user.clone() else { return Ok(()) };
+
         self.abort_sasl();
         if let Some(password) = self.registration.password.take()
             && self.registration.credentials.is_none()
@@ -129,9 +134,11 @@ impl<H: Host> Connection<H> {
         let device =
             user.split_once('@').map(|(_, device)| format!("@{device}")).unwrap_or_default();
         let own = names::nick(&self.client.name) + &device;
-
         let mut reason = String::new();
-        for (account, password) in pass.split_once(':').into_iter().chain([(own.as_str(), pass)]) {
+
+        // A password may itself contain a colon, so both readings are tried.
+        let attempts = pass.split_once(':').into_iter().chain([(own.as_str(), pass)]);
+        for (account, password) in attempts {
             match self.log_in(account, password).await {
                 Ok(credentials) => return self.adopt(credentials, false).await,
                 // Some clients give up after a wrong password, instead of trying another server.
@@ -157,9 +164,10 @@ impl<H: Host> Connection<H> {
         let profile = self.client.profile.clone();
         let fetches_history = self.client.fetches_history();
 
-        self.messages.replay.device =
-            credentials.filter(|_| !fetches_history).map(|_| device.clone());
+        let needs_replay = credentials.is_some() && !fetches_history;
+        self.messages.replay.device = needs_replay.then(|| device.clone());
         self.request(&StartGateway { profile, device, fetches_history }).await?;
+
         self.session.held = Some(std::collections::VecDeque::new());
         let attach = Attach {
             minor: CLIENT_MINOR,
@@ -173,6 +181,7 @@ impl<H: Host> Connection<H> {
         let Some(Item::Welcome(welcome)) = response.items().last() else {
             return Err(Error::Closing("The server sent no welcome".into()));
         };
+
         self.set_clock(welcome.clock_ms);
         self.messages.replay.connected_ms = welcome.clock_ms;
         if self.client.has(Cap::ReadMarker) {
@@ -192,6 +201,7 @@ impl<H: Host> Connection<H> {
     }
 }
 
+/// Turns a rejection for a taken name into IRC's numeric, and leaves other errors as they are.
 fn in_use(error: Error, nick: &str) -> Error {
     match error.reason() {
         Some(ErrorReason::NameTaken) => Error::numeric(

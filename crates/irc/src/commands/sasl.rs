@@ -37,6 +37,7 @@ impl<H: Host> Connection<H> {
         if self.client.login.is_some() {
             return Err(Error::numeric(ERR_SASLALREADY, &[], "You are already logged in"));
         }
+        // `*` aborts. The client gets a reply even if no exchange has begun.
         if chunk == "*" {
             self.registration.sasl.get_or_insert_default();
             self.abort_sasl();
@@ -50,12 +51,14 @@ impl<H: Host> Connection<H> {
             return Err(Error::numeric(ERR_SASLTOOLONG, &[], "The SASL message is too long"));
         }
 
+        // `+` stands for an empty chunk.
         if chunk != "+" {
             exchange.response.push_str(chunk);
         }
         if exchange.response.len() > RESPONSE_BYTES_MAX {
             return Err(failure("The SASL response is too long"));
         }
+        // A full chunk means that another follows.
         if chunk.len() == CHUNK_BYTES {
             self.registration.sasl = Some(exchange);
             return Ok(());
@@ -77,7 +80,8 @@ impl<H: Host> Connection<H> {
 
         let (account, password) = split_plain(&text).ok_or_else(invalid)?;
         self.log_in(account, password).await.map_err(|rejection| match rejection.why {
-            // After a failure the client would give up or go on as a guest, instead of trying another server.
+            // After a failure the client would give up or go on as a guest, instead of trying
+            // another server.
             ErrorReason::NotReady => Error::Closing(rejection.reason),
             _ => failure(rejection.reason),
         })
@@ -107,9 +111,15 @@ impl<H: Host> Connection<H> {
     }
 }
 
-/// Returns the account and the password. Nobody can act for another user.
+/// Returns the account and the password of a PLAIN response. Its first field names the user to act
+/// as, which must be empty or the same account, because nobody can act for another user.
 fn split_plain(text: &str) -> Option<(&str, &str)> {
-    let [acting, account, password] = text.split('\0').collect::<Vec<_>>()[..] else { return None };
-    let is_valid = (acting.is_empty() || names::same(acting, account)) && !account.is_empty();
-    (is_valid && !password.is_empty()).then_some((account, password))
+    let fields: Vec<_> = text.split('\0').collect();
+    let [acting, account, password] = fields[..] else { return None };
+
+    let acts_as_self = acting.is_empty() || names::same(acting, account);
+    if !acts_as_self || account.is_empty() || password.is_empty() {
+        return None;
+    }
+    Some((account, password))
 }

@@ -21,6 +21,10 @@ use crate::numeric::*;
 const TOKENS_PER_LINE_MAX: usize = 13;
 /// The length of a topic or a kick reason that fits in a line beside usual names.
 const TEXT_BYTES: usize = 390;
+/// The letters of the modes that `RPL_MYINFO` announces.
+const USER_MODES: &str = "Bi";
+const CHANNEL_MODES: &str = "Ibeiklmnostv";
+const CHANNEL_MODES_WITH_PARAM: &str = "Ibeklov";
 
 impl<H: Host> Connection<H> {
     /// Sends everything from `RPL_WELCOME` to the end of the message of the day.
@@ -30,21 +34,13 @@ impl<H: Host> Connection<H> {
         let client = &mut self.client;
         let name = &settings.server_name;
         let version = format!("chatty-{}", settings.version);
-        client.reply(
-            RPL_WELCOME,
-            &[],
-            format!("Welcome to {}, {}", settings.network, client.nick()),
-        );
 
+        let welcome = format!("Welcome to {}, {}", settings.network, client.nick());
+        client.reply(RPL_WELCOME, &[], welcome);
         client.reply(RPL_YOURHOST, &[], format!("Your host is {name}, running version {version}"));
         client.reply(RPL_CREATED, &[], "Every server of this chat has all of its channels");
-        client.out.reply(&client.numeric(RPL_MYINFO).params([
-            name,
-            &version,
-            "Bi",
-            "Ibeiklmnostv",
-            "Ibeklov",
-        ]));
+        let modes = [USER_MODES, CHANNEL_MODES, CHANNEL_MODES_WITH_PARAM];
+        client.out.reply(&client.numeric(RPL_MYINFO).param(name).param(&version).params(modes));
         client.show_isupport();
 
         match counts {
@@ -70,11 +66,8 @@ impl<H: Host> Connection<H> {
 
     pub(super) async fn version(&mut self, _: &Line) -> Outcome {
         let settings = self.client.settings.clone();
-        self.client.reply(
-            RPL_VERSION,
-            &[&format!("chatty-{}", settings.version), &settings.server_name],
-            "",
-        );
+        let version = format!("chatty-{}", settings.version);
+        self.client.reply(RPL_VERSION, &[&version, &settings.server_name], "");
         self.client.show_isupport();
         Ok(())
     }
@@ -96,11 +89,8 @@ impl<H: Host> Connection<H> {
             client.reply_list(&client.numeric(RPL_HELPTXT).param("*"), ' ', names);
         } else if let Some(command) = find(&subject.to_ascii_uppercase()) {
             let space = if command.help.starts_with(':') { "" } else { " " };
-            client.reply(
-                RPL_HELPTXT,
-                &[subject],
-                format!("{}{space}{}", command.name, command.help),
-            );
+            let text = format!("{}{space}{}", command.name, command.help);
+            client.reply(RPL_HELPTXT, &[subject], text);
         } else {
             client.reply(RPL_HELPTXT, &[subject], "There is no such command");
         }
@@ -109,10 +99,9 @@ impl<H: Host> Connection<H> {
     }
 
     pub(super) async fn ping(&mut self, line: &Line) -> Outcome {
-        let token = line
-            .params
-            .first()
-            .ok_or_else(|| Error::numeric(ERR_NOORIGIN, &[], "No origin specified"))?;
+        let Some(token) = line.params.first() else {
+            return Err(Error::numeric(ERR_NOORIGIN, &[], "No origin specified"));
+        };
         if self.client.is_welcomed() {
             // The response follows everything that is queued for this client.
             self.call(|request| Request::Ping(Plain { request })).await?;
@@ -125,7 +114,9 @@ impl<H: Host> Connection<H> {
 }
 
 impl Client {
+    /// Sends `RPL_ISUPPORT`, which lists the server's features and limits.
     fn show_isupport(&mut self) {
+        // A token's value has `\xHH` for spaces, `=`, `\` and bytes that are not printable ASCII.
         let network = self.settings.network.bytes().map(|byte| match byte {
             b'!'..=b'~' if !b"=\\".contains(&byte) => char::from(byte).to_string(),
             byte => format!("\\x{byte:02X}"),
@@ -144,9 +135,9 @@ impl Client {
             network.into_iter().collect::<String>(),
         );
 
-        for tokens in tokens.split(' ').into_iter().collect::<Vec<_>>().chunks(TOKENS_PER_LINE_MAX)
-        {
-            self.reply(RPL_ISUPPORT, tokens, "are supported by this server");
+        let tokens: Vec<_> = tokens.split(' ').collect();
+        for chunk in tokens.chunks(TOKENS_PER_LINE_MAX) {
+            self.reply(RPL_ISUPPORT, chunk, "are supported by this server");
         }
     }
 

@@ -20,7 +20,8 @@ use crate::numeric::*;
 const USERHOST_NICKS_MAX: usize = 5;
 
 impl<H: Host> Connection<H> {
-    /// Looks up users. What the client is not allowed to see, or can't exist, has none.
+    /// Looks up users. The result is empty if the server rejects the query for any reason but being
+    /// busy, for example because the client may not see the room.
     pub(crate) async fn find_users(&mut self, query: FindUsers) -> Outcome<Vec<FoundUser>> {
         match self.query_all(&query).await {
             Ok(lists) => Ok(lists.into_iter().flat_map(|list| list.users).collect()),
@@ -33,10 +34,8 @@ impl<H: Host> Connection<H> {
 
     /// Looks up the users who have these IRC nicks.
     pub(crate) async fn find_nicks(&mut self, nicks: &[&str]) -> Outcome<Vec<FoundUser>> {
-        self.find_users(FindUsers::Named(
-            nicks.iter().copied().filter_map(names::parse_nick).collect(),
-        ))
-        .await
+        let parsed = nicks.iter().copied().filter_map(names::parse_nick).collect();
+        self.find_users(FindUsers::Named(parsed)).await
     }
 
     pub(crate) async fn find_nick(&mut self, nick: &str) -> Outcome<Option<FoundUser>> {
@@ -80,11 +79,13 @@ impl<H: Host> Connection<H> {
             ));
         }
 
-        let modes = |profile: &Profile| [('B', profile.bot), ('i', profile.invisible)];
         if line.params.len() == 1 {
-            let letters =
-                modes(&before).into_iter().filter_map(|(letter, is_on)| is_on.then_some(letter));
-            let letters: String = ['+'].into_iter().chain(letters).collect();
+            let mut letters = String::from("+");
+            for (letter, is_on) in user_modes(&before) {
+                if is_on {
+                    letters.push(letter);
+                }
+            }
             self.client.out.reply(&self.client.numeric(RPL_UMODEIS).param(letters));
             return Ok(());
         }
@@ -106,14 +107,10 @@ impl<H: Host> Connection<H> {
 
         if profile != before {
             self.change(&SetProfile(profile.clone())).await?;
-            let changed = modes(&profile).into_iter().filter(|mode| !modes(&before).contains(mode));
-            let letters: String = changed
-                .flat_map(|(letter, is_on)| [if is_on { '+' } else { '-' }, letter])
-                .collect();
+            let letters = changed_user_modes(&before, &profile);
             self.client.profile = profile;
-            self.client
-                .out
-                .reply(&self.client.own_line("MODE").param(self.client.nick()).param(letters));
+            let echo = self.client.own_line("MODE").param(self.client.nick()).param(letters);
+            self.client.out.reply(&echo);
         }
         outcome
     }
@@ -132,17 +129,9 @@ impl<H: Host> Connection<H> {
     pub(super) async fn userhost(&mut self, line: &Line) -> Outcome {
         let nicks: Vec<_> =
             line.params.iter().take(USERHOST_NICKS_MAX).map(String::as_str).collect();
-        let entries =
-            self.find_nicks(&nicks).await?.into_iter().map(|FoundUser { user, .. }| {
-                let sign = if away_text(&user).is_some() { '-' } else { '+' };
-                format!(
-                    "{}={sign}{}@{}",
-                    names::nick(&user.nick),
-                    user_name(&user),
-                    mask::host(user.account)
-                )
-            });
-        self.client.reply(RPL_USERHOST, &[], entries.collect::<Vec<_>>().join(" "));
+        let found = self.find_nicks(&nicks).await?;
+        let entries: Vec<_> = found.iter().map(|found| userhost_entry(&found.user)).collect();
+        self.client.reply(RPL_USERHOST, &[], entries.join(" "));
         Ok(())
     }
 
@@ -152,14 +141,11 @@ impl<H: Host> Connection<H> {
     }
 
     pub(super) async fn whois(&mut self, line: &Line) -> Outcome {
-        // A first parameter before the nick names the server to ask, and all know the same.
-        let requested = line
-            .params
-            .last()
-            .and_then(|nicks| nicks.split(',').next())
-            .filter(|nick| !nick.is_empty());
+        // A parameter before the nick names the server to ask. It is ignored, because all servers
+        // know the same.
+        let first_nick = line.params.last().and_then(|nicks| nicks.split(',').next());
+        let requested = first_nick.filter(|nick| !nick.is_empty()).ok_or_else(no_nickname)?;
 
-        let requested = requested.ok_or_else(no_nickname)?;
         let found = self.find_nick(requested).await?;
         let is_external = match &found {
             Some(found) => self.is_external(found.user.account).await?,
@@ -182,6 +168,7 @@ impl<H: Host> Connection<H> {
         let channels: Vec<_> = channels.collect();
         client.reply_list(&client.numeric(RPL_WHOISCHANNELS).param(&nick), ' ', channels);
         client.reply(RPL_WHOISSERVER, &[&nick, &settings.server_name], &settings.network);
+
         if let Some(login) = &user.login {
             client.reply(RPL_WHOISACCOUNT, &[&nick, &names::nick(login)], "is logged in as");
         }
@@ -219,6 +206,29 @@ impl Client {
         let host = mask::host(user.account);
         self.reply(number, &[&nick, &user_name(user), &host, "*"], &user.profile.real_name);
     }
+}
+
+/// The letter of each user mode, and whether a profile has it switched on.
+fn user_modes(profile: &Profile) -> [(char, bool); 2] {
+    [('B', profile.bot), ('i', profile.invisible)]
+}
+
+/// The user modes that differ between two profiles, as in `+B-i`.
+fn changed_user_modes(before: &Profile, after: &Profile) -> String {
+    let mut letters = String::new();
+    for (letter, is_on) in user_modes(after) {
+        if !user_modes(before).contains(&(letter, is_on)) {
+            letters.push(if is_on { '+' } else { '-' });
+            letters.push(letter);
+        }
+    }
+    letters
+}
+
+/// A user as `nick=+user@host`, with `-` instead of `+` if they are away.
+fn userhost_entry(user: &User) -> String {
+    let sign = if away_text(user).is_some() { '-' } else { '+' };
+    format!("{}={sign}{}@{}", names::nick(&user.nick), user_name(user), mask::host(user.account))
 }
 
 fn no_nickname() -> Error {
