@@ -1,4 +1,5 @@
-//! Shows what happens to users and rooms, apart from messages.
+//! Turns the server's updates about users and rooms into IRC lines, such as `JOIN`, `NICK` and
+//! `MODE`. Messages are handled in the `messages` module instead.
 
 use chatty_protocol::event::{Body, Event};
 use chatty_protocol::features::FeatureUpdate as _;
@@ -21,7 +22,7 @@ use crate::names;
 const CONTACT_RESTORED_NOTICE: &str = "Your server is in contact with the others again.";
 
 impl Client {
-    /// Handles an item if it is such an update, and returns whether it was.
+    /// Handles an item if it is an update about users or rooms, and returns whether it was.
     pub(crate) fn on_delivery(&mut self, delivery: &Delivery) -> bool {
         match &delivery.item {
             Item::Fact(update) => return self.on_update(update, delivery),
@@ -41,9 +42,11 @@ impl Client {
         } else if let Some(entered) = RoomEntered::read(update) {
             self.on_room_entered(&entered);
         } else if let Some(ModeChanged { room, by, mode }) = ModeChanged::read(update) {
+            let (account, name) = by;
             match &mut self.own_modes {
-                Some(changes) if by.0 == self.account => changes.push((room, mode)),
-                _ => self.show_modes(by.0, &by.1, login(by.0), room, &[mode]),
+                // The client's `MODE` command is running, and will echo its changes together.
+                Some(changes) if account == self.account => changes.push((room, mode)),
+                _ => self.show_modes(account, &name, login(account), room, &[mode]),
             }
         } else if let Some(status) = ChangeStatus::read(update) {
             if status.level == Some(Level::Stored) {
@@ -72,25 +75,20 @@ impl Client {
     }
 
     fn on_event(&mut self, event: &Event, delivery: &Delivery) {
-        let (Some(channel), Some(by)) = (self.rooms.get(&event.room), delivery.user(event.actor))
-        else {
-            return;
-        };
+        let Some(channel) = self.rooms.get(&event.room) else { return };
+        let Some(by) = delivery.user(event.actor) else { return };
+
         match event.body() {
             Some(Body::Topic(topic)) => {
-                self.announce(
-                    by.account,
-                    &self.user_line(by, "TOPIC").param(channel).text(topic.text),
-                );
+                let line = self.user_line(by, "TOPIC").param(channel).text(topic.text);
+                self.announce(by.account, &line);
             }
             Some(Body::Kick(kick)) => {
                 let reason =
                     if kick.reason.is_empty() { names::nick(&by.nick) } else { kick.reason };
-                let line = self.user_line(by, "KICK").param(channel);
-                self.announce(
-                    by.account,
-                    &line.param(names::nick(&kick.account_nick)).text(reason),
-                );
+                let kicked = names::nick(&kick.account_nick);
+                let line = self.user_line(by, "KICK").param(channel).param(kicked).text(reason);
+                self.announce(by.account, &line);
                 if kick.account == self.account {
                     self.rooms.remove(&event.room);
                 }
@@ -102,6 +100,8 @@ impl Client {
     fn on_room_entered(&mut self, entered: &RoomEntered) {
         let channel = names::channel(&entered.name);
         if self.rooms.get(&entered.room) != Some(&channel) {
+            // A renamed room is shown as leaving the old channel and joining the new one. For a
+            // room that is new to the client, no `PART` is sent.
             self.show_own_part(entered.room, &format!("Renamed to {channel}"));
             let join = self.own_line("JOIN").param(&channel);
             self.out.reply(&self.extend_join(join, self.login.as_deref(), &self.profile.real_name));
@@ -119,6 +119,7 @@ impl Client {
         }
     }
 
+    /// Adds the account and the real name to a `JOIN`, if the client has asked for them.
     fn extend_join(&self, join: Message, login: Option<&str>, real_name: &str) -> Message {
         if !self.has(Cap::ExtendedJoin) {
             return join;
@@ -132,15 +133,14 @@ impl Client {
             ClosedWhy::Left => self.show_own_part(closed.room, ""),
             ClosedWhy::Kicked { reason, .. } => {
                 if let Some(channel) = self.rooms.remove(&closed.room) {
-                    self.out.send(
-                        &self.server_line("KICK").param(channel).param(self.nick()).text(reason),
-                    );
+                    let kick = self.server_line("KICK").param(channel).param(self.nick());
+                    self.out.send(&kick.text(reason));
                 }
             }
         }
     }
 
-    /// Tells the client that it has left a room, unless it knows.
+    /// Tells the client that it has left a room, unless it already knows.
     pub(crate) fn show_own_part(&mut self, room: RoomId, reason: &str) {
         if let Some(channel) = self.rooms.remove(&room) {
             self.out.reply(&with_reason(self.own_line("PART").param(channel), reason));
@@ -173,21 +173,24 @@ impl Client {
             UserChange::Joined(room, privileges) => {
                 let Some(channel) = self.rooms.get(room) else { return };
                 let join = self.user_line(user, "JOIN").param(channel);
-                self.out.send(&self.extend_join(
-                    join,
-                    user.login.as_deref(),
-                    &user.profile.real_name,
-                ));
+                let join = self.extend_join(join, user.login.as_deref(), &user.profile.real_name);
+                self.out.send(&join);
 
-                let modes = [
-                    privileges.moderator.then(|| RoomMode::Moderator(user.nick.clone(), true)),
-                    privileges.voiced.then(|| RoomMode::Voice(user.nick.clone(), true)),
-                ];
-                self.show_server_modes(*room, &modes.into_iter().flatten().collect::<Vec<_>>());
-                away_text(user).and_then(|_| self.away_line(user))
+                let mut modes = Vec::new();
+                if privileges.moderator {
+                    modes.push(RoomMode::Moderator(user.nick.clone(), true));
+                }
+                if privileges.voiced {
+                    modes.push(RoomMode::Voice(user.nick.clone(), true));
+                }
+                self.show_server_modes(*room, &modes);
+
+                if away_text(user).is_some() { self.away_line(user) } else { None }
             }
-            UserChange::Left(room, reason) => (self.rooms.get(room))
-                .map(|channel| with_reason(self.user_line(user, "PART").param(channel), reason)),
+            UserChange::Left(room, reason) => {
+                let Some(channel) = self.rooms.get(room) else { return };
+                Some(with_reason(self.user_line(user, "PART").param(channel), reason))
+            }
             UserChange::Quit(reason) if *is_neighbor => {
                 Some(self.user_line(user, "QUIT").text(reason))
             }
@@ -201,7 +204,9 @@ impl Client {
             UserChange::Registered if is_followed => self.account_line(user),
             _ => None,
         };
-        line.inspect(|line| self.out.send(line));
+        if let Some(line) = line {
+            self.out.send(&line);
+        }
     }
 
     fn on_own_change(&mut self, user: &User, change: &UserChange) {
@@ -215,22 +220,30 @@ impl Client {
             UserChange::Registered => self.account_line(user),
             _ => None,
         };
-        line.inspect(|line| self.out.reply(line));
+        if let Some(line) = line {
+            self.out.reply(&line);
+        }
     }
 
     fn away_line(&self, user: &User) -> Option<Message> {
-        let line =
-            || with_reason(self.user_line(user, "AWAY"), away_text(user).unwrap_or_default());
-        self.has(Cap::AwayNotify).then(line)
+        if !self.has(Cap::AwayNotify) {
+            return None;
+        }
+        Some(with_reason(self.user_line(user, "AWAY"), away_text(user).unwrap_or_default()))
     }
 
     fn real_name_line(&self, user: &User) -> Option<Message> {
-        self.has(Cap::SetName)
-            .then(|| self.user_line(user, "SETNAME").text(&user.profile.real_name))
+        if !self.has(Cap::SetName) {
+            return None;
+        }
+        Some(self.user_line(user, "SETNAME").text(&user.profile.real_name))
     }
 
     fn account_line(&self, user: &User) -> Option<Message> {
-        let login = user.login.as_deref().filter(|_| self.has(Cap::AccountNotify))?;
+        if !self.has(Cap::AccountNotify) {
+            return None;
+        }
+        let login = user.login.as_deref()?;
         Some(self.user_line(user, "ACCOUNT").param(names::nick(login)))
     }
 }

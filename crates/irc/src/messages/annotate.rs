@@ -1,4 +1,5 @@
-//! `TAGMSG`, which carries reactions and typing indicators, and `REDACT`.
+//! Handles `TAGMSG`, which carries reactions and typing indicators, and `REDACT`, which deletes a
+//! message.
 
 use chatty_protocol::features::timeline::annotations::{DeleteMessage, React};
 use chatty_protocol::features::timeline::signals::Signal;
@@ -27,17 +28,20 @@ impl<H: Host> Connection<H> {
         Ok(())
     }
 
+    /// Sends a `TAGMSG` as a typing indicator or a reaction if it is one, and otherwise relays its
+    /// tags as a signal.
     async fn send_tags(&mut self, line: &Line, target: &str) -> Outcome {
         let tags = client_tags(line);
         if tags.split_once('=') == Some(TYPING_TAG) {
             return self.start_typing(target).await;
         }
+
         let message = REPLY_TAGS.iter().find_map(|key| msgid::parse(line.tag(key)?));
         let added = line.tag(REACT_TAG).map(|emoji| (emoji, true));
-        let reaction = added.or_else(|| Some((line.tag(UNREACT_TAG)?, false)));
+        let removed = line.tag(UNREACT_TAG).map(|emoji| (emoji, false));
 
-        // IRC allows any text as a reaction. Only its own clients can show that.
-        let reaction = reaction.filter(|(emoji, _)| check_emoji(emoji).is_ok());
+        // IRC allows any text as a reaction, but only IRC clients can show one that is no emoji.
+        let reaction = added.or(removed).filter(|(emoji, _)| check_emoji(emoji).is_ok());
         let (Some(message), Some((emoji, add))) = (message, reaction) else {
             return self.send_signal(target, Signal::Tags(tags)).await;
         };

@@ -8,12 +8,18 @@ use pulldown_cmark::{Event, LinkType, Options, Parser, Tag};
 /// Separates two parts of one line.
 pub(super) const CONCAT: char = '\r';
 
-/// The first byte of the control characters that are not ASCII.
+/// The first UTF-8 byte of the control characters that are not ASCII.
 const C1_LEAD: u8 = 0xc2;
 const COLOR: char = '\x03';
 const HEX_COLOR: char = '\x04';
 const RESET: char = '\x0f';
+
+// Indexes into `STYLES`.
+const BOLD: usize = 0;
+const ITALIC: usize = 1;
+const STRIKETHROUGH: usize = 2;
 const MONOSPACE: usize = 3;
+
 /// The codes of bold, italic, strikethrough and monospace, and their Markdown, outermost first.
 const STYLES: [(char, &str); 4] = [('\x02', "**"), ('\x1d', "*"), ('\x1e', "~~"), ('\x11', "`")];
 /// The codes of reverse video and underline, which have no Markdown.
@@ -30,7 +36,8 @@ fn is_code(c: char) -> bool {
         || STYLES.iter().any(|(code, _)| *code == c)
 }
 
-/// Stored text as IRC's text: every line ending becomes LF, and other control characters are removed.
+/// Converts stored text to IRC's text. Every line ending becomes LF, and other control characters
+/// except tabs are removed.
 pub(super) fn from_stored(text: &str) -> String {
     if !text.bytes().any(|byte| byte.is_ascii_control() || byte == C1_LEAD) {
         return text.to_owned();
@@ -39,17 +46,19 @@ pub(super) fn from_stored(text: &str) -> String {
     text.chars().filter(|c| is_safe(*c) || *c == '\n').collect()
 }
 
-/// Replaces Markdown's emphasis, code and links with IRC's formatting, and leaves the rest as it is.
+/// Replaces Markdown's emphasis, code and links with IRC's formatting, and leaves the rest alone.
 pub(super) fn from_markdown(text: &str) -> String {
+    // Each edit has an offset, the number of bytes to remove there, and what to insert instead.
     let mut edits = Vec::new();
     for (event, range) in Parser::new_ext(text, Options::ENABLE_STRIKETHROUGH).into_offset_iter() {
         let source = &text[range.clone()];
         let (style, width) = match event {
-            Event::Start(Tag::Strong) if source.starts_with('*') => (0, 2),
-            Event::Start(Tag::Emphasis) => (1, 1),
-            Event::Start(Tag::Strikethrough) if source.starts_with("~~") => (2, 2),
+            Event::Start(Tag::Strong) if source.starts_with('*') => (BOLD, 2),
+            Event::Start(Tag::Emphasis) => (ITALIC, 1),
+            Event::Start(Tag::Strikethrough) if source.starts_with("~~") => (STRIKETHROUGH, 2),
             Event::Code(_) => (MONOSPACE, source.bytes().take_while(|byte| *byte == b'`').count()),
             Event::Start(Tag::Link { link_type: LinkType::Inline, .. }) => {
+                // `[text](url)` becomes `text (url)`.
                 if let Some(at) = source.rfind("](").map(|at| range.start + at) {
                     edits.extend([(range.start, 1, None), (at, 1, Some(' '))]);
                 }
@@ -60,9 +69,9 @@ pub(super) fn from_markdown(text: &str) -> String {
 
         // IRC's formatting ends with each line.
         if !source.contains('\n') {
-            edits.extend(
-                [range.start, range.end - width].map(|at| (at, width, Some(STYLES[style].0))),
-            );
+            let (code, _) = STYLES[style];
+            edits.push((range.start, width, Some(code)));
+            edits.push((range.end - width, width, Some(code)));
         }
     }
 
@@ -82,7 +91,7 @@ pub(super) fn sanitize(text: &str) -> String {
     text.chars().filter(|c| is_safe(*c) || is_code(*c) || ['\n', CONCAT].contains(c)).collect()
 }
 
-/// IRC's text as it is stored.
+/// Converts IRC's text to stored text.
 pub(super) fn to_stored(text: &str) -> String {
     if text.chars().all(is_safe) {
         return text.to_owned();
@@ -90,8 +99,10 @@ pub(super) fn to_stored(text: &str) -> String {
     text.split('\n').map(line_to_markdown).collect::<Vec<_>>().join("\n")
 }
 
+/// Converts one line. Styles become Markdown, and colors and other codes are dropped.
 fn line_to_markdown(mut rest: &str) -> String {
     let mut markdown = String::new();
+    // The text since the last change of style.
     let mut run = String::new();
     let mut styles = [false; STYLES.len()];
     while let Some(c) = rest.chars().next() {
@@ -102,11 +113,12 @@ fn line_to_markdown(mut rest: &str) -> String {
         }
 
         match (c, style) {
-            (_, Some(style)) => styles[style] ^= true,
+            (_, Some(style)) => styles[style] = !styles[style],
             (RESET, _) => styles = Default::default(),
             (COLOR, _) => rest = after_colors(rest, 1..=2, u8::is_ascii_digit),
             (HEX_COLOR, _) => rest = after_colors(rest, 6..=6, u8::is_ascii_hexdigit),
-            _ => run.extend(is_safe(c).then_some(c)),
+            _ if is_safe(c) => run.push(c),
+            _ => {}
         }
     }
     push_styled(&mut markdown, &run, styles);
@@ -120,11 +132,17 @@ fn push_styled(markdown: &mut String, run: &str, mut styles: [bool; STYLES.len()
         return markdown.push_str(run);
     }
 
+    // A backtick in the text would end the code span.
     styles[MONOSPACE] &= !words.contains('`');
     let marks = STYLES.iter().zip(styles).filter(|(_, is_on)| *is_on).map(|((_, mark), _)| *mark);
-    markdown.push_str(&run[..run.len() - run.trim_start().len()]);
-    markdown.extend(marks.clone().chain([words]).chain(marks.rev()));
-    markdown.push_str(&run[run.trim_end().len()..]);
+    let leading_space = &run[..run.len() - run.trim_start().len()];
+    let trailing_space = &run[run.trim_end().len()..];
+
+    markdown.push_str(leading_space);
+    markdown.extend(marks.clone());
+    markdown.push_str(words);
+    markdown.extend(marks.rev());
+    markdown.push_str(trailing_space);
 }
 
 /// Skips a foreground color and an optional background color, each of this many digits.
@@ -137,9 +155,13 @@ fn after_colors(
         let length = text.bytes().take(*digits.end()).take_while(is_digit).count();
         digits.contains(&length).then_some(length)
     };
-    let Some(rest) = color_length(text).map(|length| &text[length..]) else { return text };
-    let background = rest.strip_prefix(',').and_then(color_length);
-    background.map_or(rest, |length| &rest[1 + length..])
+
+    let Some(foreground) = color_length(text) else { return text };
+    let rest = &text[foreground..];
+    match rest.strip_prefix(',').and_then(color_length) {
+        Some(background) => &rest[1 + background..],
+        None => rest,
+    }
 }
 
 #[cfg(test)]

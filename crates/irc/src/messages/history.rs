@@ -1,4 +1,5 @@
-//! `CHATHISTORY`, and reading pages of messages.
+//! Handles `CHATHISTORY`, with which a client asks for earlier messages. Replay and read markers
+//! also use its functions for reading pages of messages.
 
 use std::ops::RangeInclusive;
 
@@ -67,16 +68,17 @@ fn invalid_params(line: &Line, text: &str) -> Error {
 impl<H: Host> Connection<H> {
     pub(crate) async fn chathistory(&mut self, line: &Line) -> Outcome {
         let subcommand = line.param(0).to_ascii_uppercase();
-        let count = match subcommand.as_str() {
+        let param_count = match subcommand.as_str() {
             "LATEST" | "BEFORE" | "AFTER" | "AROUND" | "TARGETS" => 4,
             "BETWEEN" => 5,
             _ => return Err(invalid_params(line, "Unknown subcommand")),
         };
 
-        let limit = line.param(count - 1).parse::<u64>().ok().filter(|limit| *limit > 0);
-        let limit =
-            limit.ok_or_else(|| invalid_params(line, "The limit must be a positive number"))?;
+        let Ok(limit @ 1..) = line.param(param_count - 1).parse::<u64>() else {
+            return Err(invalid_params(line, "The limit must be a positive number"));
+        };
         let limit = u32::try_from(limit).unwrap_or(u32::MAX).min(HISTORY_LIMIT);
+
         let outcome = match subcommand.as_str() {
             "TARGETS" => self.list_targets(line, limit).await,
             _ => self.show_history(line, &subcommand, limit).await,
@@ -89,6 +91,7 @@ impl<H: Host> Connection<H> {
         })
     }
 
+    /// Handles every subcommand but `TARGETS`.
     async fn show_history(&mut self, line: &Line, subcommand: &str, limit: u32) -> Outcome {
         let name = line.param(1);
         let of = self.conversation_or_fail(name, &["INVALID_TARGET", subcommand, name]).await?;
@@ -101,6 +104,7 @@ impl<H: Host> Connection<H> {
             _ => Some(Key::MAX..=Key::MAX),
         };
 
+        // If a parameter names an unknown message, the batch stays empty.
         let mut pages = Vec::new();
         let mut within = Key::MIN..Key::MAX;
         if let (Some(first), Some(second)) = (first, second) {
@@ -125,10 +129,10 @@ impl<H: Host> Connection<H> {
 
         let (start, batch) = self.client.open_batch(&["chathistory", name]);
         let is_within = |key: Key| within.start < key && key < within.end;
-        for post in
-            pages.iter().flat_map(Page::posts).filter(|post| post.key.is_some_and(is_within))
-        {
-            if let Some(target) = self.target_of(post).filter(|_| !self.messages.inbox.hides(post))
+        for post in pages.iter().flat_map(Page::posts) {
+            if post.key.is_some_and(is_within)
+                && let Some(target) = self.target_of(post)
+                && !self.messages.inbox.hides(post)
             {
                 post.write(&mut self.client, &target, batch.as_deref(), false);
             }
@@ -137,24 +141,26 @@ impl<H: Host> Connection<H> {
         Ok(())
     }
 
-    /// The positions just before and at the end of what a parameter refers to, unless that is an
-    /// unknown message.
+    /// The positions just before and at the end of the millisecond or message that a parameter
+    /// names. Returns `None` for an unknown message.
     async fn bounds(
         &mut self,
-        entry: &Line,
+        line: &Line,
         room: RoomId,
         param: &str,
     ) -> Outcome<Option<RangeInclusive<Key>>> {
         if let Some(ms) = parse_timestamp(param) {
             return Ok(Some(position_at(ms)..=position_at(ms + 1)));
         }
+
         let id = param.strip_prefix("msgid=");
-        let id = id.ok_or_else(|| invalid_params(entry, "Give msgid=ID or timestamp=TIME"))?;
+        let id = id.ok_or_else(|| invalid_params(line, "Give msgid=ID or timestamp=TIME"))?;
         let Some(message) = msgid::parse(id) else { return Ok(None) };
         let key = self.find_message(room, message).await?.map(|entry| entry.key());
         Ok(key.map(|key| Key { seq: key.seq.saturating_sub(1), ..key }..=key))
     }
 
+    /// Handles `TARGETS`, which lists the conversations whose latest message is between two times.
     async fn list_targets(&mut self, line: &Line, limit: u32) -> Outcome {
         let (Some(from), Some(to)) =
             (parse_timestamp(line.param(1)), parse_timestamp(line.param(2)))
@@ -165,7 +171,7 @@ impl<H: Host> Connection<H> {
         let page = Page::of(self.request(&ReadLatest).await)?;
         let me = self.client.account;
         let latest = page.posts().iter().filter_map(|post| {
-            let ms = post.stamp?.1;
+            let (_, ms) = post.stamp?;
             let name = match &post.recipient {
                 Some((_, nick)) if post.author.account == me => nick.clone(),
                 Some(_) if self.messages.inbox.hides(post) => return None,
@@ -174,14 +180,18 @@ impl<H: Host> Connection<H> {
             };
             (from.min(to) < ms && ms < from.max(to)).then_some((name, ms))
         });
-
         let latest: Vec<_> = latest.collect();
+
+        // If the times are in reverse order, the limit keeps the end of the list.
         let skipped = if to < from { latest.len().saturating_sub(limit as usize) } else { 0 };
         let (start, batch) = self.client.open_batch(&["draft/chathistory-targets"]);
         for (name, ms) in latest.into_iter().skip(skipped).take(limit as usize) {
-            let line =
+            let mut entry =
                 self.client.server_line("CHATHISTORY").params(["TARGETS", &name, &timestamp(ms)]);
-            self.client.out.send(&batch.iter().fold(line, |line, batch| line.tag("batch", batch)));
+            if let Some(batch) = &batch {
+                entry = entry.tag("batch", batch);
+            }
+            self.client.out.send(&entry);
         }
         self.client.close_batch(start, batch);
         Ok(())
@@ -233,7 +243,7 @@ impl<H: Host> Connection<H> {
 }
 
 impl Client {
-    /// Opens a batch if the client knows batches. Returns where it starts, and its name.
+    /// Opens a batch if the client supports batches. Returns its offset in the output and its name.
     pub(super) fn open_batch(&mut self, params: &[&str]) -> (usize, Option<String>) {
         let start = self.out.len();
         let name = self.has(Cap::Batch).then(|| self.out.new_batch());

@@ -1,4 +1,5 @@
-//! Collects a client's multiline batch into one message.
+//! Collects the lines that a client sends between `BATCH +name draft/multiline` and `BATCH -name`
+//! into one message.
 
 use super::formatting::CONCAT;
 use super::send::Draft;
@@ -34,11 +35,16 @@ fn invalid(text: &str) -> Error {
     Error::fail(&["MULTILINE_INVALID"], text)
 }
 
+fn too_long(code: &str, limit: usize) -> Error {
+    Error::fail(&[code, &limit.to_string()], "The message is too long. Split it.")
+}
+
 impl Multiline {
     fn name(&self) -> &str {
         self.start.param(0).trim_start_matches('+')
     }
 
+    /// Appends a line's text, after checking that the line belongs in this batch and fits.
     fn add(&mut self, line: &Line) -> Outcome {
         let target = line.param(0);
         let text = line.param(1);
@@ -51,32 +57,33 @@ impl Multiline {
             let context = ["MULTILINE_INVALID_TARGET", self.start.param(2), target];
             return Err(Error::fail(&context, "Every line must have the batch's target"));
         }
-        if *self.command.get_or_insert_with(|| line.command.clone()) != line.command {
+        let command = self.command.get_or_insert_with(|| line.command.clone());
+        if *command != line.command {
             return Err(invalid("A batch can't mix PRIVMSG and NOTICE"));
         }
         if continues && text.is_empty() {
             return Err(invalid("A blank line can't continue another"));
         }
 
-        self.text.extend((self.lines > 0).then_some(if continues { CONCAT } else { '\n' }));
+        if self.lines > 0 {
+            self.text.push(if continues { CONCAT } else { '\n' });
+        }
         self.text.push_str(text);
         self.lines += 1;
 
-        let too_long = |code, most: usize| {
-            Err(Error::fail(&[code, &most.to_string()], "The message is too long. Split it."))
-        };
         if self.lines > LINES_MAX {
-            return too_long("MULTILINE_MAX_LINES", LINES_MAX);
+            return Err(too_long("MULTILINE_MAX_LINES", LINES_MAX));
         }
         if self.text.len() - self.text.matches(CONCAT).count() > BYTES_MAX {
-            return too_long("MULTILINE_MAX_BYTES", BYTES_MAX);
+            return Err(too_long("MULTILINE_MAX_BYTES", BYTES_MAX));
         }
         Ok(())
     }
 }
 
 impl<H: Host> Connection<H> {
-    /// The label of a line's response. That of a batch is on its first line, and answered after its last.
+    /// The label that the response to a line must carry. A batch has its label on the opening line,
+    /// but is answered after the closing line.
     pub(crate) fn label_of(&self, line: &Line) -> Option<String> {
         let labeled = match (line.command.as_str(), &self.messages.multiline) {
             ("BATCH", None) if line.param(0).starts_with('+') && line.param(1) == MULTILINE => {

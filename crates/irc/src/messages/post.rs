@@ -1,4 +1,7 @@
-//! What an item shows in a conversation, whichever client gets it.
+//! Converts the items that a session receives from the server into [`Post`]s.
+//!
+//! A post describes something that is shown in a conversation, such as a message, an edit or a
+//! reaction. It is the same for every client. The `render` module turns it into one client's lines.
 
 use chatty_protocol::event::{Body, Identity};
 use chatty_protocol::features::FeatureUpdate as _;
@@ -68,16 +71,14 @@ pub(super) enum Content {
 }
 
 impl Post {
-    /// The posts of an item.
+    /// The posts that an item contains. `user` looks up the users that the item refers to.
     pub(crate) fn all_of(item: &Item, user: &impl Fn(AccountId) -> User) -> Vec<Self> {
         match item {
-            Item::Event(shown) => {
-                Self::of_message(&shown.line, user).into_iter().collect::<Vec<_>>()
-            }
+            Item::Event(shown) => Self::of_message(&shown.line, user).into_iter().collect(),
             Item::Page(page) => {
                 page.lines.iter().filter_map(|line| Self::of_message(line, user)).collect()
             }
-            Item::Fact(update) => Self::of_update(update, user).into_iter().collect::<Vec<_>>(),
+            Item::Fact(update) => Self::of_update(update, user).into_iter().collect(),
             _ => Vec::new(),
         }
     }
@@ -106,11 +107,8 @@ impl Post {
             manner.unmarked(&text).map_or((Manner::Said, &*text), |unmarked| (manner, unmarked));
         let mut tags = client_tags(&details.tags);
 
-        // The original only counts if it says what other clients show, which an edit ends.
-        let original = parse_tags(&details.tags).find(|(key, _)| key == ORIGINAL_TAG);
-        let original = original.map(|(_, original)| formatting::sanitize(&original));
-        let original = original.filter(|original| formatting::to_stored(original) == text);
-        let mut text = original.unwrap_or_else(|| formatting::from_stored(text));
+        let mut text =
+            original_text(&details.tags, text).unwrap_or_else(|| formatting::from_stored(text));
         if event.actor.is_webhook() {
             text = formatting::from_markdown(&text);
         }
@@ -128,7 +126,7 @@ impl Post {
         }
         let content = Content::Text(manner, text, details.file.and(message.identity()));
 
-        // The time of its position, so that times order messages as the history does.
+        // Use the time of the message's position, so that times are in the order of the history.
         let stamp = Some((event.mid, event.hlc.ms()));
         let post = Self::new(event.room, Author::new(user(event.actor), &name), stamp, content);
         Some(Self { recipient, key: Some(message.key()), tags, ..post })
@@ -138,21 +136,15 @@ impl Post {
         if let Some(typing) = Typing::read(update) {
             let author = Author::new(user(typing.account), &typing.nick);
             let tags = vec![(TYPING_TAG.0.into(), TYPING_TAG.1.into())];
-            return Some(Self {
-                tags,
-                ..Self::new(typing.room, author, None, Content::Tags(None))
-            });
+            let post = Self::new(typing.room, author, None, Content::Tags(None));
+            return Some(Self { tags, ..post });
         }
 
         if let Some(reply) = PrivateReply::read(update).filter(|reply| !reply.text.is_empty()) {
             let text = format!("(only you can see this) {}", formatting::from_stored(&reply.text));
             let author = Author::new(user(reply.app), &reply.nick);
-            return Some(Self::new(
-                reply.room,
-                author,
-                None,
-                Content::Text(Manner::Notice, text, None),
-            ));
+            let content = Content::Text(Manner::Notice, text, None);
+            return Some(Self::new(reply.room, author, None, content));
         }
 
         match SignalReceived::read(update) {
@@ -178,6 +170,7 @@ impl Post {
         Self { recipient, tags, ..post }
     }
 
+    /// The post for an edit, a deletion or a reaction.
     fn of_message_update(update: MessageUpdate, user: &impl Fn(AccountId) -> User) -> Option<Self> {
         let cause = update.cause?;
         let message = MessageRef::from(update.message);
@@ -204,7 +197,8 @@ impl Post {
             }
             MessageAction::Reacted { emoji, added } => {
                 let notice = format!("reacted with {} to {which}", formatting::from_stored(&emoji));
-                tags.push((if added { REACT_TAG } else { UNREACT_TAG }.into(), emoji));
+                let tag = if added { REACT_TAG } else { UNREACT_TAG };
+                tags.push((tag.into(), emoji));
                 Content::Tags(added.then_some(notice))
             }
             _ => return None,
@@ -219,7 +213,7 @@ impl Post {
 }
 
 impl Author {
-    /// A user who had this name at the time.
+    /// `name` is the name that the user had when they posted.
     fn new(user: User, name: &str) -> Self {
         Self {
             account: user.account,
@@ -232,6 +226,14 @@ impl Author {
     pub(super) fn nick(&self) -> &str {
         self.source.split('!').next().unwrap_or_default()
     }
+}
+
+/// The text as an IRC client sent it, if the message's tags have it. It only counts while it
+/// matches the stored text that other clients show, so an edit makes it obsolete.
+fn original_text(tags: &str, stored: &str) -> Option<String> {
+    let (_, original) = parse_tags(tags).find(|(key, _)| key == ORIGINAL_TAG)?;
+    let original = formatting::sanitize(&original);
+    if formatting::to_stored(&original) == stored { Some(original) } else { None }
 }
 
 /// A name as one word. Webhooks and imported authors can have a user's name, so they are marked.
@@ -261,7 +263,8 @@ fn client_tags(tags: &str) -> Vec<(String, String)> {
         bytes += tag.len() + 1;
         bytes < TAGS_BYTES_MAX
     });
-    // A space or a line ending would have been escaped, and would grow.
+    // A valid tag has its spaces and line endings escaped. Escaping them now would make the tag
+    // longer than was counted, so such a tag is dropped.
     fitting.filter(|tag| !tag.contains([' ', '\r', '\n'])).flat_map(parse_tags).collect()
 }
 

@@ -21,7 +21,8 @@ const MARKED_MESSAGES: u32 = 100;
 /// How far a message's time can be ahead of the connection's clock, in milliseconds.
 const CLOCK_SLACK_MS: u64 = 1000;
 
-/// The user's read times in Unix milliseconds, once a client that takes them has loaded them.
+/// The time up to which the user has read each conversation, in Unix milliseconds. It is `None`
+/// until the times are loaded, which happens only for a client that uses read markers.
 #[derive(Debug, Default)]
 pub(crate) struct ReadMarkers(Option<BTreeMap<RoomId, u64>>);
 
@@ -30,10 +31,14 @@ impl ReadMarkers {
         self.0.as_ref()?.get(&room).copied()
     }
 
-    /// Advances a time, and returns whether it was earlier.
+    /// Moves a room's read time forward to `ms`, and returns whether that changed it.
     fn advance(&mut self, room: RoomId, ms: u64) -> bool {
-        let is_later = self.get(room) < Some(ms);
-        self.0.as_mut().filter(|_| is_later).map(|times| times.insert(room, ms)).is_some()
+        let Some(times) = &mut self.0 else { return false };
+        if times.get(&room).is_some_and(|known| *known >= ms) {
+            return false;
+        }
+        times.insert(room, ms);
+        true
     }
 }
 
@@ -50,15 +55,15 @@ impl<H: Host> Connection<H> {
     }
 
     pub(crate) async fn markread(&mut self, line: &Line) -> Outcome {
-        let name = line.params.first();
-        let name =
-            name.ok_or_else(|| Error::fail(&["NEED_MORE_PARAMS"], "Give a channel or a nick"))?;
+        let Some(name) = line.params.first() else {
+            return Err(Error::fail(&["NEED_MORE_PARAMS"], "Give a channel or a nick"));
+        };
         let invalid = || Error::fail(&["INVALID_PARAMS", name], "Give the time as timestamp=TIME");
-        let time = line
-            .params
-            .get(1)
-            .map(|param| parse_timestamp(param).ok_or_else(invalid))
-            .transpose()?;
+        let time = match line.params.get(1) {
+            Some(param) => Some(parse_timestamp(param).ok_or_else(invalid)?),
+            None => None,
+        };
+
         if self.client.read_markers.0.is_none() {
             self.load_read_markers().await?;
         }
@@ -72,7 +77,9 @@ impl<H: Host> Connection<H> {
         };
 
         let time = time.map(|ms| ms.min(self.client.now_ms + CLOCK_SLACK_MS));
-        if let Some(ms) = time.filter(|ms| self.client.read_markers.advance(of.room, *ms)) {
+        if let Some(ms) = time
+            && self.client.read_markers.advance(of.room, ms)
+        {
             self.change(&ReadTime::Advance(of.room, ms)).await?;
             if self.client.login.is_some() {
                 // Unread counts and push notifications go by messages, not by time.

@@ -1,14 +1,18 @@
 //! Keeps track of what a client has received, and fetches what it missed.
 //!
-//! IRC has no acknowledgements, but a client that answers a `PING` has read everything before it. The
-//! position of that `PING` becomes its device's cursor, from which the next connection is replayed.
+//! IRC has no acknowledgements, but a client that answers a `PING` has read everything before it.
+//! The events that were handled before that `PING` are then saved as the cursor of the client's
+//! device. The device's next connection is sent the messages after that cursor.
+//!
+//! A gap is a stretch of a conversation that the server did not deliver, because the client was
+//! slow or had been away long. Gaps are filled from the history.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use chatty_protocol::features::Feature as _;
 use chatty_protocol::features::account::positions::{GetCursor, SaveCursor};
-use chatty_protocol::id::RoomId;
+use chatty_protocol::id::{AccountId, RoomId};
 use chatty_protocol::session::{Gap, RawRequest, Request, Target};
 use chatty_protocol::time::Key;
 use chatty_protocol::types::to_bytes;
@@ -31,22 +35,25 @@ const LAST_CONFIRMATION_LIMIT: Duration = Duration::from_secs(1);
 /// What a client has received.
 #[derive(Debug, Default)]
 pub(crate) struct Replay {
-    /// The device whose cursor the client advances. Visitors and clients that fetch history have none.
+    /// The device whose cursor the client advances. Visitors and clients that fetch history have
+    /// none.
     pub(crate) device: Option<String>,
     /// When the client connected, in Unix milliseconds. Older messages are history.
     pub(crate) connected_ms: u64,
-    /// The events that the server had then. Their messages are history too, although a clock may have been ahead.
+    /// The events that the server had then. Their messages are history too, even if a clock that
+    /// was ahead gave them a later time.
     pub(super) stored_before: Vector,
     /// The events that were handled, apart from the gaps.
     handled: Vector,
     /// The conversations in which the server dropped messages, and what was handled before.
     gaps: BTreeMap<RoomId, (Gap, Vector)>,
-    /// The conversation that was just fetched and what that showed, which may also arrive live.
-    fetched: Option<Box<(RoomId, Vector)>>,
+    /// The gap that was just filled. Its messages may also arrive live, and must not repeat.
+    fetched: Option<Box<Fetched>>,
     /// Whether anything was shown since the last `PING`.
     has_news: bool,
+    /// When the last `PING` was sent.
     pinged_at: Duration,
-    /// The position of that `PING`, until it is answered.
+    /// The cursor to save when the client answers that `PING`.
     unconfirmed: Option<Vector>,
     /// Whether the final cursor is saved, so that nothing more may be shown.
     is_finished: bool,
@@ -54,6 +61,14 @@ pub(crate) struct Replay {
     is_exact: bool,
     /// Whether the server has sent this client away.
     pub(crate) is_sent_away: bool,
+}
+
+/// A conversation whose gap was filled from the history.
+#[derive(Debug)]
+struct Fetched {
+    room: RoomId,
+    /// The events that the client has of it now.
+    seen: Vector,
 }
 
 impl Replay {
@@ -66,9 +81,9 @@ impl Replay {
         let was_fetched = self
             .fetched
             .as_ref()
-            .is_some_and(|fetched| fetched.0 == post.room && fetched.1.covers(event));
+            .is_some_and(|fetched| fetched.room == post.room && fetched.seen.covers(event));
 
-        // Filling a gap will show it, in order.
+        // If the conversation has a gap, filling the gap will show the post in its proper order.
         !(self.is_finished || was_fetched || self.gaps.contains_key(&post.room))
     }
 
@@ -86,10 +101,12 @@ impl Replay {
 
     pub(super) fn add_gap(&mut self, gap: Gap) {
         let mut seen = self.handled.clone();
-        self.fetched
-            .iter()
-            .filter(|fetched| fetched.0 == gap.room)
-            .for_each(|fetched| seen.join(&fetched.1));
+        if let Some(fetched) = &self.fetched
+            && fetched.room == gap.room
+        {
+            seen.join(&fetched.seen);
+        }
+
         let (known, _) = self.gaps.entry(gap.room).or_insert((gap, seen));
         known.since = known.since.min(gap.since);
     }
@@ -104,6 +121,7 @@ impl Replay {
         is_due.then(|| self.pinged_at + CONFIRM_EVERY)
     }
 
+    /// The token of the last `PING`, which its `PONG` repeats.
     fn token(&self) -> String {
         self.pinged_at.as_millis().to_string()
     }
@@ -116,8 +134,11 @@ impl<H: Host> Connection<H> {
         let is_useful =
             replay.device.is_some() && (replay.has_news || replay.unconfirmed.is_some());
         let position = if is_useful { self.position().await? } else { None };
+
         let replay = &mut self.messages.replay;
-        replay.has_news &= position.is_none();
+        if position.is_some() {
+            replay.has_news = false;
+        }
         replay.pinged_at = self.host.elapsed();
         replay.unconfirmed = position;
         self.client.out.send(&Message::new("", "PING").text(replay.token()));
@@ -146,7 +167,8 @@ impl<H: Host> Connection<H> {
         self.save_cursor(position).await
     }
 
-    /// Lets a client that is sent away confirm its last messages, so that its next server doesn't repeat them.
+    /// Lets a client that is sent away confirm its last messages, so that its next server doesn't
+    /// repeat them.
     pub(crate) async fn confirm_before_leaving(&mut self) -> Outcome {
         let replay = &mut self.messages.replay;
         if !replay.is_sent_away || !replay.is_exact || replay.has_gaps() {
@@ -161,13 +183,14 @@ impl<H: Host> Connection<H> {
         self.flush().await?;
         let is_confirmed = self.send_until_pong(&token, LAST_CONFIRMATION_LIMIT).await?;
 
-        // The server saves it at once, but its response may wait for a disk that hangs.
-        if let Some(device) = self.messages.replay.device.clone().filter(|_| is_confirmed) {
+        // Don't wait for a response. The server saves the cursor at once, but its response may wait
+        // for a disk that hangs.
+        if is_confirmed && let Some(device) = self.messages.replay.device.clone() {
             let request = self.next_request();
             let what = to_bytes(&SaveCursor { device, cursor });
-            let asked =
+            let save =
                 RawRequest { request, mid: self.next_mid(), number: SaveCursor::NUMBER, what };
-            self.host.submit(Request::Feature(asked)).await;
+            self.host.submit(Request::Feature(save)).await;
         }
         Ok(())
     }
@@ -184,7 +207,10 @@ impl<H: Host> Connection<H> {
 
         self.fill_gaps().await?;
         let replay = &self.messages.replay;
-        Ok((!replay.has_gaps()).then(|| replay.handled.clone()))
+        if replay.has_gaps() {
+            return Ok(None);
+        }
+        Ok(Some(replay.handled.clone()))
     }
 
     async fn save_cursor(&mut self, position: Option<Vector>) -> Outcome {
@@ -198,21 +224,21 @@ impl<H: Host> Connection<H> {
         }
     }
 
-    /// Shows the messages that the server dropped, because the client was slow or had been away long.
+    /// Fetches and shows the messages of every known gap.
     pub(super) async fn fill_gaps(&mut self) -> Outcome {
         // Gaps that appear meanwhile wait, so that a slow client's commands still run.
         for room in self.messages.replay.gaps.keys().copied().collect::<Vec<_>>() {
             let Some((gap, seen)) = self.messages.replay.gaps.remove(&room) else { continue };
             self.session.held = Some(VecDeque::new());
             let seen = self.fill_gap(gap, seen).await?;
-            self.messages.replay.fetched = Some(Box::new((room, seen)));
+            self.messages.replay.fetched = Some(Box::new(Fetched { room, seen }));
             self.release_deliveries()?;
             self.messages.replay.fetched = None;
         }
         Ok(())
     }
 
-    /// Shows the newest messages of a gap, and returns what the client then has of its conversation.
+    /// Shows the newest messages of a gap, and returns `seen` with those messages added.
     async fn fill_gap(&mut self, gap: Gap, seen: Vector) -> Outcome<Vector> {
         let channel = self.client.rooms.get(&gap.room).cloned();
         let target = match (gap.with, &channel) {
@@ -234,18 +260,7 @@ impl<H: Host> Connection<H> {
             && first.key.is_some_and(is_missed)
             && page.raw().is_some_and(|page| page.more)
         {
-            let peer = match &first.recipient {
-                Some((_, nick)) if first.author.account == self.client.account => {
-                    format!(" with {nick}")
-                }
-                Some(_) => format!(" with {}", first.author.nick()),
-                None => String::new(),
-            };
-            let count = page.posts().len();
-            let text = format!(
-                "Only the last {count} messages of this conversation{peer} follow. Earlier ones were \
-                 skipped, and are in the history."
-            );
+            let text = skipped_notice(first, page.posts().len(), self.client.account);
             self.note(channel, &text);
         }
 
@@ -264,6 +279,19 @@ impl<H: Host> Connection<H> {
         let target = channel.unwrap_or_else(|| self.client.nick());
         self.client.out.send(&self.client.server_line("NOTICE").param(target).text(text));
     }
+}
+
+/// The notice for a gap of which only the last `count` messages are shown, starting with `first`.
+fn skipped_notice(first: &Post, count: usize, own_account: AccountId) -> String {
+    let peer = match &first.recipient {
+        Some((_, nick)) if first.author.account == own_account => format!(" with {nick}"),
+        Some(_) => format!(" with {}", first.author.nick()),
+        None => String::new(),
+    };
+    format!(
+        "Only the last {count} messages of this conversation{peer} follow. Earlier ones were \
+         skipped, and are in the history."
+    )
 }
 
 #[cfg(test)]
