@@ -1,7 +1,8 @@
-//! One browser's WebRTC connection.
+//! One browser's WebRTC connection to a call, built on the str0m library.
 //!
-//! Its offer has these media sections, in this order: the microphone, the screen and the camera that it sends, and then
-//! the slots in which it receives voices, a screen and cameras.
+//! The browser's offer has these media sections, in this order: the microphone, the screen and the
+//! camera that it sends, and then the slots in which it receives voices, a screen and cameras. A
+//! slot is a section that carries one stream at a time, and the server chooses which.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::{Duration, Instant};
@@ -26,14 +27,22 @@ use crate::{Addresses, crypto};
 /// The tracks of the first media sections. The camera's section also has the small layer.
 pub(crate) const SENT_TRACKS: [Track; 3] = [Track::Voice, Track::Screen, Track::LargeCamera];
 pub(crate) const SECTIONS: usize = SENT_TRACKS.len() + VOICE_SLOTS + 1 + CAMERA_SLOTS;
+/// The index of the first section in which the browser receives video.
+const FIRST_VIDEO_SECTION: usize = SENT_TRACKS.len() + VOICE_SLOTS;
 /// The simulcast ID of the camera's large layer.
 const LARGE_RID: &str = "h";
+/// The simulcast ID of the camera's small layer.
+const SMALL_RID: &str = "l";
 /// The share of video packets whose loss means that the browser's link is too slow.
 const LOSS_MAX: f32 = 0.15;
 /// How often loss and resends are checked.
 const STATISTICS_PERIOD: Duration = Duration::from_millis(400);
-/// How many packets of video are kept for sending again, for how long, and what share of a slot's bytes they may take.
-const RESENDING: (usize, Duration, f32) = (1024, Duration::from_secs(3), 0.35);
+/// How many packets of video are kept for sending again.
+const RESEND_PACKETS_MAX: usize = 1024;
+/// For how long those packets are kept.
+const RESEND_AGE_MAX: Duration = Duration::from_secs(3);
+/// The share of a slot's bytes that resent packets may take.
+const RESEND_SHARE_MAX: f32 = 0.35;
 /// What a browser may send per second: several times what a screen and a camera need.
 const BYTES_PER_SECOND_MAX: usize = 2 << 20;
 /// The largest payload that is forwarded. Browsers stay under 1,200 bytes.
@@ -58,21 +67,24 @@ pub(crate) struct Browser {
     pub(crate) plan: ConnectionPlan,
     voices: Voices,
     voice_slots: [Numbering; VOICE_SLOTS],
-    /// Each with the stream that it is to show.
+    /// The slots for the screen and the cameras, each with the stream that it is to show.
     video_slots: [(Numbering, Option<StreamId>); 1 + CAMERA_SLOTS],
     resends: [Resends; 1 + CAMERA_SLOTS],
     pub(crate) pace: Pace,
     pub(crate) reported_throttle: Throttle,
     pub(crate) reported_delay: Option<bool>,
-    /// The start of the current second, and the bytes received in it.
-    received: (Instant, usize),
+    /// When the current second of the limit [`BYTES_PER_SECOND_MAX`] began.
+    second_started_at: Instant,
+    bytes_this_second: usize,
     pub(crate) created_at: Instant,
+    /// When [`Self::handle_timeout`] is due.
     pub(crate) deadline: Instant,
     pub(crate) is_connected: bool,
     pub(crate) has_failed: bool,
 }
 
-/// Only Opus and VP8, in RTP mode. Without the extension for orientation, senders rotate their video themselves.
+/// The configuration of a connection: only Opus and VP8, in RTP mode. The extension for orientation
+/// is left out, so senders rotate their video themselves.
 pub(crate) fn config(has_red: bool) -> RtcConfig {
     let extensions = [
         Extension::AudioLevel,
@@ -83,13 +95,13 @@ pub(crate) fn config(has_red: bool) -> RtcConfig {
         Extension::RepairedRtpStreamId,
     ];
 
-    let config = RtcConfig::new()
+    let mut config = RtcConfig::new()
         .set_crypto_provider(crypto::provider())
         .set_rtp_mode(true)
         .clear_extension_map();
-    let config = (1..)
-        .zip(extensions)
-        .fold(config, |config, (id, extension)| config.set_extension(id, extension));
+    for (id, extension) in (1..).zip(extensions) {
+        config = config.set_extension(id, extension);
+    }
     config.clear_codecs().enable_opus(true, has_red).enable_vp8(true)
 }
 
@@ -118,15 +130,21 @@ impl Browser {
             .filter_map(|line| line.strip_prefix("a=mid:"))
             .map(|mid| mid.trim_end())
             .collect();
+        if sections.len() != SECTIONS {
+            return Err(CallEnd::BadOffer);
+        }
 
-        // Browsers name it only in the sections in which they receive, so nothing redundant arrives.
+        // Browsers offer redundant audio only in the sections in which they receive, so nothing
+        // redundant arrives.
         let has_red = offer.contains(" red/48000");
         let accept = AssertUnwindSafe(|| {
             let mut rtc = config(has_red)
                 .set_ice_lite(true)
                 .set_stats_interval(Some(STATISTICS_PERIOD))
                 .build(now);
-            candidates.into_iter().for_each(|candidate| _ = rtc.add_local_candidate(candidate));
+            for candidate in candidates {
+                _ = rtc.add_local_candidate(candidate);
+            }
 
             let offer = SdpOffer::from_sdp_string(offer)
                 .inspect_err(|error| tracing::debug!(%error, "a call's offer is malformed"))
@@ -153,7 +171,8 @@ impl Browser {
                 pace: Pace::new(now),
                 reported_throttle: Throttle::None,
                 reported_delay: None,
-                received: (now, 0),
+                second_started_at: now,
+                bytes_this_second: 0,
                 created_at: now,
                 deadline: now,
                 is_connected: false,
@@ -162,13 +181,12 @@ impl Browser {
             Some((browser, answer.to_sdp_string()))
         });
 
-        (sections.len() == SECTIONS)
-            .then(|| catch_unwind(accept).ok()?)
-            .flatten()
-            .ok_or(CallEnd::BadOffer)
+        // An offer that makes str0m panic is refused like any other bad offer.
+        catch_unwind(accept).ok().flatten().ok_or(CallEnd::BadOffer)
     }
 
-    /// str0m panics on a broken invariant. That and its errors end only this connection.
+    /// Runs `act` unless the connection has failed. str0m panics on a broken invariant, so a panic
+    /// is caught and, like an error, ends only this connection.
     pub(crate) fn guard<T: Default>(
         &mut self,
         act: impl FnOnce(&mut Self) -> Result<T, RtcError>,
@@ -177,17 +195,17 @@ impl Browser {
             return T::default();
         }
 
-        let result = catch_unwind(AssertUnwindSafe(|| act(self))).map_err(|_| "a panic".to_owned());
-        result.and_then(|result| result.map_err(|error| error.to_string())).unwrap_or_else(
-            |error| {
-                tracing::info!("a call's connection has failed: {error}");
-                self.has_failed = true;
-                T::default()
-            },
-        )
+        let error = match catch_unwind(AssertUnwindSafe(|| act(self))) {
+            Ok(Ok(value)) => return value,
+            Ok(Err(error)) => error.to_string(),
+            Err(_) => "a panic".to_owned(),
+        };
+        tracing::info!("a call's connection has failed: {error}");
+        self.has_failed = true;
+        T::default()
     }
 
-    /// Handles a packet if it is of this connection, and returns whether it is.
+    /// Handles a packet if it belongs to this connection, and returns whether it does.
     pub(crate) fn receive(
         &mut self,
         now: Instant,
@@ -195,7 +213,8 @@ impl Browser {
         datagram: &Datagram,
         out: &mut Vec<Outcome>,
     ) -> bool {
-        // Behind port forwarding, the packet has arrived at another address than the one that the browser was given.
+        // Behind port forwarding, the packet has arrived at another address than the one that the
+        // browser was given.
         let advertised =
             if protocol == Protocol::Udp { &self.addresses.udp } else { &self.addresses.tcp };
         let from = datagram.from;
@@ -226,6 +245,7 @@ impl Browser {
         });
     }
 
+    /// Collects everything that str0m has produced, until it asks to wait.
     fn drain(&mut self, now: Instant, out: &mut Vec<Outcome>) -> Result<(), RtcError> {
         loop {
             match self.rtc.poll_output()? {
@@ -244,11 +264,14 @@ impl Browser {
         match event {
             Event::Connected => {
                 self.is_connected = true;
-                let (packets, age, share) = RESENDING;
                 let mut api = self.rtc.direct_api();
-                for mid in self.sections.iter().skip(SENT_TRACKS.len() + VOICE_SLOTS) {
+                for mid in self.sections.iter().skip(FIRST_VIDEO_SECTION) {
                     if let Some(stream) = api.stream_tx_by_mid(*mid, None) {
-                        stream.set_rtx_cache(packets, age, Some(share));
+                        stream.set_rtx_cache(
+                            RESEND_PACKETS_MAX,
+                            RESEND_AGE_MAX,
+                            Some(RESEND_SHARE_MAX),
+                        );
                     }
                 }
             }
@@ -263,6 +286,7 @@ impl Browser {
             Event::MediaEgressStats(stats) => {
                 let slot = self.video_slot(stats.mid)?;
                 let (numbering, _) = self.video_slots.get(slot)?;
+                // The statistics of an empty slot are ignored.
                 numbering.stream()?;
                 if stats.loss > Some(LOSS_MAX) {
                     self.pace.on_reported_loss(now);
@@ -277,21 +301,20 @@ impl Browser {
     }
 
     fn video_slot(&self, mid: Mid) -> Option<usize> {
-        self.sections
-            .iter()
-            .skip(SENT_TRACKS.len() + VOICE_SLOTS)
-            .position(|section| *section == mid)
+        self.sections.iter().skip(FIRST_VIDEO_SECTION).position(|section| *section == mid)
     }
 
-    /// A packet of the browser, if the plan allows its track.
+    /// Converts a packet from the browser for forwarding, if it is within the limits and the plan
+    /// allows its track.
     fn admit(&mut self, now: Instant, packet: RtpPacket) -> Option<Packet> {
-        if now >= self.received.0 + Duration::from_secs(1) {
-            self.received = (now, 0);
+        if now >= self.second_started_at + Duration::from_secs(1) {
+            self.second_started_at = now;
+            self.bytes_this_second = 0;
         }
 
-        self.received.1 += packet.payload.len();
-        let is_too_much =
-            self.received.1 > BYTES_PER_SECOND_MAX || packet.payload.len() > PAYLOAD_BYTES_MAX;
+        self.bytes_this_second += packet.payload.len();
+        let is_too_much = self.bytes_this_second > BYTES_PER_SECOND_MAX
+            || packet.payload.len() > PAYLOAD_BYTES_MAX;
         if is_too_much || self.red == Some(packet.header.payload_type) {
             return None;
         }
@@ -301,12 +324,14 @@ impl Browser {
             .direct_api()
             .stream_rx(&packet.header.ssrc)
             .map(|stream| (stream.mid(), stream.rid()))?;
-        let track =
-            match SENT_TRACKS.get(self.sections.iter().position(|section| *section == mid)?)? {
-                Track::LargeCamera if rid != Some(LARGE_RID.into()) => Track::SmallCamera,
-                track => *track,
-            };
+        let section = self.sections.iter().position(|section| *section == mid)?;
+        let track = match SENT_TRACKS.get(section)? {
+            Track::LargeCamera if rid != Some(LARGE_RID.into()) => Track::SmallCamera,
+            track => *track,
+        };
 
+        // RTP's audio level counts down from the loudest (0) to silence (127), and loudness counts
+        // up. For video, `loudness` holds the temporal layer instead.
         let (payload, loudness) = if track == Track::Voice {
             let level = packet.header.ext_vals.audio_level.map_or(127, i8::unsigned_abs);
             (packet.payload, 127_u8.saturating_sub(level))
@@ -324,10 +349,11 @@ impl Browser {
     }
 
     pub(crate) fn request_keyframe(&mut self, now: Instant, track: Track) {
+        // The track's index in `SENT_TRACKS`, and the simulcast IDs to try in order.
         let (section, rids): (usize, &[Option<Rid>]) = match track {
             Track::Screen => (1, &[None]),
             Track::LargeCamera => (2, &[Some(LARGE_RID.into())]),
-            _ => (2, &[Some("l".into()), None]),
+            _ => (2, &[Some(SMALL_RID.into()), None]),
         };
         self.deadline = now;
 
@@ -348,25 +374,24 @@ impl Browser {
         let mut waiting = Vec::new();
         for (at, (numbering, chosen)) in self.video_slots.iter_mut().enumerate() {
             let wanted = self.plan.videos.get(at).copied().flatten().filter(|_| self.is_connected);
-            let possible = wanted.map(|stream| match stream.track() {
-                Track::LargeCamera
-                    if !(throttle.allows(Track::LargeCamera) && is_flowing(stream)) =>
-                {
-                    stream.with(Track::SmallCamera)
-                }
-                _ => stream,
+            let possible = wanted.map(|stream| {
+                let needs_small_layer = stream.track() == Track::LargeCamera
+                    && !(throttle.allows(Track::LargeCamera) && is_flowing(stream));
+                if needs_small_layer { stream.with(Track::SmallCamera) } else { stream }
             });
             *chosen = possible.filter(|stream| throttle.allows(stream.track()));
 
-            // A camera's other layer goes on until the switch.
+            // If only the layer of a camera changes, the old layer goes on until the switch.
             if numbering.stream().map(StreamId::speaker) != chosen.map(StreamId::speaker) {
                 numbering.clear();
             }
 
             let lacks_layers = numbering.is_thinned() && throttle == Throttle::None;
-            waiting.extend(
-                chosen.filter(|stream| lacks_layers || numbering.stream() != Some(*stream)),
-            );
+            if let Some(stream) = *chosen
+                && (lacks_layers || numbering.stream() != Some(stream))
+            {
+                waiting.push(stream);
+            }
             if wanted.is_some() && chosen.is_none() {
                 self.pace.hurry();
             }
@@ -374,46 +399,58 @@ impl Browser {
         waiting
     }
 
-    /// Sends a packet if it has a slot, and returns whether it has. `loudness` is its voice's recent peak.
+    /// Finds the slot for a voice's packet, and switches the slot to that voice if necessary.
+    fn prepare_voice_slot(&mut self, now: Instant, packet: &Packet, loudness: u8) -> Option<usize> {
+        let slot = self.voices.slot(now, packet.stream, loudness, VOICE_SLOTS)?;
+        let numbering = &mut self.voice_slots[slot];
+        if !numbering.continues(packet) {
+            numbering.switch(now, packet);
+        }
+        Some(slot)
+    }
+
+    /// Finds the slot for a video packet. A slot switches to a new stream only at a keyframe.
+    fn prepare_video_slot(&mut self, now: Instant, packet: &Packet) -> Option<usize> {
+        let stream = Some(packet.stream);
+        let slot = self
+            .video_slots
+            .iter()
+            .position(|(numbering, chosen)| *chosen == stream || numbering.stream() == stream)?;
+        let (numbering, _) = &mut self.video_slots[slot];
+
+        if !numbering.continues(packet) {
+            if !packet.starts_keyframe() {
+                if numbering.stream() == stream {
+                    numbering.clear();
+                }
+                return None;
+            }
+            numbering.switch(now, packet);
+        }
+
+        let is_screen = packet.stream.track() == Track::Screen;
+        numbering.thin(packet, is_screen && self.pace.throttle() > Throttle::None);
+        Some(slot)
+    }
+
+    /// Sends a packet if it has a slot, and returns whether it was sent. `loudness` is the recent
+    /// peak of the packet's voice.
     pub(crate) fn forward(&mut self, now: Instant, packet: &Packet, loudness: u8) -> bool {
         let is_voice = packet.stream.track() == Track::Voice;
+        // `section` counts only the sections in which the browser receives.
         let (section, numbering) = if is_voice {
-            let Some(at) = self.voices.slot(now, packet.stream, loudness, VOICE_SLOTS) else {
-                return false;
-            };
-            let numbering = &mut self.voice_slots[at];
-            if !numbering.continues(packet) {
-                numbering.switch(now, packet);
-            }
-            (at, numbering)
+            let Some(slot) = self.prepare_voice_slot(now, packet, loudness) else { return false };
+            (slot, &mut self.voice_slots[slot])
         } else {
-            let mut slots = self.video_slots.iter_mut().enumerate();
-            let stream = Some(packet.stream);
-            let Some((at, (numbering, _))) = slots
-                .find(|(_, (numbering, chosen))| *chosen == stream || numbering.stream() == stream)
-            else {
-                return false;
-            };
-
-            if !numbering.continues(packet) {
-                if !packet.starts_keyframe() {
-                    if numbering.stream() == stream {
-                        numbering.clear();
-                    }
-                    return false;
-                }
-                numbering.switch(now, packet);
-            }
-
-            let is_screen = packet.stream.track() == Track::Screen;
-            numbering.thin(packet, is_screen && self.pace.throttle() > Throttle::None);
-            (VOICE_SLOTS + at, numbering)
+            let Some(slot) = self.prepare_video_slot(now, packet) else { return false };
+            let (numbering, _) = &mut self.video_slots[slot];
+            (VOICE_SLOTS + slot, numbering)
         };
 
-        let Some((sequence, time)) = numbering.number(now, packet).filter(|_| self.is_connected)
-        else {
+        let Some((sequence, time)) = numbering.number(now, packet) else { return false };
+        if !self.is_connected {
             return false;
-        };
+        }
 
         let (payload_type, payload) = match self.red {
             _ if !is_voice => (self.vp8, packet.payload.clone()),

@@ -1,5 +1,7 @@
-//! Media on the link to another server. Audio travels in QUIC datagrams. Video, whose packets don't fit in one, travels
-//! on short streams that yield to everything else, and are abandoned when they fall behind.
+//! Carries the media of calls on the link to another server.
+//!
+//! Audio travels in QUIC datagrams. Video packets don't fit in one, so they travel on short-lived
+//! streams that yield to everything else, and are abandoned when they fall behind.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,16 +26,19 @@ use crate::{Incoming, Input, Media};
 const VIDEO_PACKETS_MAX: usize = 1024;
 /// For how long packets are added to one stream.
 const STREAM_TIME: Duration = Duration::from_millis(250);
-/// By how much more than two round trips a stream may be late.
+/// A stream is late once it has waited for two round trips plus this long.
 const VIDEO_LATE: Duration = Duration::from_secs(1);
 /// Audio is late once this many bytes of it have been waiting at every check for [`AUDIO_LATE`].
 const BACKLOG_BYTES: usize = 1000;
 const AUDIO_LATE: Duration = Duration::from_millis(400);
 
+/// The sending side of a link, which leaves media out when the link falls behind.
 pub(crate) struct Link {
     connection: Connection,
+    /// The queue of [`write_video`].
     video: mpsc::Sender<Bytes>,
     is_video_late: Arc<AtomicBool>,
+    /// Since when more than [`BACKLOG_BYTES`] of audio have been waiting.
     backlog_since: Option<Instant>,
     /// How many datagrams had arrived at the last check.
     arrived: u64,
@@ -42,7 +47,8 @@ pub(crate) struct Link {
 }
 
 impl Media {
-    /// Carries media on a link until it closes. Call it inside a tokio runtime, after the link has its own streams.
+    /// Carries media on a link until it closes. Call it inside a tokio runtime, after the link has
+    /// its own streams.
     pub fn add_link(&self, id: LinkId, connection: Connection) {
         allow_video_streams(&connection);
         let (video, packets) = mpsc::channel(VIDEO_PACKETS_MAX);
@@ -65,9 +71,9 @@ impl Media {
         let media = self.clone();
         tokio::spawn(async move {
             let receive = |bytes: &[u8]| {
-                LinkMessage::decode(bytes)
-                    .into_iter()
-                    .for_each(|message| media.offer(Incoming::Link(id, message)))
+                if let Some(message) = LinkMessage::decode(bytes) {
+                    media.offer(Incoming::Link(id, message));
+                }
             };
             let datagrams = async {
                 while let Ok(datagram) = connection.read_datagram().await {
@@ -92,6 +98,8 @@ impl Media {
     }
 }
 
+/// Writes video packets, each after its length in two bytes, and opens a new stream every
+/// [`STREAM_TIME`]. Sets `is_late` when it abandons a stream.
 async fn write_video(
     connection: Connection,
     mut packets: mpsc::Receiver<Bytes>,
@@ -99,20 +107,21 @@ async fn write_video(
 ) {
     while let Some(first) = packets.recv().await {
         let Ok(mut stream) = connection.open_uni().await else { return };
-        // These fail only if the link has closed.
+        // Setting the priority, finishing and resetting fail only if the link has closed.
         let _ = stream.set_priority(-1);
+
         let end = tokio::time::Instant::now() + STREAM_TIME;
         let limit = connection.min_rtt() * 2 + VIDEO_LATE;
         let mut next = Some(first);
         while let Some(bytes) = next.take() {
             let framed = [&(bytes.len() as u16).to_be_bytes()[..], &bytes].concat();
-            if matches!(timeout(limit, stream.write_all(&framed)).await, Ok(Ok(())))
-                && tokio::time::Instant::now() < end
-            {
+            let is_written = matches!(timeout(limit, stream.write_all(&framed)).await, Ok(Ok(())));
+            if is_written && tokio::time::Instant::now() < end {
                 next = timeout_at(end, packets.recv()).await.ok().flatten();
             }
         }
 
+        // Abandon the stream unless the peer acknowledges it in time.
         let _ = stream.finish();
         let is_late = is_late.clone();
         tokio::spawn(async move {
@@ -147,37 +156,45 @@ impl Link {
             track if !throttle.allows(track) => false,
             Track::Voice => {
                 let count = if throttle == Throttle::OneVoice { 1 } else { VOICE_SLOTS };
-                self.voices
-                    .entry(room)
-                    .or_default()
-                    .slot(now, packet.stream, loudness, count)
-                    .is_some()
-                    && self.send_datagram(&message)
+                let voices = self.voices.entry(room).or_default();
+                let has_slot = voices.slot(now, packet.stream, loudness, count).is_some();
+                has_slot && self.send_datagram(&message)
             }
-            _ => self
-                .video
-                .try_send(message.encode())
-                .inspect_err(|_| self.is_video_late.store(true, Ordering::Relaxed))
-                .is_ok(),
+            _ => {
+                let is_queued = self.video.try_send(message.encode()).is_ok();
+                if !is_queued {
+                    self.is_video_late.store(true, Ordering::Relaxed);
+                }
+                is_queued
+            }
         }
     }
 
-    /// Adjusts what is left out. `rooms` are the calls that it carries.
+    /// Checks whether the link keeps up, and adjusts what is left out. `rooms` are the rooms whose
+    /// calls the link carries.
     pub(crate) fn check(&mut self, now: Instant, rooms: &[RoomId]) {
         self.voices.retain(|room, _| rooms.contains(room));
         if rooms.is_empty() {
             self.pace = Pace::new(now);
         }
-        let arrived = self.connection.stats().udp_rx.datagrams;
 
         // A link that is down is not slow. It must carry everything again as soon as it is back.
-        if std::mem::replace(&mut self.arrived, arrived) == arrived {
-            return self.pace.recover(now);
+        let arrived = self.connection.stats().udp_rx.datagrams;
+        let is_down = arrived == self.arrived;
+        self.arrived = arrived;
+        if is_down {
+            self.pace.recover(now);
+            return;
         }
 
         let backlog =
             DATAGRAM_BUFFER_BYTES.saturating_sub(self.connection.datagram_send_buffer_space());
-        self.backlog_since = (backlog > BACKLOG_BYTES).then(|| self.backlog_since.unwrap_or(now));
+        if backlog > BACKLOG_BYTES {
+            self.backlog_since.get_or_insert(now);
+        } else {
+            self.backlog_since = None;
+        }
+
         if self.backlog_since.is_some_and(|since| now >= since + AUDIO_LATE) {
             self.pace.on_late_audio(now);
         } else if self.is_video_late.swap(false, Ordering::Relaxed) {
