@@ -1,7 +1,11 @@
 //! The server's configuration file, `server.toml`.
 //!
-//! The file that `init` writes documents every key (`template`). An error is one line with the
-//! file, the line, the key and how to fix it (`reader`).
+//! This module parses and validates the file into a [`Config`]. The `template` module has the file
+//! that `init` writes, which documents every key. The `reader` module builds the errors: each is
+//! one line that names the file, the line and the key, and says how to fix the problem.
+//!
+//! The cluster's servers come from the roster, the numbered list that they keep in their data
+//! folders. Only a server without a roster uses the fixed `[[servers]]` list in the file.
 
 mod backup;
 mod duplicate;
@@ -65,6 +69,8 @@ const CHECK_SECONDS: u64 = 3600;
 /// The default of `purge_seconds`: 20 hours, which leaves time to finish within a day.
 const PURGE_SECONDS: u64 = 72_000;
 
+const DAY_MS: u64 = 86_400_000;
+
 /// The default free space to keep on the volume, in MiB: enough for the database to flush its
 /// memtables and compact its largest tables.
 const DISK_RESERVE_MIB: u64 = 256;
@@ -91,7 +97,7 @@ pub struct Config {
     pub data: PathBuf,
     /// The server's certificate.
     pub certificate: PathBuf,
-    /// Its key.
+    /// The private key of the server's certificate.
     pub key: PathBuf,
     /// The certificate of the cluster's authority.
     pub authority: PathBuf,
@@ -240,19 +246,20 @@ pub fn from_toml<T: serde::de::DeserializeOwned>(
     toml::from_str(text).map_err(|error| not_toml(file, text, &error))
 }
 
+/// Converts a TOML error into one that quotes the offending line, with advice for common mistakes.
 fn not_toml(file: &Path, text: &str, error: &toml::de::Error) -> ConfigError {
     let start = error.span().map_or(0, |span| span.start);
     let line = text.get(..start).unwrap_or_default().matches('\n').count();
-    let wrong = text.lines().nth(line).unwrap_or_default();
+    let line_text = text.lines().nth(line).unwrap_or_default();
     let advice = if error.message().starts_with("duplicate key") {
         duplicate::explain(text, line)
     } else {
-        lookalikes::explain(wrong).map(str::to_owned)
+        lookalikes::explain(line_text).map(str::to_owned)
     };
     ConfigError::Parse {
         file: file.to_owned(),
         line: line + 1,
-        text: wrong.trim().to_owned(),
+        text: line_text.trim().to_owned(),
         what: advice.unwrap_or_else(|| error.message().replace('\n', ", ")),
     }
 }
@@ -265,7 +272,8 @@ pub fn parse(file: &Path, text: &str) -> Result<Config, ConfigError> {
     parse_with(file, text, |_| Ok(None))
 }
 
-/// `roster` reads the servers of the roster in a data folder.
+/// Parses and validates a configuration. `roster` is called with the data folder, and returns the
+/// servers of the roster there, if there is one.
 fn parse_with(
     file: &Path,
     text: &str,
@@ -275,14 +283,8 @@ fn parse_with(
     let (name, at) = top.text("name", "s1")?;
     let name = ServerName::new(name)
         .map_err(|_| at.error("use 1 to 32 of a-z, 0-9 and '-', as in \"s1\""))?;
-    let (listen, at) = top.text("listen", "[::]:7400")?;
-    let address = listen.parse::<SocketAddr>().ok().filter(|address| address.port() != 0);
-    let listen = address.ok_or_else(|| {
-        at.error(format!(
-            "{listen:?} is not address:port; use an IP address of this machine, as in \
-             \"10.0.0.1:7400\", or \"[::]:7400\" for all of them"
-        ))
-    })?;
+    let listen = listen_address(&mut top)?;
+
     let folder = file.parent().unwrap_or(Path::new("."));
     let mut path = |key, example| top.text(key, example).map(|(path, _)| folder.join(path));
     let data = path("data", "data")?;
@@ -290,83 +292,29 @@ fn parse_with(
     let key = path("key", "server.key")?;
     let authority = path("authority", "authority.pem")?;
     let token_key = path("token_key", "token.key")?;
+
     let feeds = feeds(&mut top)?;
     let memory = sizes::memory(&mut top)?;
     let guests = web::guests(&mut top, GuestPolicy::Allowed)?;
-    // With a fixed list, an unreadable data folder is reported by whatever opens it.
+
     let (servers, listed) = match roster(&data) {
         Ok(Some(members)) => roster_servers(&mut top, &name, listen, members)?,
         Err(error) if !top.has("servers") => return Err(error.into()),
-        Ok(None) if !top.has("servers") && key.starts_with(&data) => {
-            let what = format!(
-                "{} has no server list; if this server has lost its data, run `chatty-server join`",
-                data.display()
-            );
-            return Err(ConfigError::Value {
-                file: file.into(),
-                line: None,
-                key: "data".into(),
-                what,
-            });
-        }
         Ok(None)
             if !top.has("servers")
-                && let Some(real) = key.parent().filter(|folder| {
-                    roster_file::paths(folder).iter().any(|file| file.exists())
-                }) =>
+                && let Some(what) = explain_missing_roster(&data, &key) =>
         {
-            let what = format!(
-                "{} has no data, but {} has; correct this path",
-                data.display(),
-                real.display()
-            );
-            return Err(ConfigError::Value {
-                file: file.into(),
-                line: None,
-                key: "data".into(),
-                what,
-            });
+            let key = "data".into();
+            return Err(ConfigError::Value { file: file.into(), line: None, key, what });
         }
+        // With a fixed list, an unreadable data folder is reported by whatever opens it.
         Ok(None) | Err(_) => servers_of(&mut top, &name)?,
     };
     let web = web::web(&mut top, listen, &listed)?;
     let irc = irc::irc(&mut top, &name, &web)?;
 
     let mut given = top.section("limits", keys::LIMITS)?;
-    let defaults = Limits::default();
-    let limits = Limits {
-        sessions: given.number("sessions", 1, defaults.sessions)?,
-        attach_lag: given.number("attach_lag", 1, defaults.attach_lag)?,
-        session_rate: given.number("session_rate", 1, defaults.session_rate)?,
-        room_rate: given.number("room_rate", 1, defaults.room_rate)?,
-        guest_rate: given.number("guest_rate", 1, defaults.guest_rate)?,
-        guest_burst: given.number("guest_burst", 1, defaults.guest_burst)?,
-        accounts: given.number("accounts", 1, defaults.accounts)?,
-        password_chars: given.number("password_length", 1, defaults.password_chars)?,
-        rooms: given.number("rooms", 1, defaults.rooms)?,
-        rooms_founded: given.number("rooms_founded", 1, defaults.rooms_founded)?,
-        conversations: given.number("conversations", 1, defaults.conversations)?,
-        conversations_each: given.number("conversations_each", 1, defaults.conversations_each)?,
-        list_rate: given.number("list_rate", 1, defaults.list_rate)?,
-        file_bytes: size(&mut given, "file_size", FILE_BYTES_MAX, defaults.file_bytes)?,
-        account_file_bytes: size(
-            &mut given,
-            "account_files_size",
-            u64::MAX,
-            defaults.account_file_bytes,
-        )?,
-        cluster_file_bytes: size(
-            &mut given,
-            "cluster_files_size",
-            u64::MAX,
-            defaults.cluster_file_bytes,
-        )?,
-        session_queue_bytes: queue(&mut given, "session_queue_kib", defaults.session_queue_bytes)?,
-        live_queue_bytes: queue(&mut given, "live_queue_kib", defaults.live_queue_bytes)?,
-        unsaved_bytes: queue(&mut given, "unsaved_kib", defaults.unsaved_bytes)?,
-        ..defaults
-    }
-    .within_memory(memory);
+    let limits = core_limits(&mut given)?.within_memory(memory);
     let address_sessions = given.number("address_sessions", 1, ADDRESS_SESSIONS)?;
     let disk_reserve = given.number("disk_reserve_mib", 0, DISK_RESERVE_MIB)?;
     // With a shorter limit the watchdog would fire immediately.
@@ -375,13 +323,16 @@ fn parse_with(
 
     let mut given = top.section("retention", keys::RETENTION)?;
     let retention = Retention {
-        age_ms: given.number("days", 0, 0_u64)?.saturating_mul(86_400_000),
+        age_ms: given.number("days", 0, 0_u64)?.saturating_mul(DAY_MS),
         messages: given.number("messages", 0, 0_u64)?,
     };
     let retention_period = Duration::from_secs(given.number("check_seconds", 1, CHECK_SECONDS)?);
     let purge_delay = Duration::from_secs(given.number("purge_seconds", 1, PURGE_SECONDS)?);
+
     let log = log(&mut top)?;
+    // The backup command is only validated here. Its users read it from the file themselves.
     BackupCommand::parse(&mut top)?;
+
     Ok(Config {
         file: file.to_owned(),
         name,
@@ -411,10 +362,82 @@ fn parse_with(
     })
 }
 
+/// Reads `listen`, the UDP address.
+fn listen_address(top: &mut Section<'_>) -> Result<SocketAddr, ConfigError> {
+    let (listen, at) = top.text("listen", "[::]:7400")?;
+    let address = listen.parse::<SocketAddr>().ok().filter(|address| address.port() != 0);
+    address.ok_or_else(|| {
+        at.error(format!(
+            "{listen:?} is not address:port; use an IP address of this machine, as in \
+             \"10.0.0.1:7400\", or \"[::]:7400\" for all of them"
+        ))
+    })
+}
+
+/// Says what is probably wrong with a server that has neither a roster nor a `[[servers]]` list,
+/// judging by where its key file is.
+fn explain_missing_roster(data: &Path, key_file: &Path) -> Option<String> {
+    if key_file.starts_with(data) {
+        return Some(format!(
+            "{} has no server list; if this server has lost its data, run `chatty-server join`",
+            data.display()
+        ));
+    }
+
+    let key_folder = key_file.parent()?;
+    if !roster_file::paths(key_folder).iter().any(|file| file.exists()) {
+        return None;
+    }
+    Some(format!(
+        "{} has no data, but {} has; correct this path",
+        data.display(),
+        key_folder.display()
+    ))
+}
+
+/// Reads the keys of `[limits]` that belong to the core's [`Limits`].
+fn core_limits(section: &mut Section<'_>) -> Result<Limits, ConfigError> {
+    let defaults = Limits::default();
+    Ok(Limits {
+        sessions: section.number("sessions", 1, defaults.sessions)?,
+        attach_lag: section.number("attach_lag", 1, defaults.attach_lag)?,
+        session_rate: section.number("session_rate", 1, defaults.session_rate)?,
+        room_rate: section.number("room_rate", 1, defaults.room_rate)?,
+        guest_rate: section.number("guest_rate", 1, defaults.guest_rate)?,
+        guest_burst: section.number("guest_burst", 1, defaults.guest_burst)?,
+        accounts: section.number("accounts", 1, defaults.accounts)?,
+        password_chars: section.number("password_length", 1, defaults.password_chars)?,
+        rooms: section.number("rooms", 1, defaults.rooms)?,
+        rooms_founded: section.number("rooms_founded", 1, defaults.rooms_founded)?,
+        conversations: section.number("conversations", 1, defaults.conversations)?,
+        conversations_each: section.number("conversations_each", 1, defaults.conversations_each)?,
+        list_rate: section.number("list_rate", 1, defaults.list_rate)?,
+        file_bytes: size(section, "file_size", FILE_BYTES_MAX, defaults.file_bytes)?,
+        account_file_bytes: size(
+            section,
+            "account_files_size",
+            u64::MAX,
+            defaults.account_file_bytes,
+        )?,
+        cluster_file_bytes: size(
+            section,
+            "cluster_files_size",
+            u64::MAX,
+            defaults.cluster_file_bytes,
+        )?,
+        session_queue_bytes: queue(section, "session_queue_kib", defaults.session_queue_bytes)?,
+        live_queue_bytes: queue(section, "live_queue_kib", defaults.live_queue_bytes)?,
+        unsaved_bytes: queue(section, "unsaved_kib", defaults.unsaved_bytes)?,
+        ..defaults
+    })
+}
+
+/// Reads a queue size that is written in KiB. The default `usual` and the result are in bytes.
 fn queue(section: &mut Section<'_>, key: &str, usual: usize) -> Result<usize, ConfigError> {
     Ok(section.number(key, QUEUE_KIB_MIN, usual / 1024)?.saturating_mul(1024))
 }
 
+/// Reads a duration of at least `least` seconds, with `usual` as the default.
 fn seconds(
     section: &mut Section<'_>,
     key: &str,
@@ -466,7 +489,8 @@ fn log(top: &mut Section<'_>) -> Result<LogConfig, ConfigError> {
     Ok(LogConfig { level, format })
 }
 
-/// The servers of a roster. Only the `page` keys of a `[[servers]]` list still apply.
+/// Returns the servers of a roster, and what is needed to find each one's web app. If the file
+/// also has a `[[servers]]` list, only its `page` keys still apply.
 fn roster_servers(
     top: &mut Section<'_>,
     me: &ServerName,
@@ -476,19 +500,21 @@ fn roster_servers(
     let (fixed, entries) =
         if top.has("servers") { servers_of(top, me)? } else { Default::default() };
     if !members.iter().any(|server| server.name == *me) {
-        // It has been removed, and runs only to make sure that the others know.
+        // This server has been removed, and runs only to make sure that the others know.
         members.push(ServerAddr { name: me.clone(), addr: listen.to_string() });
     }
 
-    let listed = |server: &ServerAddr| {
+    let mut listed = Vec::with_capacity(members.len());
+    for server in &members {
         let entry = fixed.iter().zip(&entries).find(|(fixed, _)| fixed.name == server.name);
         let page = entry.and_then(|(_, entry)| entry.page.clone());
-        ListedServer { is_me: server.name == *me, addr: server.addr.clone(), page }
-    };
-    let listed = members.iter().map(listed).collect();
+        listed.push(ListedServer { is_me: server.name == *me, addr: server.addr.clone(), page });
+    }
     Ok((members, listed))
 }
 
+/// Reads the fixed `[[servers]]` list, which must include `me`. Returns the servers, and what is
+/// needed to find each one's web app.
 fn servers_of(
     top: &mut Section<'_>,
     me: &ServerName,
@@ -510,7 +536,8 @@ fn servers_of(
         positions.push(section.location());
     }
 
-    let wrong = |at: Option<usize>, what: String| match at.and_then(|at| positions.get(at)) {
+    // An error points to the entry with this index, or without one to the list as a whole.
+    let list_error = |at: Option<usize>, what: String| match at.and_then(|at| positions.get(at)) {
         Some(position) => position.error(what),
         None => {
             let file = top.file().to_owned();
@@ -518,14 +545,14 @@ fn servers_of(
             ConfigError::Value { file, line: None, key, what }
         }
     };
-    let servers = servers(&raw).map_err(|error| wrong(error.at, error.what))?;
+    let servers = servers(&raw).map_err(|error| list_error(error.at, error.what))?;
     if servers.iter().any(|server| server.name == *me) {
         return Ok((servers, listed));
     }
 
     let names: Vec<&str> = servers.iter().map(|server| server.name.as_str()).collect();
     let what = format!("{me} itself is not in the list ({}); add it", names.join(", "));
-    Err(wrong(None, what))
+    Err(list_error(None, what))
 }
 
 /// Why a server list is invalid.

@@ -1,17 +1,21 @@
-//! Explains TOML's "duplicate key" error. People often append a section that the file already has.
+//! Explains TOML's "duplicate key" error in `server.toml`. People often append a section that the
+//! file already has.
 
 /// What to do about the duplicate in line `index` (counted from 0) of `text`.
 pub(super) fn explain(text: &str, index: usize) -> Option<String> {
     let names: Vec<&str> = text.lines().take(index + 1).map(name).collect();
     let (duplicate, earlier) = names.split_last()?;
-    let first = earlier.iter().rposition(|name| name == duplicate)? + 1;
-    Some(if duplicate.starts_with('[') {
+    let first_line = earlier.iter().rposition(|name| name == duplicate)? + 1;
+
+    let advice = if duplicate.starts_with('[') {
         format!(
-            "the section {duplicate} already begins in line {first}; move these keys there and delete this heading"
+            "the section {duplicate} already begins in line {first_line}; move these keys there \
+             and delete this heading"
         )
     } else {
-        format!("{duplicate} is already set in line {first}; delete one of the two")
-    })
+        format!("{duplicate} is already set in line {first_line}; delete one of the two")
+    };
+    Some(advice)
 }
 
 /// The key or the section heading in a line.

@@ -35,20 +35,22 @@ const TARGETS: [&str; 10] = [
 /// Names the invalid part and the accepted values.
 pub(super) fn filter(text: &str) -> Result<String, String> {
     let mut filter = Vec::new();
-    let mut has_level = false;
+    let mut has_default_level = false;
     for word in text.split(',').map(str::trim).filter(|word| !word.is_empty()) {
         if word.contains(['[', '{', '}', ']']) {
+            // Span and field filters are left to `EnvFilter`, which checks them below.
             filter.push(word.to_owned());
-        } else if let Some((part, of_part)) = word.split_once('=') {
-            let part = part.trim();
-            let of_part = of_part.trim();
+        } else if let Some((target, level_name)) = word.split_once('=') {
+            let target = target.trim();
+            let level_name = level_name.trim();
             // Other names may be libraries, which cannot be checked.
-            if part.starts_with("chatty") && !is_target(part) {
-                return Err(wrong(part));
+            if target.starts_with("chatty") && !is_target(target) {
+                return Err(wrong(target));
             }
-            filter.push(format!("{part}={}", level(of_part).ok_or_else(|| wrong(of_part))?));
+            let target_level = level(level_name).ok_or_else(|| wrong(level_name))?;
+            filter.push(format!("{target}={target_level}"));
         } else if let Some(level) = level(word) {
-            has_level = true;
+            has_default_level = true;
             filter.push(level.to_owned());
         } else if is_target(word) {
             filter.push(format!("{word}=trace"));
@@ -61,26 +63,37 @@ pub(super) fn filter(text: &str) -> Result<String, String> {
         return Err(wrong(text));
     }
 
-    if !has_level {
+    if !has_default_level {
         filter.insert(0, "error".to_owned());
     }
     let filter = filter.join(",");
     EnvFilter::try_new(&filter).map(|_| filter).map_err(|_| wrong(text))
 }
 
+/// Returns the level that a word or one of its synonyms names.
 fn level(word: &str) -> Option<&'static str> {
     let word = word.to_lowercase();
-    let is_it = |(level, others): &&(&str, &[&str])| *level == word || others.contains(&&*word);
-    LEVELS.iter().find(is_it).map(|(level, _)| *level)
+    for (name, synonyms) in LEVELS {
+        if name == word || synonyms.contains(&word.as_str()) {
+            return Some(name);
+        }
+    }
+    None
 }
 
 /// Whether this is a known crate, a module in one, or a common prefix such as `chatty`.
 fn is_target(word: &str) -> bool {
     let name = word.split("::").next().unwrap_or_default();
-    let is_it = |rest: &str| rest.is_empty() || rest.starts_with('_');
-    !name.is_empty() && TARGETS.iter().any(|part| part.strip_prefix(name).is_some_and(is_it))
+    if name.is_empty() {
+        return false;
+    }
+
+    // A prefix must end between two words of the crate's name.
+    let mut remainders = TARGETS.iter().filter_map(|target| target.strip_prefix(name));
+    remainders.any(|rest| rest.is_empty() || rest.starts_with('_'))
 }
 
+/// The error for a word that is neither a level nor a target.
 fn wrong(word: &str) -> String {
     format!(
         "{word:?} is not a log level; use \"error\", \"warn\", \"info\", \"debug\", \"trace\" or \

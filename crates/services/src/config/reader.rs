@@ -1,5 +1,8 @@
 //! Reads a TOML file key by key. Errors name the file, the line and the key, and say how to fix the
 //! problem.
+//!
+//! Reading a key removes it from its [`Section`]. An `example` argument is shown in the error, as a
+//! valid value.
 
 use std::fmt::Display;
 use std::path::Path;
@@ -18,6 +21,7 @@ pub(super) struct Source<'a> {
 }
 
 impl Source<'_> {
+    /// The number of the line that has the byte at offset `at`, counted from 1.
     fn line(self, at: usize) -> usize {
         self.text.get(..at).unwrap_or_default().matches('\n').count() + 1
     }
@@ -90,17 +94,19 @@ impl<'a> Section<'a> {
             return Err(at.error(format!("write each of them as a section: [[{name}]]")));
         };
 
-        let section = |value: toml::Spanned<DeValue<'a>>| {
+        let mut sections = Vec::new();
+        for value in list {
             let line = source.line(value.span().start);
-            match value.into_inner() {
-                DeValue::Table(table) => Self { source, name, line, table }.deny_unknown(keys),
-                other => Err(at.error(format!(
-                    "{} is not a section; expected [[{name}]]",
-                    describe_value(&other)
-                ))),
-            }
-        };
-        list.into_iter().map(section).collect()
+            let table = match value.into_inner() {
+                DeValue::Table(table) => table,
+                other => {
+                    let given = describe_value(&other);
+                    return Err(at.error(format!("{given} is not a section; expected [[{name}]]")));
+                }
+            };
+            sections.push(Self { source, name, line, table }.deny_unknown(keys)?);
+        }
+        Ok(sections)
     }
 
     /// Whether the section has this key.
@@ -118,7 +124,7 @@ impl<'a> Section<'a> {
         KeyLocation { source: self.source, line: self.line, key: self.name.to_owned() }
     }
 
-    /// A value of any kind.
+    /// Removes a key, and returns its location and its value, whatever the type.
     pub(super) fn take(&mut self, key: &str) -> Option<(KeyLocation<'a>, DeValue<'a>)> {
         let value = self.table.remove(key)?;
         let line = self.source.line(value.span().start);
@@ -158,7 +164,7 @@ impl<'a> Section<'a> {
         example: &str,
     ) -> Result<Option<Vec<(String, KeyLocation<'a>)>>, ConfigError> {
         let Some((at, value)) = self.take(key) else { return Ok(None) };
-        let no_text = |at: &KeyLocation<'_>, other: &DeValue<'_>| {
+        let not_a_string = |at: &KeyLocation<'_>, other: &DeValue<'_>| {
             at.error(format!(
                 "{} is not a string; use quoted strings, as in [{example}]",
                 describe_value(other)
@@ -167,20 +173,21 @@ impl<'a> Section<'a> {
         let list = match value {
             DeValue::String(text) => return Ok(Some(vec![(text.into_owned(), at)])),
             DeValue::Array(list) => list,
-            other => return Err(no_text(&at, &other)),
+            other => return Err(not_a_string(&at, &other)),
         };
 
         let source = self.source;
         let key = self.path(key);
-        let text = |value: toml::Spanned<DeValue<'a>>| {
-            let at =
-                KeyLocation { source, line: source.line(value.span().start), key: key.clone() };
+        let mut texts = Vec::new();
+        for value in list {
+            let line = source.line(value.span().start);
+            let at = KeyLocation { source, line, key: key.clone() };
             match value.into_inner() {
-                DeValue::String(text) => Ok((text.into_owned(), at)),
-                other => Err(no_text(&at, &other)),
+                DeValue::String(text) => texts.push((text.into_owned(), at)),
+                other => return Err(not_a_string(&at, &other)),
             }
-        };
-        list.into_iter().map(text).collect::<Result<Vec<_>, _>>().map(Some)
+        }
+        Ok(Some(texts))
     }
 
     /// Reads yes or no, in any of its forms.
@@ -207,6 +214,7 @@ impl<'a> Section<'a> {
 
         let fits = given.filter(|number| *number >= least).and_then(|n| T::try_from(n).ok());
         fits.ok_or_else(|| {
+            // Only a 32-bit maximum is worth mentioning.
             let range = match size_of::<T>() {
                 4 => format!("from {least} to {}", u32::MAX),
                 _ => format!("of at least {least}"),
@@ -219,6 +227,7 @@ impl<'a> Section<'a> {
         })
     }
 
+    /// The full name of a key, such as `limits.rooms`.
     fn path(&self, key: &str) -> String {
         if self.name.is_empty() { key.to_owned() } else { format!("{}.{key}", self.name) }
     }
@@ -236,24 +245,24 @@ impl<'a> Section<'a> {
     /// Refuses the first key that is not one of these.
     fn deny_unknown(self, keys: &[&str]) -> Result<Self, ConfigError> {
         let unknown = self.table.keys().filter(|key| !keys.contains(&&**key.get_ref()));
-        let wrong = unknown.min_by_key(|key| key.span().start).map(|key| {
-            let source = self.source;
-            let line = self.source.line(key.span().start);
-            let advice = nearest(key.get_ref(), keys.iter().copied());
-            let advice =
-                advice.map(|suggestion| format!("did you mean {suggestion}? ")).unwrap_or_default();
-            let what = match self.name {
-                "" => format!("unknown key; {advice}the top-level keys are"),
-                name => format!("unknown key; {advice}[{name}] has"),
-            };
-            KeyLocation { source, line, key: self.path(key.get_ref()) }
-                .error(format!("{what} {}", keys.join(", ")))
-        });
-        wrong.map_or(Ok(self), Err)
+        let Some(key) = unknown.min_by_key(|key| key.span().start) else { return Ok(self) };
+
+        let advice = match nearest(key.get_ref(), keys.iter().copied()) {
+            Some(suggestion) => format!("did you mean {suggestion}? "),
+            None => String::new(),
+        };
+        let what = match self.name {
+            "" => format!("unknown key; {advice}the top-level keys are"),
+            name => format!("unknown key; {advice}[{name}] has"),
+        };
+
+        let line = self.source.line(key.span().start);
+        let at = KeyLocation { source: self.source, line, key: self.path(key.get_ref()) };
+        Err(at.error(format!("{what} {}", keys.join(", "))))
     }
 }
 
-/// A value as a variable or `config set` would give it.
+/// Formats a value without quotes, as an environment variable or `config set` would give it.
 fn plain_text(value: &DeValue<'_>) -> String {
     value.as_str().map_or_else(|| describe_value(value), str::to_owned)
 }

@@ -7,6 +7,7 @@ use toml::de::DeValue;
 use super::ConfigError;
 use super::reader::{Section, describe_value};
 
+/// The smallest value of `memory`: 128 MiB.
 const MEMORY_MIN: u64 = 128 << 20;
 
 /// Reads a size of at most `most` bytes: a string with a unit, or a number of bytes.
@@ -26,16 +27,18 @@ pub(super) fn size(
     let given = describe_value(&value);
     match bytes {
         Some(bytes) if bytes <= most => Ok(bytes),
-        Some(_) => Err(at.error(format!("{given} is too large; use at most \"{} GiB\"", most >> 30))),
+        Some(_) => {
+            Err(at.error(format!("{given} is too large; use at most \"{} GiB\"", most >> 30)))
+        }
         None => Err(at.error(format!(
-            "{given} is not a size; use a number and a unit (kB, MB, GB, TB, KiB, MiB, GiB or TiB) in quotes, or \
-             remove the key to use the default, \"{}\"",
+            "{given} is not a size; use a number and a unit (kB, MB, GB, TB, KiB, MiB, GiB or TiB) \
+             in quotes, or remove the key to use the default, \"{}\"",
             format_size(default)
         ))),
     }
 }
 
-/// Reads the key `memory`.
+/// Reads the key `memory`, in bytes. Without it there is no limit, and the result is `u64::MAX`.
 pub(super) fn memory(top: &mut Section<'_>) -> Result<u64, ConfigError> {
     let Some((at, value)) = top.take("memory") else { return Ok(u64::MAX) };
     let bytes = if let DeValue::String(text) = &value { parse(text) } else { None };

@@ -1,5 +1,8 @@
 //! The `[web]` section: the web app, and the TCP listener that native clients use on networks that
 //! block UDP.
+//!
+//! A server's "page" is the origin at which people open its web app, such as
+//! `https://chat.example.org`.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -7,7 +10,7 @@ use std::path::{Path, PathBuf};
 use chatty_core::id::ServerName;
 pub use chatty_core::io::GuestPolicy;
 
-use super::reader::{KeyLocation, Section};
+use super::reader::Section;
 use super::{Config, ConfigError, Proxies, keys};
 
 /// The default ACME directory.
@@ -28,7 +31,8 @@ pub struct Web {
     pub trusted_proxies: Proxies,
     /// Whether people without an account may join in the web app.
     pub guests: GuestPolicy,
-    /// The address of each server's web app, if it is known to have one, in the order of `[[servers]]`.
+    /// The address of each server's web app, if it is known to have one, in the order of
+    /// `[[servers]]`.
     pub addresses: Vec<Option<String>>,
 }
 
@@ -45,18 +49,25 @@ impl Web {
     /// the same host.
     pub(crate) fn tcp_addresses(&self, udp: SocketAddr, known: &str) -> Vec<String> {
         let (host, _) = known.rsplit_once(':').unwrap_or((known, ""));
-        let reached = |listener: &SocketAddr| {
+
+        let mut addresses = Vec::new();
+        for listener in &self.listen {
             let ip = listener.ip();
-            // Behind NAT, the public host differs from the machine's address.
-            if ip.is_unspecified() || ip == udp.ip() {
-                return Some(format!("{host}:{}", listener.port()));
+            let address = if ip.is_unspecified() || ip == udp.ip() {
+                // Behind NAT, the public host differs from the machine's address.
+                format!("{host}:{}", listener.port())
+            } else if ip.to_canonical().is_loopback() && !is_loopback(host) {
+                // A loopback address is useless to other machines.
+                continue;
+            } else {
+                listener.to_string()
+            };
+
+            if address != known && address != format!("{host}:443") {
+                addresses.push(address);
             }
-            // A loopback address is useless to other machines.
-            let is_closed = ip.to_canonical().is_loopback() && !is_loopback(host);
-            (!is_closed).then(|| listener.to_string())
-        };
-        let is_news = |at: &String| *at != known && *at != format!("{host}:443");
-        self.listen.iter().filter_map(reached).filter(is_news).collect()
+        }
+        addresses
     }
 }
 
@@ -93,7 +104,7 @@ pub struct Acme {
 pub struct Certificate {
     /// The certificate and its intermediates.
     pub chain: PathBuf,
-    /// Its key.
+    /// The certificate's private key.
     pub key: PathBuf,
 }
 
@@ -111,49 +122,62 @@ pub(super) fn web(
     listed: &[ListedServer],
 ) -> Result<Web, ConfigError> {
     let mut given = top.section("web", keys::WEB)?;
-    let example = "\"0.0.0.0:443\"";
-    let listen = match given.texts("listen", example)? {
-        None if udp.ip().is_loopback() => vec![udp],
-        None => Vec::new(),
-        Some(given) => {
-            let address = |(text, at): (String, KeyLocation<'_>)| {
-                let address = text.parse::<SocketAddr>().ok().filter(|address| address.port() != 0);
-                address.ok_or_else(|| {
-                    at.error(format!("{text:?} is not address:port; use one as in [{example}]"))
-                })
-            };
-            given.into_iter().map(address).collect::<Result<_, _>>()?
-        }
-    };
-
+    let listen = listeners(&mut given, udp)?;
     let address = match given.optional_text("address", "https://chat.example.org")? {
         None => listed.iter().find(|server| server.is_me).and_then(|own| own.page.clone()),
         Some((text, at)) => Some(page(&text).map_err(|what| at.error(what))?),
     };
     let certificate = certificate(&mut given)?;
     let https = https(&mut given, certificate.is_some(), !listen.is_empty())?;
+    let trusted_proxies = trusted_proxies(&mut given)?;
+
+    let loopback = listen.iter().find(|address| address.ip().is_loopback());
+    let own_page = address.clone().or_else(|| loopback.map(|address| format!("http://{address}")));
+    let served = own_page.filter(|_| !listen.is_empty());
+    let address_of =
+        |server: &ListedServer| if server.is_me { served.clone() } else { web_address_of(server) };
+    let addresses = listed.iter().map(address_of).collect();
+
+    let web =
+        Web { listen, address, https, certificate, trusted_proxies, addresses, ..Web::default() };
+    let default = if web.is_public() { GuestPolicy::Refused } else { GuestPolicy::Allowed };
+    Ok(Web { guests: guests(&mut given, default)?, ..web })
+}
+
+/// Reads `listen`. By default, only a server whose UDP address is on loopback listens on TCP.
+fn listeners(section: &mut Section<'_>, udp: SocketAddr) -> Result<Vec<SocketAddr>, ConfigError> {
+    let example = "\"0.0.0.0:443\"";
+    let Some(texts) = section.texts("listen", example)? else {
+        return Ok(if udp.ip().is_loopback() { vec![udp] } else { Vec::new() });
+    };
+
+    let mut addresses = Vec::new();
+    for (text, at) in texts {
+        match text.parse::<SocketAddr>() {
+            Ok(address) if address.port() != 0 => addresses.push(address),
+            _ => {
+                let what = format!("{text:?} is not address:port; use one as in [{example}]");
+                return Err(at.error(what));
+            }
+        }
+    }
+    Ok(addresses)
+}
+
+/// Reads `trusted_proxies`, and `direct_address`, which depends on it.
+fn trusted_proxies(section: &mut Section<'_>) -> Result<Proxies, ConfigError> {
     let mut trusted_proxies = Proxies::default();
-    for (text, at) in given.texts("trusted_proxies", "\"127.0.0.1\"")?.unwrap_or_default() {
+    for (text, at) in section.texts("trusted_proxies", "\"127.0.0.1\"")?.unwrap_or_default() {
         trusted_proxies.add(&text).map_err(|what| at.error(what))?;
     }
 
-    if let Some((text, at)) = given.optional_text("direct_address", "https://s1.example.org")? {
+    if let Some((text, at)) = section.optional_text("direct_address", "https://s1.example.org")? {
         if trusted_proxies.is_empty() {
             return Err(at.error("it has no effect without trusted_proxies; add that or remove it"));
         }
         trusted_proxies.direct_address = Some(page(&text).map_err(|what| at.error(what))?);
     }
-
-    let here = listen.iter().find(|address| address.ip().is_loopback());
-    let own_page = address.clone().or_else(|| here.map(|address| format!("http://{address}")));
-    let served = own_page.filter(|_| !listen.is_empty());
-    let address_of =
-        |server: &ListedServer| if server.is_me { served.clone() } else { web_address_of(server) };
-    let addresses = listed.iter().map(address_of).collect();
-    let web =
-        Web { listen, address, https, certificate, trusted_proxies, addresses, ..Web::default() };
-    let default = if web.is_public() { GuestPolicy::Refused } else { GuestPolicy::Allowed };
-    Ok(Web { guests: guests(&mut given, default)?, ..web })
+    Ok(trusted_proxies)
 }
 
 /// Reads `https` and the keys that belong to it.
@@ -179,6 +203,7 @@ fn https(
         },
     };
 
+    // `acme` has taken these keys if it ran, so any that remain are unused.
     for key in ["acme_directory", "acme_authority", "acme_email"] {
         if let Some((at, _)) = section.take(key) {
             return Err(
@@ -242,7 +267,8 @@ fn web_address_of(server: &ListedServer) -> Option<String> {
 
 /// The default web app origin of a server at this address, if that is on loopback.
 pub(crate) fn loopback_origin(addr: &str) -> Option<String> {
-    addr.parse().is_ok_and(|at: SocketAddr| at.ip().is_loopback()).then(|| format!("http://{addr}"))
+    let socket: SocketAddr = addr.parse().ok()?;
+    socket.ip().is_loopback().then(|| format!("http://{addr}"))
 }
 
 /// Normalizes an origin as browsers do: lowercase, and without the default port.
@@ -264,30 +290,38 @@ pub fn page(text: &str) -> Result<String, String> {
 
     let authority = rest.strip_suffix('/').unwrap_or(rest);
     let (host, port) = match authority.rsplit_once(':') {
+        // The last colon may be inside a bracketed IPv6 address.
         Some((host, port)) if !port.ends_with(']') => (host, Some(port)),
         _ => (authority, None),
     };
-    let is_number = |port: &str| {
-        port.bytes().all(|c| c.is_ascii_digit()) && port.parse::<u16>().is_ok_and(|port| port != 0)
-    };
-    let is_six = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
-    let is_six = is_six.is_some_and(|host| host.parse::<std::net::Ipv6Addr>().is_ok());
-    let is_name = !host.is_empty()
-        && host.bytes().all(|c| c.is_ascii_alphanumeric() || matches!(c, b'.' | b'-' | b'_'));
-    if !(is_six || is_name) || !port.is_none_or(is_number) {
+    if !is_valid_host(host) || !port.is_none_or(is_valid_port) {
         return wrong("must contain only a host and an optional port");
     }
 
-    let usual = match scheme {
+    let default_port = match scheme {
         "https" => "443",
         "http" if is_loopback(host) => "80",
         "http" => return wrong("is not encrypted"),
         _ => return wrong("does not begin with https://"),
     };
-    match port.filter(|port| *port != usual) {
+    match port.filter(|port| *port != default_port) {
         Some(port) => Ok(format!("{scheme}://{host}:{port}")),
         None => Ok(format!("{scheme}://{host}")),
     }
+}
+
+/// Whether this is a host name, an IPv4 address, or an IPv6 address in brackets.
+fn is_valid_host(host: &str) -> bool {
+    if let Some(inner) = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')) {
+        return inner.parse::<std::net::Ipv6Addr>().is_ok();
+    }
+    !host.is_empty()
+        && host.bytes().all(|c| c.is_ascii_alphanumeric() || matches!(c, b'.' | b'-' | b'_'))
+}
+
+fn is_valid_port(port: &str) -> bool {
+    // `parse` alone would accept a leading `+`.
+    port.bytes().all(|c| c.is_ascii_digit()) && port.parse::<u16>().is_ok_and(|port| port != 0)
 }
 
 /// Whether the host of an address is loopback.
