@@ -1,10 +1,15 @@
 //! A server's data folder. One process uses it at a time, and it permanently belongs to one server
 //! ID.
 //!
-//! `lock` is held while a server runs, `identity.toml` records the owner and the layout version,
-//! and `db` is the database. All are created at the first start. A server that has a roster also
-//! keeps it here ([`roster_file`]). `files` holds attachments. `search` is the search index, which can
-//! be deleted.
+//! The folder contains:
+//!
+//! - `lock`, which is held while a server runs.
+//! - `identity.toml`, which records the cluster, the server and the layout version.
+//! - `db`, the database. These first three are created at the first start.
+//! - Two copies of the roster, the numbered list of the cluster's servers ([`roster_file`]). A
+//!   server with a fixed list in `server.toml` has none.
+//! - `files`, the attachments.
+//! - `search`, the search index, which can be deleted.
 
 use std::fs::{self, File, TryLockError};
 use std::io;
@@ -71,7 +76,7 @@ pub enum DataDirError {
         /// The folder.
         dir: PathBuf,
     },
-    /// It had a roster, and both copies are gone.
+    /// The folder had a roster, and both copies are gone.
     #[error(
         "{}: the server list (roster.1 and roster.2) is missing; add this server again with `chatty-server join`",
         dir.display()
@@ -80,7 +85,7 @@ pub enum DataDirError {
         /// The folder.
         dir: PathBuf,
     },
-    /// Another version wrote it.
+    /// The folder has a layout that this version does not know.
     #[error("{}: the data has format {held}, this version reads format {FORMAT}; upgrade chatty-server", dir.display())]
     Format {
         /// The folder.
@@ -96,6 +101,7 @@ pub enum DataDirError {
     Content(#[from] ConfigError),
 }
 
+/// The content of `identity.toml`.
 #[derive(Serialize, Deserialize)]
 struct IdentityFile {
     format: u32,
@@ -148,7 +154,8 @@ impl DataDir {
         Ok(Self { dir: dir.to_owned(), _lock: lock })
     }
 
-    /// Like [`Self::open`], but data of another identity becomes this one's.
+    /// Like [`Self::open`], but first makes this identity the owner of the folder, whoever its
+    /// data belonged to.
     ///
     /// # Errors
     /// See [`DataDirError`].
@@ -198,7 +205,8 @@ impl DataDir {
     }
 }
 
-/// The format is raised last. Until then the server has neither used nor announced the roster.
+/// Writes the roster, and then raises the folder's format to the one that requires a roster. Until
+/// that last step, the server has neither used nor announced the roster.
 fn save_roster(dir: &Path, state: &StoredRoster) -> Result<(), DataDirError> {
     as_owner_of(dir, || {
         roster_file::write(dir, state)?;
@@ -245,7 +253,7 @@ impl<S: Store> Store for RosterStore<S> {
     }
 }
 
-/// The cluster and disk that a folder's data belongs to, if it has any.
+/// The cluster and server that a folder's data belongs to, if it has any.
 ///
 /// # Errors
 /// `identity.toml` is unreadable.
@@ -326,24 +334,25 @@ pub fn check_free(dir: &Path) -> Result<(), DataDirError> {
     Ok(())
 }
 
+/// What a usable data folder holds.
 #[derive(PartialEq, Eq)]
 enum Contents {
+    /// It has neither an identity file nor a database.
     Nothing,
+    /// Its identity file matches this server.
     Ours,
 }
 
+/// Checks that the folder is unused, or belongs to this identity and has a known layout.
 fn check_identity(dir: &Path, identity: &Identity) -> Result<Contents, DataDirError> {
     let file = dir.join("identity.toml");
     let text = match fs::read_to_string(&file) {
         Ok(text) => text,
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            let empty = !dir.join("db").exists();
-            let dir = dir.to_owned();
-            return if empty {
-                Ok(Contents::Nothing)
-            } else {
-                Err(DataDirError::NoIdentity { dir })
-            };
+            if database(dir).exists() {
+                return Err(DataDirError::NoIdentity { dir: dir.to_owned() });
+            }
+            return Ok(Contents::Nothing);
         }
         Err(error) => return Err(FileError::new(&file, "reading")(error).into()),
     };

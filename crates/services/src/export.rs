@@ -1,5 +1,8 @@
-//! `chatty-server export`. The command asks a running server for one conversation or one page at a
-//! time, so the server keeps no state for it. It reads the files from the data folder itself.
+//! Both sides of `chatty-server export`, which writes all conversations to a folder.
+//!
+//! The command ([`export`]) asks a running server ([`answer`]) for one conversation or one page of
+//! messages at a time, so the server keeps no state for it. The command reads attached files
+//! directly from the data folder.
 
 use std::fs::File;
 use std::io::{self, Write as _};
@@ -28,9 +31,11 @@ use crate::config::Config;
 use crate::control::{self, ControlError, ExportQuery};
 use crate::system::console::print_err;
 
+/// Consecutive messages of one conversation.
 #[derive(Serialize, Deserialize)]
 struct Page {
-    /// Each message, with its reactors if it doesn't name them all.
+    /// Each message, with the accounts and names of those who reacted to it. That list is empty if
+    /// the message itself names them all.
     messages: Vec<(Line, Vec<(AccountId, String)>)>,
     more: bool,
 }
@@ -67,7 +72,8 @@ pub(crate) async fn answer(
         }
         ExportQuery::Page { room, after } => {
             let page = tokio::task::spawn_blocking(move || read_page(&reader, room, after)).await;
-            Ok(to_bytes(&page.map_err(|_| stopping())?.map_err(|error| error.to_string())?))
+            let page = page.map_err(|_| stopping())?.map_err(|error| error.to_string())?;
+            Ok(to_bytes(&page))
         }
         ExportQuery::Details { room } => {
             let details = inbox.request(move |replica, _| replica.export_details(room)).await;
@@ -86,7 +92,8 @@ pub(crate) async fn answer(
             let event = inbox.request(move |replica, _| replica.export_image(id)).await;
             let event = event.ok_or_else(stopping)?;
             let image = tokio::task::spawn_blocking(move || read_image(&reader, event, id)).await;
-            Ok(to_bytes(&image.map_err(|_| stopping())?.map_err(|error| error.to_string())?))
+            let image = image.map_err(|_| stopping())?.map_err(|error| error.to_string())?;
+            Ok(to_bytes(&image))
         }
     }
 }
@@ -101,6 +108,7 @@ fn read_image(
     Ok(entries.first().and_then(|entry| entry.event.image(id)))
 }
 
+/// Reads the room's messages after `key`.
 fn read_page(reader: &FjallReader, room: RoomId, key: Key) -> Result<Page, StoreError> {
     let selection = Selection::After { key, limit: PAGE_LINES_MAX };
     let query = Query::Select { room, selection, within: reader.durable().borrow().clone().into() };
@@ -112,11 +120,12 @@ fn read_page(reader: &FjallReader, room: RoomId, key: Key) -> Result<Page, Store
         let with_reactors = |entry: Line| {
             let annotations = entry.event.details().annotations.unwrap_or_default();
             let mut reactions = annotations.reactions.iter().chain(&annotations.notes.votes);
-            let message = entry
-                .identity()
-                .filter(|_| reactions.any(|reaction| reaction.count() > reaction.users.len()));
-            let record =
-                message.map(|message| snapshot.annotations(&message)).transpose()?.flatten();
+            // A message names only the first users of each reaction. The stored record has all.
+            let omits_users = reactions.any(|reaction| reaction.count() > reaction.users.len());
+            let record = match entry.identity() {
+                Some(message) if omits_users => snapshot.annotations(&message)?,
+                _ => None,
+            };
             let reactors = record.unwrap_or_default().reactions.into_iter();
             Ok((entry, reactors.map(|reaction| (reaction.account, reaction.nick)).collect()))
         };
@@ -134,6 +143,7 @@ pub fn export(config: &Config, folder: &Path) -> Result<ExportSummary, ExportErr
     let mut writer = Writer::create(folder, step.cluster)?;
     let files = FileFolder::in_data_folder(&config.data);
     let spinner = ProgressBar::new_spinner().with_finish(ProgressFinish::AndClear);
+
     while let Some(room) = step.room {
         let details = match room.name {
             Some(_) => request_if_supported(config, ExportQuery::Details { room: room.id })?,
@@ -144,27 +154,7 @@ pub fn export(config: &Config, folder: &Path) -> Result<ExportSummary, ExportErr
         }
 
         writer.room(&room, &step.members, details)?;
-        let mut next = Some(Key::MIN);
-        while let Some(after) = next {
-            let page: Page = request(config, ExportQuery::Page { room: room.id, after })?;
-            for (entry, reactors) in &page.messages {
-                if let Some((message, file)) = entry.identity().zip(entry.event.details().file)
-                    && let Err(error) = copy_file(&writer, &files, &message, &file)?
-                {
-                    let mid = message.mid;
-                    spinner.suspend(|| {
-                        print_err(format!("left out the file of message {mid}: {error}"))
-                    });
-                }
-                writer.message(&entry.event, reactors)?;
-            }
-
-            spinner.set_message(writer.summary().to_string());
-            next = page.messages.last().map(|(last, _)| last.key()).filter(|_| page.more);
-            if page.more && next.is_none() {
-                return Err(ControlError::Refused(STILL_ERASING.into()).into());
-            }
-        }
+        write_messages(config, room.id, &mut writer, &files, &spinner)?;
         step = request(config, ExportQuery::Step { after: Some(room.id) })?;
     }
 
@@ -173,11 +163,45 @@ pub fn export(config: &Config, folder: &Path) -> Result<ExportSummary, ExportErr
     Ok(writer.finish()?)
 }
 
+/// Writes all messages of one conversation, and copies their files.
+fn write_messages(
+    config: &Config,
+    room: RoomId,
+    writer: &mut Writer,
+    files: &FileFolder,
+    spinner: &ProgressBar,
+) -> Result<(), ExportError> {
+    let mut next = Some(Key::MIN);
+    while let Some(after) = next {
+        let page: Page = request(config, ExportQuery::Page { room, after })?;
+        for (entry, reactors) in &page.messages {
+            if let Some((message, file)) = entry.identity().zip(entry.event.details().file)
+                && let Err(error) = copy_file(writer, files, &message, &file)?
+            {
+                let mid = message.mid;
+                spinner
+                    .suspend(|| print_err(format!("left out the file of message {mid}: {error}")));
+            }
+            writer.message(&entry.event, reactors)?;
+        }
+
+        spinner.set_message(writer.summary().to_string());
+        next = page.messages.last().map(|(last, _)| last.key()).filter(|_| page.more);
+        if page.more && next.is_none() {
+            return Err(ControlError::Refused(STILL_ERASING.into()).into());
+        }
+    }
+    Ok(())
+}
+
 fn write_profiles_and_emoji(config: &Config, writer: &mut Writer) -> Result<(), ExportError> {
     let image = |id: ImageId| request(config, ExportQuery::Image { id: id.to_string() });
     for account in writer.users() {
         let user: ExportedUser = request_if_supported(config, ExportQuery::User { account })?;
-        let photo = user.profile.photo.map_or(Ok(None), image)?;
+        let photo = match user.profile.photo {
+            Some(id) => image(id)?,
+            None => None,
+        };
         writer.profile(user, photo)?;
     }
 
@@ -192,7 +216,10 @@ fn request<T: DeserializeOwned>(config: &Config, query: ExportQuery) -> Result<T
     postcard::from_bytes(&bytes).map_err(|error| io::Error::other(error).into())
 }
 
-/// A server of version 0.2.0 may still be running after its program was replaced. Its refusal has no code.
+/// Like [`request`], but returns the default if the server doesn't know the query.
+///
+/// A server of version 0.2.0 may still be running after its program was replaced. Its refusal has
+/// no code, so it is recognized by its text.
 fn request_if_supported<T: DeserializeOwned + Default>(
     config: &Config,
     query: ExportQuery,
@@ -207,7 +234,8 @@ fn request_if_supported<T: DeserializeOwned + Default>(
     }
 }
 
-/// Copies a file and its thumbnail. The outer error is the export's, and the inner one the source's.
+/// Copies a file and its thumbnail. The outer error is a failure to write the export. The inner one
+/// is a failure to read the file, after which the export can go on without it.
 fn copy_file(
     writer: &Writer,
     files: &FileFolder,
@@ -219,6 +247,7 @@ fn copy_file(
         Err(error) => return Ok(Err(error)),
     };
 
+    // `new` is `None` if there is nothing to copy, for example because the export already has it.
     let copy = |new: Option<NewFile>, parts: &mut dyn Iterator<Item = Part>| {
         let Some(new) = new else { return Ok(Ok(())) };
         let mut sink: File = new.create()?;

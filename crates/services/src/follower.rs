@@ -30,7 +30,7 @@ impl Cursor {
         Ok(Self { logs: heads.map(|head| (head.log, (head.upto, head.chain))).collect() })
     }
 
-    /// The events before it.
+    /// The number of events that have been read from each log.
     pub(crate) fn vector(&self) -> Vector {
         self.logs.iter().map(|(log, (upto, _))| (*log, *upto)).collect()
     }
@@ -40,11 +40,8 @@ impl Cursor {
     pub(crate) fn is_valid_in(&self, store: &FjallReader) -> Result<bool, StoreError> {
         store.with_view(|snapshot| {
             for (log, (upto, chain)) in &self.logs {
-                if snapshot
-                    .events(*log, *upto, *upto, 1)?
-                    .first()
-                    .is_none_or(|event| event.chain != *chain)
-                {
+                let last_read = snapshot.events(*log, *upto, *upto, 1)?;
+                if last_read.first().is_none_or(|event| event.chain != *chain) {
                     return Ok(false);
                 }
             }

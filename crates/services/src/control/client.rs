@@ -1,4 +1,8 @@
 //! The client side of the control socket: sends commands to a running server.
+//!
+//! The control socket is a Unix socket that belongs to the server's data folder. Each connection
+//! carries one [`Command`], as a line of JSON. The server answers with [`Reply`] lines: any number
+//! of progress messages and then the outcome, or a notice that raw bytes follow.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::SocketAddr;
@@ -63,6 +67,11 @@ impl PendingCommand {
         Ok(Self(BufReader::new(stream)))
     }
 
+    fn set_reply_timeout(&self, limit: Duration) -> io::Result<()> {
+        self.0.get_ref().set_read_timeout(Some(limit))
+    }
+
+    /// Reads the next reply, and turns a refusal into an error.
     fn reply(&mut self) -> Result<Reply, ControlError> {
         let mut line = String::new();
         (&mut self.0).take(REPLY_BYTES).read_line(&mut line)?;
@@ -133,7 +142,8 @@ pub fn confirm_date(config: &Config) -> Result<String, ControlError> {
     PendingCommand::send(&config.data, &Command::ConfirmDate)?.finish(|_| {})
 }
 
-/// Has a running server and those linked to it purge their files. `report` receives a line for each.
+/// Has a running server and those linked to it purge deleted text from their files. `report`
+/// receives a line for each server.
 ///
 /// # Errors
 /// See [`ControlError`]. Deleted text may then remain on some servers.
@@ -167,7 +177,8 @@ pub fn reset_link(config: &Config, nick: &str) -> Result<String, ControlError> {
     PendingCommand::send(&config.data, &Command::Reset { nick: nick.to_owned() })?.finish(|_| {})
 }
 
-/// Has a running server execute a command about the cluster's servers. `report` receives its progress.
+/// Has a running server execute a command about the cluster's servers. `report` receives its
+/// progress.
 ///
 /// # Errors
 /// See [`ControlError`].
@@ -206,11 +217,12 @@ pub fn email(config: &Config, command: super::EmailCommand) -> Result<String, Co
 #[doc(hidden)]
 pub fn ready(config: &Config) -> Result<(), ControlError> {
     let mut pending = PendingCommand::send(&config.data, &Command::Ready)?;
-    pending.0.get_ref().set_read_timeout(Some(ANSWER_LIMIT))?;
+    pending.set_reply_timeout(ANSWER_LIMIT)?;
     pending.finish(|_| {}).map(drop)
 }
 
-/// Like [`owner_link`], but the link works only while there is no owner. Servers before 0.5.0 refuse.
+/// Like [`owner_link`], but the link works only while there is no owner. Servers before 0.5.0
+/// refuse.
 #[doc(hidden)]
 pub fn first_owner_link(config: &Config, report: impl FnMut(&str)) -> Result<String, ControlError> {
     PendingCommand::send(&config.data, &Command::FirstOwner)?.finish(report)
@@ -219,15 +231,17 @@ pub fn first_owner_link(config: &Config, report: impl FnMut(&str)) -> Result<Str
 /// Asks a running server whether the chat has an owner. Servers before 0.5.0 refuse.
 #[doc(hidden)]
 pub fn has_owner(config: &Config) -> Result<bool, ControlError> {
-    Ok(PendingCommand::send(&config.data, &Command::HasOwner)?.finish(|_| {})? == "true")
+    let answer = PendingCommand::send(&config.data, &Command::HasOwner)?.finish(|_| {})?;
+    Ok(answer == "true")
 }
 
 /// Asks a running server how it is connected. Servers before 0.4.0 refuse.
 #[doc(hidden)]
 pub fn links(config: &Config) -> Result<LinkSummary, ControlError> {
     let mut pending = PendingCommand::send(&config.data, &Command::Links)?;
-    pending.0.get_ref().set_read_timeout(Some(EXIT_LIMIT))?;
-    Ok(serde_json::from_str(&pending.finish(|_| {})?).map_err(io::Error::from)?)
+    pending.set_reply_timeout(EXIT_LIMIT)?;
+    let json = pending.finish(|_| {})?;
+    Ok(serde_json::from_str(&json).map_err(io::Error::from)?)
 }
 
 /// Returns the listening address of the server that uses the data folder, or `None` if it does not
@@ -239,7 +253,7 @@ pub fn links(config: &Config) -> Result<LinkSummary, ControlError> {
 pub fn listen_address(config: &Config) -> Result<Option<SocketAddr>, ControlError> {
     let answer = || {
         let mut pending = PendingCommand::send(&config.data, &Command::Where)?;
-        pending.0.get_ref().set_read_timeout(Some(ANSWER_LIMIT))?;
+        pending.set_reply_timeout(ANSWER_LIMIT)?;
         pending.finish(|_| {})
     };
     match answer() {
@@ -270,6 +284,7 @@ pub(crate) fn export(config: &Config, query: ExportQuery) -> Result<Vec<u8>, Con
     Ok(bytes)
 }
 
+/// Sends a command whose answer is raw bytes, and returns the connection at the start of those.
 fn open_stream(config: &Config, command: &Command) -> Result<BufReader<UnixStream>, ControlError> {
     let mut pending = PendingCommand::send(&config.data, command)?;
     match pending.reply()? {
