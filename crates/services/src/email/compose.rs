@@ -1,4 +1,5 @@
-//! What each email says, and its headers.
+//! Turns an [`Email`] from the core into a message for SMTP: its headers, and its text in the
+//! recipient's language. The text is a list of [`Block`]s, which [`page`] renders.
 
 use chatty_core::chat::email::{Email, EmailContent, MissedMessage};
 use chatty_core::types::message_link;
@@ -19,15 +20,17 @@ fn unwritable(error: impl ToString) -> SmtpError {
     SmtpError::Unwritable(error.to_string())
 }
 
+/// Starts a message with the headers that all emails have. `chat` becomes the name of the sender.
 fn envelope(from: &Address, chat: &str, to: &str, id: u128) -> Result<MessageBuilder, SmtpError> {
     Ok(Message::builder()
         .from(Mailbox::new(Some(one_line(chat)), from.clone()))
         .to(Mailbox::new(None, to.parse().map_err(unwritable)?))
         .message_id(Some(format!("<{id:032x}@{}>", from.domain())))
-        // It stops automatic replies (RFC 3834).
+        // This header stops automatic replies (RFC 3834).
         .raw_header(header("Auto-Submitted", "auto-generated".into())))
 }
 
+/// Adds the subject, and the body as both plain text and HTML.
 fn finish(
     builder: MessageBuilder,
     texts: Texts,
@@ -48,10 +51,14 @@ pub(crate) fn test_message(from: &Address, to: &str, id: u128) -> Result<Message
 pub(super) fn message(email: &Email, from: &Address) -> Result<Message, SmtpError> {
     let texts = Texts::of(&email.language);
     let web = email.web_address.trim_end_matches('/');
+    // A chat without a name goes by the host of its web app.
     let chat = email.chat_name.as_deref().or(web.rsplit('/').next()).unwrap_or_default();
     let mut builder = envelope(from, chat, &email.to, email.message_id)?;
+
+    // Every text gets the same placeholders, and uses those that it needs.
     let text = |id, name: &str| texts.get(id, &[("chat", chat), ("name", name), ("inviter", name)]);
     let link = |kind: &str, secret: &Secret| format!("{web}/#{kind}/{}", secret.reveal());
+    // Most emails are a paragraph, a button and a footer. The array has the IDs of their texts.
     let with_button = |[subject, body, button, footer]: [&'static str; 4], name: &str, link| {
         let blocks = vec![
             Block::Paragraph(text(body, name)),
@@ -88,7 +95,7 @@ pub(super) fn message(email: &Email, from: &Address) -> Result<Message, SmtpErro
             link("join", secret),
         ),
         EmailContent::Missed { messages, unlisted, unsubscribe } => {
-            // RFC 8058.
+            // These headers let a mail client unsubscribe with one click (RFC 8058).
             let one_click = format!("<{web}/email/unsubscribe/{}>", unsubscribe.reveal());
             builder = builder
                 .raw_header(header("List-Unsubscribe", one_click))
@@ -97,7 +104,9 @@ pub(super) fn message(email: &Email, from: &Address) -> Result<Message, SmtpErro
             let mut blocks: Vec<_> =
                 messages.iter().map(|message| missed(texts, web, message)).collect();
             let more = texts.get("mail-missed-more", &[("count", &unlisted.to_string())]);
-            blocks.extend((*unlisted > 0).then_some(Block::Paragraph(more)));
+            if *unlisted > 0 {
+                blocks.push(Block::Paragraph(more));
+            }
             blocks.extend([
                 Block::Button(text("mail-open", ""), format!("{web}/")),
                 Block::Footer(text("mail-unsubscribe", ""), Some(link("unsubscribe", unsubscribe))),
@@ -109,6 +118,7 @@ pub(super) fn message(email: &Email, from: &Address) -> Result<Message, SmtpErro
     finish(builder, texts, &subject, &blocks)
 }
 
+/// The block for one missed mention or direct message.
 fn missed(texts: Texts, web: &str, missed: &MissedMessage) -> Block {
     let author = texts.translate(&missed.author_label);
     let heading = match &missed.room {

@@ -1,14 +1,16 @@
-//! The plain and HTML parts of an email. Every text is escaped here, and only here.
+//! Renders the body of an email as plain text and as HTML. Every text is escaped here, and only
+//! here.
 
 use chatty_core::types::text::plain;
 
+/// One part of the body of an email.
 pub(super) enum Block {
     Paragraph(String),
-    /// Its heading, its text, and its link.
+    /// A quoted chat message: a heading, the text if it is shown, and a link to the message.
     Message(String, Option<String>, String),
     /// A label and a link.
     Button(String, String),
-    /// Small print, which may be the label of a link.
+    /// Small print, and an optional link that it is the label of.
     Footer(String, Option<String>),
 }
 
@@ -20,6 +22,10 @@ pub(super) fn one_line(text: &str) -> String {
 fn escape(text: &str) -> String {
     let text = plain(text).replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     text.replace('"', "&quot;").replace('\n', "<br>")
+}
+
+fn anchor(label: &str, link: &str, style: &str) -> String {
+    format!(r#"<a href="{}" style="{style}">{}</a>"#, escape(link), escape(label))
 }
 
 impl Block {
@@ -38,9 +44,6 @@ impl Block {
     }
 
     fn to_html(&self) -> String {
-        let anchor = |label: &str, link: &str, style: &str| {
-            format!(r#"<a href="{}" style="{style}">{}</a>"#, escape(link), escape(label))
-        };
         match self {
             Self::Paragraph(text) => format!("<p>{}</p>", escape(text)),
             Self::Message(heading, text, link) => format!(
@@ -49,14 +52,15 @@ impl Block {
                 escape(text.as_deref().unwrap_or_default()),
             ),
             Self::Button(label, link) => {
-                let style = "display:inline-block;padding:10px 18px;border-radius:6px;background:#1f5fc4;color:#fff;\
-                             font-weight:600;text-decoration:none";
+                let style = "display:inline-block;padding:10px 18px;border-radius:6px;\
+                             background:#1f5fc4;color:#fff;font-weight:600;text-decoration:none";
                 format!(r#"<p style="margin:24px 0">{}</p>"#, anchor(label, link, style))
             }
             Self::Footer(text, link) => {
-                let content = link
-                    .as_ref()
-                    .map_or_else(|| escape(text), |url| anchor(text, url, "color:inherit"));
+                let content = match link {
+                    Some(url) => anchor(text, url, "color:inherit"),
+                    None => escape(text),
+                };
                 format!(r#"<p style="font-size:13px;color:#5f6672">{content}</p>"#)
             }
         }

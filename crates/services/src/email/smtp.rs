@@ -1,4 +1,7 @@
-//! The `email.*` cluster settings, and delivery to their SMTP server.
+//! Delivers email over SMTP.
+//!
+//! [`Smtp`] is read from the `email.*` cluster settings, and talks to the server that they name.
+//! [`SmtpError`] tells the operator what to fix, and tells the core whether to try again.
 
 use std::io;
 use std::net::SocketAddr;
@@ -32,13 +35,15 @@ use crate::system::http_client::{self, Tls};
 const ATTEMPT_LIMIT: Duration = Duration::from_secs(30);
 /// How long a server has to confirm an email (RFC 5321, section 4.5.3.2.6).
 const CONFIRMATION_LIMIT: Duration = Duration::from_mins(10);
-/// How long an idle connection is kept, and how long it has to show that it still works.
+/// How long an idle connection is kept.
 const IDLE_LIMIT: Duration = Duration::from_secs(60);
+/// How long a connection has to show that it still works, or to close.
 const CHECK_LIMIT: Duration = Duration::from_secs(5);
-/// The enhanced status codes that concern the account at any step: Gmail's and Microsoft's daily limits, and Microsoft's
-/// refusals of a sender.
+/// The enhanced status codes that concern the account at any step: Gmail's and Microsoft's daily
+/// limits, and Microsoft's refusals of a sender.
 const ACCOUNT_CODES: [&str; 6] = ["5.4.5 ", "5.1.90 ", "5.1.8 ", "5.2.252 ", "5.7.57 ", "5.7.60 "];
-/// Words in a refusal that blames the setup. It may still concern only some recipients, so the other emails go on.
+/// Words in a refusal that blames the setup. Such a refusal may still concern only some recipients,
+/// so the other emails go on.
 const SETUP_SIGNS: [&str; 6] = [
     "sender address",
     "relay access",
@@ -47,7 +52,13 @@ const SETUP_SIGNS: [&str; 6] = [
     "client host",
     "not verified",
 ];
+/// The reply code for "authentication required" (RFC 4954).
+const AUTHENTICATION_REQUIRED: u16 = 530;
+
+// The default port for each value of `email.security`.
 const TLS_PORT: u16 = 465;
+const STARTTLS_PORT: u16 = 587;
+const UNENCRYPTED_PORT: u16 = 25;
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SmtpError {
@@ -89,6 +100,12 @@ pub(crate) enum SmtpError {
     Content(Error),
 }
 
+/// Whether a refusal concerns the account that sends, rather than this one email.
+fn blames_account(error: &Error) -> bool {
+    error.status().is_some_and(|code| u16::from(code) == AUTHENTICATION_REQUIRED)
+        || ACCOUNT_CODES.iter().any(|code| error.to_string().contains(code))
+}
+
 fn blames_setup(error: &Error) -> bool {
     let reply = error.to_string().to_lowercase();
     SETUP_SIGNS.iter().any(|sign| reply.contains(sign))
@@ -120,15 +137,13 @@ impl SmtpError {
         }
     }
 
+    /// Classifies the error for the core, which decides whether to try again.
     pub(super) fn outcome(&self) -> EmailOutcome {
         match self {
             Self::Settings(_) | Self::PasswordsDisabled(_) => EmailOutcome::AccountRefused,
             Self::Login(error) if error.status().is_some() => EmailOutcome::AccountRefused,
             Self::Sender(error) if error.is_permanent() => EmailOutcome::AccountRefused,
-            Self::Recipient(error) | Self::Content(error)
-                if error.status().is_some_and(|code| u16::from(code) == 530)
-                    || ACCOUNT_CODES.iter().any(|code| error.to_string().contains(code)) =>
-            {
+            Self::Recipient(error) | Self::Content(error) if blames_account(error) => {
                 EmailOutcome::AccountRefused
             }
             Self::Recipient(error) | Self::Content(error) if error.is_permanent() => {
@@ -147,7 +162,8 @@ enum Security {
     None,
 }
 
-/// The connections that wait for another email. There are no more than the core lets be in flight.
+/// The connections that wait for another email. The core's limit on emails in flight also bounds
+/// their number.
 #[derive(Clone, Default)]
 pub(crate) struct IdleConnections(Arc<Mutex<Vec<Idle>>>);
 
@@ -162,6 +178,7 @@ impl IdleConnections {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Takes the newest idle connection, provided that it has these settings and still works.
     async fn take(&self, settings: &Smtp) -> Option<AsyncSmtpConnection> {
         let mut connection =
             self.lock().pop().filter(|idle| idle.settings == *settings)?.connection;
@@ -169,6 +186,7 @@ impl IdleConnections {
         matches!(reply, Ok(Ok(reply)) if reply.has_code(250)).then_some(connection)
     }
 
+    /// Keeps a connection for reuse, and closes it if it is still idle after [`IDLE_LIMIT`].
     fn put(&self, settings: Smtp, connection: AsyncSmtpConnection) {
         self.lock().push(Idle { settings, connection, since: Instant::now() });
         let all = self.clone();
@@ -183,7 +201,7 @@ impl IdleConnections {
     }
 }
 
-/// Settings that are complete.
+/// A complete and valid set of SMTP settings.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Smtp {
     server: Authority,
@@ -194,6 +212,7 @@ pub(crate) struct Smtp {
 }
 
 impl Smtp {
+    /// Validates the stored settings. `key` decrypts the password.
     pub(crate) fn read(values: &SettingValues, key: &TokenKey) -> Result<Self, SmtpError> {
         use SmtpError::Settings;
         let host = values.get(EMAIL_HOST).ok_or(Settings("email is not set up"))?;
@@ -201,31 +220,16 @@ impl Smtp {
             Authority::parse(host).ok_or(Settings("the host is not HOST or HOST:PORT"))?;
         let (security, port) = match values.get(EMAIL_SECURITY).map(str::to_lowercase).as_deref() {
             None if server.port == TLS_PORT => (Security::Tls, TLS_PORT),
-            None | Some("starttls") => (Security::StartTls, 587),
+            None | Some("starttls") => (Security::StartTls, STARTTLS_PORT),
             Some("tls") => (Security::Tls, TLS_PORT),
-            Some("none") => (Security::None, 25),
+            Some("none") => (Security::None, UNENCRYPTED_PORT),
             Some(_) => return Err(Settings("email.security is not starttls, tls or none")),
         };
         if !host.contains(':') {
             server.port = port;
         }
 
-        let login = match (values.get(EMAIL_USER), values.get(EMAIL_PASSWORD)) {
-            (None, _) => None,
-            _ if security == Security::None => {
-                return Err(Settings(
-                    "a login needs encryption, so change --security or leave out --user",
-                ));
-            }
-            (Some(user), stored) => {
-                let password = stored.and_then(|encrypted| EMAIL_PASSWORD.decrypt(key, encrypted));
-                let password = password.ok_or(Settings(
-                    "the password is missing, or is from before the cluster's new keys",
-                ))?;
-                Some(Credentials::new(user.into(), password.reveal().into()))
-            }
-        };
-
+        let login = read_login(values, key, security)?;
         let from = values.get(EMAIL_FROM).and_then(|address| address.parse().ok());
         let roots = values.get(EMAIL_CA).into_iter().flat_map(|all| all.split(','));
         Ok(Self {
@@ -237,7 +241,8 @@ impl Smtp {
         })
     }
 
-    /// Delivers a message on a new connection. Without one, it only checks the connection, the login and the sender.
+    /// Delivers a message on a new connection. Without a message, it only checks the connection,
+    /// the login and the sender.
     pub(crate) async fn send(&self, message: Option<&Message>) -> Result<(), SmtpError> {
         let mut connection = within_limit(self.log_in()).await?;
         let outcome = self.transact(&mut connection, message).await;
@@ -245,7 +250,7 @@ impl Smtp {
         outcome
     }
 
-    /// Providers throttle logins, so this reuses a connection if it can.
+    /// Delivers a message on an idle connection if there is one, because providers throttle logins.
     pub(super) async fn send_reusing(
         self,
         idle: &IdleConnections,
@@ -262,6 +267,8 @@ impl Smtp {
         outcome
     }
 
+    /// Sends the sender, the recipients and the message. Without a message, it stops after the
+    /// sender.
     async fn transact(
         &self,
         connection: &mut AsyncSmtpConnection,
@@ -270,6 +277,7 @@ impl Smtp {
         let sender = Mail::new(Some(self.from.clone()), Vec::new());
         within_limit(async { connection.command(sender).await.map_err(SmtpError::Sender) }).await?;
         let Some(message) = message else { return Ok(()) };
+
         within_limit(async {
             for to in message.envelope().to() {
                 connection
@@ -282,13 +290,12 @@ impl Smtp {
         .await?;
 
         let reply = timeout(CONFIRMATION_LIMIT, connection.message(&message.formatted())).await;
-        reply.or(Err(SmtpError::Unconfirmed))?.map(drop).map_err(|error| {
-            if error.status().is_some() {
-                SmtpError::Content(error)
-            } else {
-                SmtpError::of_connection(error)
-            }
-        })
+        match reply {
+            Ok(Ok(_)) => Ok(()),
+            Ok(Err(error)) if error.status().is_some() => Err(SmtpError::Content(error)),
+            Ok(Err(error)) => Err(SmtpError::of_connection(error)),
+            Err(_) => Err(SmtpError::Unconfirmed),
+        }
     }
 
     async fn log_in(&self) -> Result<AsyncSmtpConnection, SmtpError> {
@@ -323,7 +330,8 @@ impl Smtp {
             Security::None => return self.greet(stream).await,
             Security::Tls => b"",
             Security::StartTls => {
-                // Whatever this handle has buffered is dropped with it, so no plain text is read as if it were encrypted.
+                // The unencrypted exchange uses a second handle to the socket. Whatever it has
+                // buffered is dropped with it, so no plain text is read as if it were encrypted.
                 let handle = stream
                     .as_fd()
                     .try_clone_to_owned()
@@ -334,6 +342,7 @@ impl Smtp {
                 }
 
                 plain.command(Starttls).await.map_err(SmtpError::of_connection)?;
+                // lettre expects a greeting, which a server doesn't repeat after STARTTLS.
                 b"220 ready\r\n"
             }
         };
@@ -345,6 +354,28 @@ impl Smtp {
     }
 }
 
+/// Reads the user and the password, if a user is set.
+fn read_login(
+    values: &SettingValues,
+    key: &TokenKey,
+    security: Security,
+) -> Result<Option<Credentials>, SmtpError> {
+    let Some(user) = values.get(EMAIL_USER) else { return Ok(None) };
+    if security == Security::None {
+        return Err(SmtpError::Settings(
+            "a login needs encryption, so change --security or leave out --user",
+        ));
+    }
+
+    let stored = values.get(EMAIL_PASSWORD);
+    let password = stored.and_then(|encrypted| EMAIL_PASSWORD.decrypt(key, encrypted));
+    let password = password.ok_or(SmtpError::Settings(
+        "the password is missing, or is from before the cluster's new keys",
+    ))?;
+    Ok(Some(Credentials::new(user.into(), password.reveal().into())))
+}
+
+/// Fails a step that takes longer than [`ATTEMPT_LIMIT`].
 async fn within_limit<T>(step: impl Future<Output = Result<T, SmtpError>>) -> Result<T, SmtpError> {
     timeout(ATTEMPT_LIMIT, step).await.or(Err(SmtpError::TimedOut))?
 }
