@@ -1,8 +1,12 @@
-//! The requests of `chatty-server adopt`, and how a server with a fixed list answers them.
+//! The server's side of `chatty-server adopt`, which converts a cluster with a fixed server list in
+//! `server.toml` into one with a roster, a list that the servers maintain themselves.
 //!
-//! An expired key may have been thrown away with its disk, so it no longer identifies a server.
-//! Such a server receives the authority's key encrypted with a code, which the operator enters on
-//! its machine.
+//! The command inspects each server, and then sends it the roster and the key of the cluster's
+//! certificate authority.
+//!
+//! Once a server's certificate has expired, its key may have been thrown away with its disk, so it
+//! no longer identifies the server. Such a server receives the authority's key encrypted with a
+//! [`Confirmation`] code, which the operator enters on its machine.
 
 use std::error::Error;
 use std::path::PathBuf;
@@ -36,7 +40,7 @@ pub struct Inspection {
     pub generations: Vec<(ServerName, Generation)>,
     /// The [`Confirmation::digest`] of the code that was entered there.
     pub confirmation: Option<String>,
-    /// Its chat, since 0.4.0.
+    /// The cluster that its data belongs to. Servers before 0.4.0 omit this.
     #[serde(default)]
     pub cluster: Option<ClusterId>,
 }
@@ -65,7 +69,8 @@ impl Confirmation {
         format!("{:032x}", self.0)
     }
 
-    /// Lets `adopt` see a missing or mistyped code before it hands anything over.
+    /// A hash of the code, by which `adopt` detects a missing or mistyped code before it hands
+    /// anything over.
     pub fn digest(self) -> String {
         blake3::Hash::from(self.derive("chatty 4 adoption code digest")).to_string()
     }
@@ -102,9 +107,11 @@ impl Confirmation {
         Some(AuthorityKey::Sealed(bytes))
     }
 
+    /// Decrypts the authority's key. Returns `None` if this is the wrong code.
     fn open(self, mut sealed: Vec<u8>) -> Option<String> {
         let (key, nonce) = self.cipher()?;
-        String::from_utf8(key.open_in_place(nonce, Aad::empty(), &mut sealed).ok()?.to_vec()).ok()
+        let plain = key.open_in_place(nonce, Aad::empty(), &mut sealed).ok()?;
+        String::from_utf8(plain.to_vec()).ok()
     }
 }
 
@@ -128,11 +135,12 @@ pub(super) async fn inspect(config: &Config, inbox: &InboxSender) -> Result<Stri
         let roster = replica.membership().announced().cloned();
         Inspection { roster, servers, generations, confirmation, cluster }
     });
-    serde_json::to_string(&inspection.await.ok_or(STOPPING)?).map_err(|error| error.to_string())
+    let inspection = inspection.await.ok_or(STOPPING)?;
+    serde_json::to_string(&inspection).map_err(|error| error.to_string())
 }
 
 /// Stores the authority's key, switches to a certificate that does not expire, and then takes the
-/// roster. So a server with a roster is complete.
+/// roster. The roster comes last, so that a server that has one also has the rest.
 pub(super) async fn adopt(
     key: AuthorityKey,
     view: ClusterView,
@@ -172,7 +180,7 @@ pub(super) async fn adopt(
     .await?;
     tracing::info!("adopted: this server now holds the authority's key");
 
-    // The code protects nothing that is not in this folder now.
+    // The code only protected the authority's key, which is now in the same folder.
     let _ = files::remove(&Confirmation::file(&reloader.config()));
     Ok(String::new())
 }

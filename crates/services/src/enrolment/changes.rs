@@ -1,4 +1,7 @@
 //! Executes a change of the roster for a caller, and reports its progress.
+//!
+//! The roster is the numbered list of the cluster's servers, and a `disk` is the ID of one of them.
+//! The replica makes the change. This module polls it until the change is done, refused or stalled.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -23,7 +26,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 /// How long to wait without any progress. A stalled change is reverted sooner than this.
 const STALL_LIMIT: Duration = Duration::from_secs(60);
-/// How long a refusal must last. Links need a moment to come up after a restart or another change.
+/// How long a refusal must last before it is reported. Links need a moment to come up after a
+/// restart or another change.
 const REFUSAL_WAIT: Duration = Duration::from_millis(1500);
 
 pub(crate) const STOPPING: &str = "the server is stopping";
@@ -31,7 +35,7 @@ pub(crate) const STOPPING: &str = "the server is stopping";
 /// The roster on this server's disk.
 ///
 /// # Errors
-/// There is none, with what to do.
+/// The server has no roster or is stopping. The text says what to do.
 pub(crate) async fn stored_roster(inbox: &InboxSender) -> Result<Arc<StoredRoster>, String> {
     let stored = inbox.request(|replica, _| replica.membership().saved().cloned()).await;
     stored.ok_or(STOPPING)?.ok_or_else(|| {
@@ -39,7 +43,8 @@ pub(crate) async fn stored_roster(inbox: &InboxSender) -> Result<Arc<StoredRoste
     })
 }
 
-/// Waits until a member is linked, or is not. Returns whether that happened in time.
+/// Waits until this server has a link to a member, or, if `is_linked` is false, until it has none.
+/// Returns whether that happened within `limit`.
 pub(crate) async fn await_link(
     inbox: &InboxSender,
     disk: ServerId,
@@ -69,7 +74,9 @@ pub(crate) async fn apply(
     let has_started = Arc::new(AtomicBool::new(false));
     follow(inbox, caller, move |replica, now| {
         let progress = replica.change_roster(now, &change);
-        // A server that has removed itself can't write a record afterwards.
+
+        // A change is audited when it is done, but a removal when it starts: a server that has
+        // removed itself can't write a record afterwards.
         let is_removal = matches!(*change, RosterChange::Remove(_));
         let is_record_due = match progress {
             Progress::Working(_) => !has_started.swap(true, Ordering::Relaxed) && is_removal,
@@ -123,10 +130,7 @@ pub(crate) async fn follow(
     loop {
         let mut progress = inbox.request(step.clone()).await.ok_or(STOPPING)?;
         if let Progress::Working(what) = &mut progress {
-            let problems = inbox.request(|replica, _| replica.problems()).await.unwrap_or_default();
-            if let Some(problem) = problems.iter().find(|problem| is_about_space(problem)) {
-                *what = format!("{what}. {} {}", problem.summary, problem.action);
-            }
+            append_space_problem(inbox, what).await;
         }
 
         if progress != last {
@@ -158,5 +162,13 @@ pub(crate) async fn follow(
             Progress::Refused(_) | Progress::Working(_) => {}
         }
         tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Appends this server's problem with disk space, if it has one, to a progress message.
+async fn append_space_problem(inbox: &InboxSender, message: &mut String) {
+    let problems = inbox.request(|replica, _| replica.problems()).await.unwrap_or_default();
+    if let Some(problem) = problems.iter().find(|problem| is_about_space(problem)) {
+        *message = format!("{message}. {} {}", problem.summary, problem.action);
     }
 }

@@ -1,7 +1,11 @@
 //! How servers that share the secret of `chatty-server serve` find out about each other.
 //!
-//! Neither side can verify the other's certificate yet. Each proves the secret with a MAC over the TLS exporter and its
-//! role, so a proof is useless on another connection and can't be reflected.
+//! Each server asks the addresses in its list for their [`PeerState`]: whether they are still
+//! empty, or already members of a cluster.
+//!
+//! Neither side can verify the other's certificate yet. Each proves that it knows the secret with a
+//! MAC over its role and the connection's exported TLS key material. A proof is therefore useless
+//! on another connection, and can't be reflected back to its sender.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -19,13 +23,14 @@ use crate::control::SettingChange;
 use crate::lineage::HOW_TO_REPLACE_SECRET;
 use crate::system::console::print_err;
 
+// The two roles that a proof can be for.
 pub(super) const CALLER: &[u8] = b"caller";
 pub(super) const RESPONDER: &[u8] = b"responder";
 
 /// This server, its peers and their secret.
 #[derive(Clone, Default)]
 pub struct Peers {
-    /// Empty for a command that runs on no server.
+    /// This server's address. It is empty for a command that runs on no server.
     pub address: String,
     pub client_address: Option<String>,
     /// How long this server drains when it is told to stop.
@@ -74,11 +79,11 @@ impl<T> Proved<T> {
     }
 }
 
-/// Who asks.
+/// What a caller says about itself when it asks a peer for its state.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Caller {
     pub list: Vec<String>,
-    /// The random ID of its folder, if it wants to create the cluster.
+    /// The random ID of the caller's folder, if it wants to create the cluster.
     pub founder: Option<String>,
     /// Whether it is `chatty-server create`.
     #[serde(default)]
@@ -91,11 +96,13 @@ pub struct Caller {
 /// What a peer says about itself.
 #[derive(Serialize, Deserialize)]
 pub enum PeerState {
-    /// The server with this address has no data. If the caller wants to create the cluster, it agrees.
+    /// The server with this address has no data. If the caller wants to create the cluster, this
+    /// answer also means that the server agrees.
     Empty(String),
     Member(MemberState),
 }
 
+/// What a peer that belongs to a cluster says about itself and that cluster.
 #[derive(Serialize, Deserialize)]
 pub struct MemberState {
     /// The fingerprint of its cluster's authority.
@@ -114,15 +121,15 @@ pub type Answers = BTreeMap<String, Result<PeerState, String>>;
 
 /// The peers that have proved to be members.
 pub fn members(answers: &Answers) -> Vec<&MemberState> {
-    answers
-        .values()
-        .filter_map(
-            |answer| if let Ok(PeerState::Member(member)) = answer { Some(member) } else { None },
-        )
-        .collect()
+    let mut members = Vec::new();
+    for answer in answers.values() {
+        let Ok(PeerState::Member(member)) = answer else { continue };
+        members.push(member);
+    }
+    members
 }
 
-/// The member with the latest roster.
+/// The member with the latest roster. Among those with the same roster, a voter is preferred.
 pub fn newest_member(answers: &Answers) -> Option<&MemberState> {
     members(answers).into_iter().max_by_key(|member| {
         let roster = &member.view.roster;
@@ -165,22 +172,26 @@ impl Peers {
     {
         let caller = self.verify(connection, CALLER, request)?;
         let body = state(caller).await?;
-        serde_json::to_string(&Proved::new(self.secret()?, connection, RESPONDER, body)?)
-            .map_err(|error| error.to_string())
+        let reply = Proved::new(self.secret()?, connection, RESPONDER, body)?;
+        serde_json::to_string(&reply).map_err(|error| error.to_string())
     }
 
-    /// Asks the other servers in the list, and then the further voters that those know.
+    /// Asks the other servers in the list, and then any other voters in the newest roster that
+    /// those report.
     pub async fn ask_all(&self, caller: Caller) -> Answers {
         let mut answers = self.ask_each(self.list.iter().map(String::as_str), &caller).await;
-        let further =
-            newest_member(&answers).into_iter().flat_map(|MemberState { view, .. }| {
-                let voters =
-                    view.roster.members.iter().filter(|member| view.roster.is_voter(member.disk));
-                voters
-                    .map(|voter| view.address(voter))
-                    .filter(|address| !answers.contains_key(*address))
-            });
-        let mut further = self.ask_each(further.collect::<BTreeSet<_>>(), &caller).await;
+
+        let mut unasked = BTreeSet::new();
+        if let Some(MemberState { view, .. }) = newest_member(&answers) {
+            for member in &view.roster.members {
+                if view.roster.is_voter(member.disk) && !answers.contains_key(view.address(member))
+                {
+                    unasked.insert(view.address(member));
+                }
+            }
+        }
+
+        let mut further = self.ask_each(unasked, &caller).await;
         answers.append(&mut further);
         answers
     }
@@ -205,16 +216,14 @@ impl Peers {
     async fn ask(&self, address: &str, body: Caller) -> Result<PeerState, AnyError> {
         let (_endpoint, connection) = connect(address).await?;
         let request = Request::Discover(Proved::new(self.secret()?, &connection, CALLER, body)?);
-        let reply = tokio::time::timeout(
-            chatty_net::endpoint::patience(connection.min_rtt(), DIAL_LIMIT),
-            exchange(&connection, &request, |_| {}),
-        )
-        .await
-        .map_err(|_| "it does not answer")??;
+        let limit = chatty_net::endpoint::patience(connection.min_rtt(), DIAL_LIMIT);
+        let reply = tokio::time::timeout(limit, exchange(&connection, &request, |_| {})).await;
+        let reply = reply.map_err(|_| "it does not answer")??;
         Ok(self.verify(&connection, RESPONDER, serde_json::from_str(&reply)?)?)
     }
 
-    /// Has the member at `through` remove another one. Its reply is not proved, so ask again to be sure.
+    /// Has the member at `through` remove another one. The reply carries no proof, so ask for the
+    /// state again to be sure.
     pub async fn remove(&self, through: &str, disk: ServerId) -> Result<(), AnyError> {
         let (_endpoint, connection) = connect(through).await?;
         let request = Request::Remove(Proved::new(self.secret()?, &connection, CALLER, disk)?);

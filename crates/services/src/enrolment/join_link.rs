@@ -1,4 +1,6 @@
 //! Join links: `chatty://HOST:PORT,…/#AUTHORITY/server/SECRET`.
+//!
+//! `chatty-server invite` prints such a link, and a new server uses it to join the cluster.
 
 use std::str::FromStr;
 
@@ -29,23 +31,26 @@ impl FromStr for JoinLink {
 
     /// Finds the link in pasted text, which may have quotes or the command around it.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let parse = || {
-            let (_, link) = text.split_once("chatty://")?;
-            let link = link.split(|c: char| c.is_whitespace() || "\"'`>".contains(c)).next()?;
-            let (addresses, rest) = link.split_once("/#")?;
-            let (authority, ticket) = rest.split_once("/server/")?;
-            let addresses: Vec<String> = addresses.split(',').map(str::to_owned).collect();
-            let authority = authority.parse().ok()?;
-            let ticket = Secret::new(ticket);
-            let is_valid =
-                addresses.iter().all(|address| is_address(address)) && ticket.bytes().is_some();
-            is_valid.then_some(Self { addresses, authority, ticket })
-        };
-        parse().ok_or(
+        find_link(text).ok_or(
             "this is not a join link for a server; run `chatty-server invite` on a server of the \
              cluster, and paste the whole line that starts with chatty://",
         )
     }
+}
+
+fn find_link(text: &str) -> Option<JoinLink> {
+    let (_, link) = text.split_once("chatty://")?;
+    let link = link.split(|c: char| c.is_whitespace() || "\"'`>".contains(c)).next()?;
+    let (addresses, rest) = link.split_once("/#")?;
+    let (authority, ticket) = rest.split_once("/server/")?;
+
+    let addresses: Vec<String> = addresses.split(',').map(str::to_owned).collect();
+    let authority = authority.parse().ok()?;
+    let ticket = Secret::new(ticket);
+    if !addresses.iter().all(|address| is_address(address)) || ticket.bytes().is_none() {
+        return None;
+    }
+    Some(JoinLink { addresses, authority, ticket })
 }
 
 #[cfg(test)]

@@ -1,5 +1,7 @@
-//! What a member that runs under `chatty-server serve` does for its peers: it times their absence, follows their
-//! addresses, and notices a second cluster.
+//! Watches the peers of a cluster member that runs under `chatty-server serve`.
+//!
+//! It times how long each peer has been without a link, records the new address of a peer that has
+//! moved, and notices when a listed server belongs to a second cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -25,7 +27,9 @@ const TICKET_MS: u64 = 600_000;
 
 pub(super) struct PeerWatch {
     pub(super) peers: Peers,
+    /// The fingerprint of this cluster's authority.
     pub(super) authority: String,
+    /// This server's ID.
     pub(super) disk: ServerId,
     pub(super) inbox: InboxSender,
     /// Since when each missing member has had no link.
@@ -33,6 +37,7 @@ pub(super) struct PeerWatch {
 }
 
 impl PeerWatch {
+    /// Describes this server to a peer that asks, with a new ticket that lets one server join.
     pub(super) async fn state(&self) -> Result<PeerState, String> {
         let stored = stored_roster(&self.inbox).await?;
         let now_ms =
@@ -50,17 +55,18 @@ impl PeerWatch {
             disk: self.disk,
             address: self.peers.address.clone(),
             view: stored.view.clone(),
-            missing: self
-                .missing
-                .borrow()
-                .iter()
-                .map(|(disk, since)| (*disk, since.elapsed().as_secs()))
-                .collect(),
+            missing: self.absence_seconds(),
             ticket: Secret::of(&ticket.seal(&stored.key)),
         }))
     }
 
-    /// Runs until the server stops.
+    /// For how many seconds each missing member has had no link.
+    fn absence_seconds(&self) -> BTreeMap<ServerId, u64> {
+        let missing = self.missing.borrow();
+        missing.iter().map(|(disk, since)| (*disk, since.elapsed().as_secs())).collect()
+    }
+
+    /// Keeps `missing` up to date, until the server stops.
     pub(super) async fn time_absences(&self) {
         let unlinked = || {
             self.inbox.request(|replica, _| {
@@ -73,17 +79,19 @@ impl PeerWatch {
             })
         };
         while let Some(disks) = unlinked().await {
-            self.missing.send_modify(|old| {
-                *old = disks
-                    .into_iter()
-                    .map(|disk| (disk, old.get(&disk).copied().unwrap_or_else(Instant::now)))
-                    .collect()
+            self.missing.send_modify(|missing| {
+                missing.retain(|disk, _| disks.contains(disk));
+                for disk in disks {
+                    missing.entry(disk).or_insert_with(Instant::now);
+                }
             });
             tokio::time::sleep(LINK_INTERVAL).await;
         }
     }
 
-    /// Runs until the server stops.
+    /// Records this server's addresses in the roster. Then, until the server stops, it asks the
+    /// listed servers that have no link, to learn whether they have moved or are in another
+    /// cluster.
     pub(super) async fn find_peers(&self, problem: watch::Sender<Option<PeerProblem>>) {
         self.set_address(self.disk, self.peers.address.clone()).await;
         if let Some(address) = &self.peers.client_address {
@@ -100,21 +108,20 @@ impl PeerWatch {
             let view = &stored.view;
             let missing = self.missing.borrow().clone();
 
-            // Another site may be away for months, or behind a metered link.
-            let linked: Vec<_> = view
-                .roster
-                .members
-                .iter()
-                .filter(|member| {
-                    !missing.contains_key(&member.disk)
-                        || view.site_name(member.disk) != view.site_name(self.disk)
-                })
-                .map(|member| view.address(member).to_owned())
-                .collect();
-
-            let mut strangers = BTreeSet::new();
-            let unlinked = self.peers.list.iter().filter(|peer| !linked.contains(peer));
+            // Members at another site are not asked either, because that site may be away for
+            // months, or behind a metered link.
+            let mut skipped = Vec::new();
+            for member in &view.roster.members {
+                let is_linked = !missing.contains_key(&member.disk);
+                if is_linked || view.site_name(member.disk) != view.site_name(self.disk) {
+                    skipped.push(view.address(member).to_owned());
+                }
+            }
+            let unlinked = self.peers.list.iter().filter(|peer| !skipped.contains(peer));
             let unlinked: Vec<_> = unlinked.map(String::as_str).collect();
+
+            // The addresses of servers that belong to another cluster.
+            let mut strangers = BTreeSet::new();
             for (address, answer) in self.peers.ask_each(unlinked, &Caller::default()).await {
                 let Ok(PeerState::Member(peer)) = answer else { continue };
                 if peer.authority != self.authority {
@@ -126,7 +133,8 @@ impl PeerWatch {
 
             for address in strangers.difference(&reported) {
                 tracing::error!(
-                    "{address} has the same secret, but belongs to a second cluster; both keep their data. See `chatty health`"
+                    "{address} has the same secret, but belongs to a second cluster; both keep \
+                     their data. See `chatty health`"
                 );
             }
 
@@ -137,13 +145,8 @@ impl PeerWatch {
     }
 
     async fn set_address(&self, disk: ServerId, address: String) {
-        if let Err(reason) = apply(
-            &self.inbox,
-            RosterChange::SetAddress(disk, address.clone()),
-            &mut tokio::io::sink(),
-        )
-        .await
-        {
+        let change = RosterChange::SetAddress(disk, address.clone());
+        if let Err(reason) = apply(&self.inbox, change, &mut tokio::io::sink()).await {
             tracing::warn!("cannot record the address {address}: {reason}");
         }
     }
