@@ -1,6 +1,9 @@
-//! The TCP gateway. It serves the web app, browser sessions over WebSocket, files, and native clients
-//! over TLS on networks that block UDP. It admits the same clients as the QUIC gateway, and allows
-//! unencrypted connections from this machine.
+//! The TCP gateway. It serves the web app, browser sessions over WebSocket, files, and native
+//! clients over TLS on networks that block UDP. It admits the same clients as the QUIC gateway, and
+//! allows unencrypted connections from this machine.
+//!
+//! All of these share a port. This file sets the gateway up, and passes each new connection to the
+//! child module for its protocol.
 
 mod routes;
 mod route_table;
@@ -191,23 +194,20 @@ impl WebGateway {
         tasks.spawn(updater.run(announcements.clone()));
 
         let certificates = Certificates::new(config.web.certificate.clone(), credentials);
-        for scope in [Scope::Main, Scope::Direct, Scope::Previous] {
-            let https = authority.and_then(|authority| {
-                let cluster = cluster.clone();
-                let site = site.clone();
-                let certificates = certificates.clone();
-                AutomaticHttps::new(
+        if let Some(authority) = authority {
+            for scope in [Scope::Main, Scope::Direct, Scope::Previous] {
+                let https = AutomaticHttps::new(
                     config,
                     scope,
                     authority,
-                    cluster,
-                    site,
+                    cluster.clone(),
+                    site.clone(),
                     announcements.clone(),
-                    certificates,
-                )
-            });
-            if let Some(https) = https {
-                tasks.spawn(https.run());
+                    certificates.clone(),
+                );
+                if let Some(https) = https {
+                    tasks.spawn(https.run());
+                }
             }
         }
 
@@ -256,7 +256,7 @@ impl WebGateway {
         &self.0.sso
     }
 
-    /// Returns its TLS certificates.
+    /// Returns the gateway's TLS certificates.
     pub(crate) fn certificates(&self) -> Certificates {
         self.0.certificates.clone()
     }
@@ -302,39 +302,47 @@ impl WebGateway {
             self.0.monitor.proxy.send_replace(ProxyState::Trusted);
         }
 
-        let Ok(visit) = self.0.http_connections.clone().try_acquire_owned() else { return };
-        let here = self.0.http_addresses.acquire(from);
-        if here.is_none() && !is_proxy {
+        let Ok(connection_permit) = self.0.http_connections.clone().try_acquire_owned() else {
+            return;
+        };
+        let address_permit = self.0.http_addresses.acquire(from);
+        // A proxy speaks for many clients, so the limit per address does not apply to it.
+        if address_permit.is_none() && !is_proxy {
             return;
         }
+
         let Ok(local) = stream.local_addr() else { return };
-        let by = Instant::now() + HELLO_LIMIT;
-        let mut first = [0];
+        let deadline = Instant::now() + HELLO_LIMIT;
+        let mut first_byte = [0];
 
         // Silently drop a connection that closes or sends nothing in time.
-        let Ok(Ok(1..)) = timeout_at(by, stream.peek(&mut first)).await else { return };
-        if first == [chatty_media::Media::TCP_FIRST_BYTE] {
+        let Ok(Ok(1..)) = timeout_at(deadline, stream.peek(&mut first_byte)).await else { return };
+
+        // The first byte tells media, unencrypted HTTP and TLS apart.
+        if first_byte == [chatty_media::Media::TCP_FIRST_BYTE] {
             return self.0.media.serve_tcp(stream, peer).await;
         }
         let Ok(socket) = SockRef::from(&stream).try_clone() else { return };
-        if first != [TLS_HANDSHAKE] {
+        if first_byte != [TLS_HANDSHAKE] {
             let exposure =
                 if from.is_loopback() || is_proxy { Exposure::Local } else { Exposure::Plaintext };
-            return self.serve_http(stream, socket, Caller { from, local, exposure }, by).await;
+            let caller = Caller { from, local, exposure };
+            return self.serve_http(stream, socket, caller, deadline).await;
         }
 
-        match timeout_at(by, self.0.certificates.accept(stream)).await {
+        match timeout_at(deadline, self.0.certificates.accept(stream)).await {
             Ok(Ok(TlsClient::Browser(stream))) => {
                 let caller = Caller { from, local, exposure: Exposure::Encrypted };
-                self.serve_http(stream, socket, caller, by).await;
+                self.serve_http(stream, socket, caller, deadline).await;
             }
             Ok(Ok(TlsClient::Http2(stream))) => {
                 let caller = Caller { from, local, exposure: Exposure::Encrypted };
-                self.serve_http2(stream, caller, by).await;
+                self.serve_http2(stream, caller, deadline).await;
             }
             Ok(Ok(TlsClient::Native(stream))) => {
                 listen::limit_send_buffer(&socket);
-                drop((visit, here, socket));
+                // From here on, the connection counts against the limits for sessions.
+                drop((connection_permit, address_permit, socket));
                 self.serve_native(stream, from).await;
             }
             Ok(Ok(TlsClient::Transfer(stream))) => {
@@ -350,6 +358,7 @@ impl WebGateway {
         }
     }
 
+    /// Serves a native client that uses TCP instead of QUIC.
     async fn serve_native<S>(&self, stream: S, from: IpAddr)
     where
         S: AsyncRead + AsyncWrite + Unpin + Send,

@@ -1,5 +1,9 @@
 //! The I/O of one IRC connection: its transport, and its session with the replica.
 //!
+//! The translator in `chatty_irc` converts between IRC lines and the replica's requests and items
+//! (responses and updates). It does its I/O through the [`Host`] trait, which this module
+//! implements.
+//!
 //! The lines for all items that were queued together go out in one write. Only then is the replica
 //! told that they were sent, so its limits for slow clients apply.
 
@@ -41,10 +45,11 @@ pub(super) struct IrcHost<'a> {
     closed: Option<Session<Deliveries>>,
     /// Items that were taken from the send queue, and that the translator has not seen.
     deliveries: VecDeque<Deliveries>,
-    /// The cost of those that it has seen since the last write.
+    /// The queue cost of the items that the translator has seen since the last write.
     cost: usize,
-    /// The result of a read, which the translator gets after those items.
+    /// The result of a read, which the translator gets after `deliveries`.
     unread: Option<Input>,
+    /// The lines for the next write.
     unwritten: Vec<u8>,
     /// Whether a write was abandoned, so that nothing more can be written.
     is_stalled: bool,
@@ -93,6 +98,7 @@ impl<'a> IrcHost<'a> {
         self.transport.close().await;
     }
 
+    /// Stops using the session. [`Self::end_closed_session`] tells the replica later.
     fn drop_session(&mut self) {
         if let Some(session) = self.session.take() {
             self.closed = Some(session);
@@ -107,6 +113,8 @@ impl<'a> IrcHost<'a> {
         }
     }
 
+    /// Writes the pending lines, and tells the session that their items were sent. The write is
+    /// abandoned after [`WRITE_LIMIT`], or when the session is closed.
     async fn flush(&mut self) -> Result<(), Disconnected> {
         let lines = std::mem::take(&mut self.unwritten);
         if !lines.is_empty() && !self.is_stalled {
@@ -136,11 +144,14 @@ impl<'a> IrcHost<'a> {
             self.cost += cost;
             return Some(Input::Deliveries(items));
         }
+
+        // Free the buffer, so that an idle connection has none.
         self.deliveries = VecDeque::new();
         self.unread.take_if(|_| reads)
     }
 
-    /// Waits for an input. Returns `None` if it is one for [`Self::ready_input`].
+    /// Waits for an input, until `deadline` after the start of the connection. Returns `None` if it
+    /// has stored the input for [`Self::ready_input`].
     async fn wait(&mut self, reads: bool, deadline: Duration) -> Option<Input> {
         let deadline = self.began.checked_add(deadline);
         let deadline = deadline.unwrap_or_else(|| Instant::now() + DEADLINE_MAX);
@@ -205,8 +216,8 @@ impl Host for &mut IrcHost<'_> {
         self.drop_session();
         self.end_closed_session().await;
         let options = SessionOptions { deadline: None, source: self.source };
-        self.session =
-            Some(self.sessions.open(options).await.ok_or_else(local::Rejection::stopping)?);
+        let session = self.sessions.open(options).await.ok_or_else(local::Rejection::stopping)?;
+        self.session = Some(session);
         Ok(())
     }
 
@@ -233,8 +244,8 @@ impl Host for &mut IrcHost<'_> {
                 }
             }
         };
-        let late = |_| Err(local::Rejection::unavailable("the login timed out; try again"));
-        Ok(timeout(LOGIN_LIMIT, logged_in).await.unwrap_or_else(late)?)
+        let timed_out = |_| Err(local::Rejection::unavailable("the login timed out; try again"));
+        Ok(timeout(LOGIN_LIMIT, logged_in).await.unwrap_or_else(timed_out)?)
     }
 
     fn certificate(&self) -> Option<Fingerprint> {

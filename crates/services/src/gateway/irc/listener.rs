@@ -17,13 +17,14 @@ use crate::gateway::web::{self, Certificates, TLS_HANDSHAKE};
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 /// The time for a client to send its first byte and finish the TLS handshake.
 const HANDSHAKE_LIMIT: Duration = Duration::from_secs(30);
-/// The same for a client that will be refused.
+/// Replaces [`HANDSHAKE_LIMIT`] for a client that will be refused.
 const REFUSAL_LIMIT: Duration = Duration::from_secs(5);
-/// How the requests start that any website can make a browser send. Their bodies must not be run as
-/// commands from this machine.
+/// The first bytes of the HTTP requests that any website can make a browser send. Their bodies must
+/// not be run as IRC commands from this machine.
 const HTTP_REQUESTS: [&[u8]; 4] = [b"GET /", b"HEAD ", b"POST ", b"OPTIO"];
 
-/// Accepts connections until the task is aborted. `bound` is the first attempt to bind the address.
+/// Accepts connections until the task is aborted. `bound` is the result of the first attempt to
+/// bind the address.
 pub(super) async fn run(
     gateway: IrcGateway,
     certificates: Certificates,
@@ -50,6 +51,7 @@ pub(super) async fn run(
 /// Starts serving a connection, or tells the client why it is refused.
 async fn admit(gateway: IrcGateway, certificates: Certificates, stream: TcpStream, from: IpAddr) {
     let permit = gateway.0.sessions.acquire(from);
+    // Telling a client why it is refused takes a handshake, so only a limited number are told.
     let (limit, _refusal) = match &permit {
         Ok(_) => (HANDSHAKE_LIMIT, None),
         Err(_) => match gateway.0.refusals.try_acquire() {
@@ -84,6 +86,7 @@ async fn handshake(
 
     // IRC has its own pings, which wake a phone less often.
     socket.set_keepalive(false)?;
+
     let mut first = [0; 5];
     if stream.peek(&mut first).await? == 0 {
         return Err(io::ErrorKind::UnexpectedEof.into());
@@ -98,7 +101,8 @@ async fn handshake(
     }
 
     let stream = Box::pin(certificates.accept_irc(stream)).await?;
-    let certificate = stream.get_ref().1.peer_certificates().and_then(<[_]>::first);
+    let (_, tls) = stream.get_ref();
+    let certificate = tls.peer_certificates().and_then(<[_]>::first);
     let peer = Peer { uses_tls: true, certificate: certificate.map(Fingerprint::of), ..peer };
     Ok((Transport::stream(stream), peer))
 }

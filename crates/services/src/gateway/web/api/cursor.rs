@@ -1,8 +1,11 @@
 //! An event stream's position, and its encoding as an event ID.
 //!
-//! A position is a version vector, which gains a log whenever a server restarts. An ID lists only the
-//! logs that may still grow, and has a digest of all others. The next server takes those from its own
-//! vector. If the digest then differs, it reports a gap.
+//! A client of the HTTP API resumes a stream, on any server, by sending the last event ID it saw.
+//!
+//! A position is a version vector: the number of events seen of each log. A log holds the events of
+//! one run of one server, so the vector gains a log whenever a server restarts. To stay short, an
+//! ID lists only the logs that may still grow, and has a digest of all others. The next server
+//! takes those from its own vector. If the digest then differs, it reports a gap.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -12,6 +15,13 @@ use chatty_core::types::vector::Vector;
 
 /// What an ID looks like: the horizon, the digest, and each listed log's origin and length.
 pub(super) const PATTERN: &str = r"^[0-9a-f]{28}(\.[0-9a-f]{33,44}){0,96}$";
+
+// The widths of an ID's fields, in hexadecimal digits.
+const HORIZON_DIGITS: usize = 12;
+const DIGEST_DIGITS: usize = 16;
+const ORIGIN_DIGITS: usize = 32;
+const LENGTH_DIGITS_MAX: usize = 12;
+
 /// The maximum number of logs in an ID. It exceeds the number of servers, and takes under 5 KB.
 const LISTED_MAX: usize = 96;
 /// How many of the newest logs are listed although their servers may have stopped, because the end
@@ -27,12 +37,13 @@ struct Omitted {
     digest: u64,
 }
 
+/// When a log started. Its origin is a UUIDv7, whose top 48 bits are the Unix time in milliseconds.
 fn started_ms(log: Log) -> u64 {
     u64::try_from(log.origin.bits() >> 80).unwrap_or_default()
 }
 
 impl Omitted {
-    /// Adds an entry, or removes one that was added.
+    /// Adds a log of length `upto` to the digest, or removes one that was added with that length.
     fn toggle(&mut self, log: Log, upto: u64) {
         if upto > 0 {
             self.horizon_ms = self.horizon_ms.max(started_ms(log));
@@ -41,9 +52,11 @@ impl Omitted {
     }
 }
 
+/// The position of an open stream. `Display` writes it as an event ID.
 #[derive(Debug)]
 pub(super) struct Cursor {
     vector: Vector,
+    /// The logs that the ID spells out.
     listed: BTreeSet<Log>,
     omitted: Omitted,
     /// The logs that servers were writing when the stream started.
@@ -62,20 +75,23 @@ impl LastEventId {
             return None;
         }
 
-        let hex = |digits| u64::from_str_radix(digits, 16).ok();
         let mut fields = id.split('.');
-        let (horizon, digest) = fields.next().filter(|field| field.len() == 28)?.split_at(12);
-        let omitted = Omitted { horizon_ms: hex(horizon)?, digest: hex(digest)? };
-        let listed = fields.map(|field| {
-            let (origin, upto) = field.split_at_checked(32).filter(|(_, upto)| upto.len() <= 12)?;
-            Some((Log::of(Origin::new(u128::from_str_radix(origin, 16).ok()?)), hex(upto)?))
-        });
-        let listed: Vec<_> = listed.collect::<Option<_>>()?;
-        (listed.len() <= LISTED_MAX).then_some(Self { omitted, listed })
+        let header = fields.next()?;
+        if header.len() != HORIZON_DIGITS + DIGEST_DIGITS {
+            return None;
+        }
+        let (horizon, digest) = header.split_at(HORIZON_DIGITS);
+        let omitted = Omitted { horizon_ms: parse_hex(horizon)?, digest: parse_hex(digest)? };
+
+        let listed: Vec<_> = fields.map(parse_listed_log).collect::<Option<_>>()?;
+        if listed.len() > LISTED_MAX {
+            return None;
+        }
+        Some(Self { omitted, listed })
     }
 
-    /// Its vector on a server that has `durable`, and whether that is exact. If not, events of the
-    /// omitted logs may be skipped.
+    /// Rebuilds the full vector on a server whose stored events are `durable`. Also returns whether
+    /// the result is exact. If it is not, events of the omitted logs may be skipped.
     pub(super) fn expand(&self, durable: &Vector) -> (Vector, bool) {
         let listed: BTreeSet<Log> = self.listed.iter().map(|(log, _)| *log).collect();
         let mut vector = Vector::from_iter(self.listed.clone());
@@ -92,22 +108,40 @@ impl LastEventId {
     }
 }
 
+/// Parses the field of an ID that has a log's origin and length.
+fn parse_listed_log(field: &str) -> Option<(Log, u64)> {
+    let (origin, upto) = field.split_at_checked(ORIGIN_DIGITS)?;
+    if upto.len() > LENGTH_DIGITS_MAX {
+        return None;
+    }
+    let origin = Origin::new(u128::from_str_radix(origin, 16).ok()?);
+    Some((Log::of(origin), parse_hex(upto)?))
+}
+
+fn parse_hex(digits: &str) -> Option<u64> {
+    u64::from_str_radix(digits, 16).ok()
+}
+
 /// Whether a log is an import, whose events are never streamed.
 const fn is_ignored(log: Log) -> bool {
     log.origin.is_import()
 }
 
 impl Cursor {
-    /// The position `vector`, on a server that has `durable`.
+    /// Creates a cursor at `vector`, on a server whose stored events are `durable`.
     pub(super) fn new(vector: Vector, durable: &Vector, running: Vec<Log>) -> Self {
         let logs = vector.iter().chain(durable.iter()).map(|(log, _)| log);
         let logs: BTreeSet<Log> =
             logs.chain(running.clone()).filter(|log| !is_ignored(*log)).collect();
         let mut cursor =
             Self { vector, listed: BTreeSet::new(), omitted: Omitted::default(), running };
+
+        // Logs sort by their start time, so this goes from the newest to the oldest.
         for (age, log) in logs.into_iter().rev().enumerate() {
             let upto = cursor.vector.upto(log);
-            if age < NEWEST_LISTED || upto != durable.upto(log) || cursor.running.contains(&log) {
+            let may_grow =
+                age < NEWEST_LISTED || upto != durable.upto(log) || cursor.running.contains(&log);
+            if may_grow {
                 cursor.list(log);
             } else {
                 cursor.omitted.toggle(log, upto);
@@ -120,6 +154,7 @@ impl Cursor {
         self.vector.covers(event)
     }
 
+    /// Advances the position in a log. If the ID omitted that log, it now lists it.
     pub(super) fn raise(&mut self, log: Log, upto: u64) {
         let before = self.vector.upto(log);
         if !is_ignored(log) && self.vector.raise(log, upto) && !self.listed.contains(&log) {
@@ -143,10 +178,10 @@ impl Cursor {
 impl fmt::Display for Cursor {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:012x}{:016x}", self.omitted.horizon_ms, self.omitted.digest)?;
-        let mut listed = self.listed.iter();
-        listed.try_for_each(|log| {
-            write!(f, ".{:032x}{:x}", log.origin.bits(), self.vector.upto(*log))
-        })
+        for log in &self.listed {
+            write!(f, ".{:032x}{:x}", log.origin.bits(), self.vector.upto(*log))?;
+        }
+        Ok(())
     }
 }
 

@@ -1,4 +1,5 @@
-//! Reading and searching messages.
+//! The HTTP API's handlers for reading messages: a conversation's history, one message, a thread's
+//! replies, and search.
 
 use chatty_core::chat::features::timeline::read_messages::Selection;
 use chatty_core::chat::features::timeline::search::{HITS_MAX, QUERY_BYTES_MAX, Search};
@@ -35,7 +36,8 @@ pub(super) struct Page {
 }
 
 impl Page {
-    /// `edge` is the line at which the next page starts.
+    /// Converts a page of the core for the API. `edge` is its first or last entry, whichever the
+    /// next page continues from.
     fn new(
         call: &Call,
         conversation: &Conversation,
@@ -70,6 +72,8 @@ pub(super) async fn page(mut call: Call, query: PageQuery, (): ()) -> Result<Jso
     let before = query.before.map(|Position(key)| key);
     let limit = limit(query.limit);
     let Flag(skip_thread_only) = query.skip_thread_only;
+
+    // Without `after`, pages go backwards from `before`, or from the newest message.
     let Some(Position(key)) = query.after else {
         let page = if skip_thread_only {
             let key = before.unwrap_or(Key::MAX);
@@ -84,12 +88,15 @@ pub(super) async fn page(mut call: Call, query: PageQuery, (): ()) -> Result<Jso
         return Ok(Json(Page::new(&call, &conversation, &page, page.lines.first())));
     };
 
+    // With `after`, they go forwards.
     let selection = if skip_thread_only {
         Selection::RoomAfter { key, limit }
     } else {
         Selection::After { key, limit }
     };
     let mut page = call.select(&conversation, selection).await?;
+
+    // The selection has no upper bound, so `before` is applied here.
     let end =
         page.lines.partition_point(|message| before.is_none_or(|before| message.key() < before));
     page.more &= end == page.lines.len();
@@ -125,6 +132,7 @@ pub(super) async fn replies(
     (): (),
 ) -> Result<Json<Page>, ApiError> {
     let (conversation, message, entry) = call.message(query.author).await?;
+    // If the message is itself a reply, the page is of the thread that it belongs to.
     let root = entry.event.details().reply.map_or_else(|| message.into(), |reply| reply.root);
     let before = query.before.map(|Position(key)| key);
     let limit = limit(query.limit);
