@@ -1,7 +1,9 @@
 //! Fetches the files that this server lacks from linked servers, newest first.
 //!
-//! The same loop follows uploads to other servers, fills a new or wiped disk, and repairs damage. It
-//! keeps no record of its own: the ledger says what is wanted, and each file which parts it lacks.
+//! The same loop follows uploads to other servers, fills a new or wiped disk, and repairs damage.
+//! It stores no progress of its own. The core's *ledger*, which tracks who holds which file, says
+//! which files are wanted, and each stored file knows which parts it lacks. A file is *demanded*
+//! when a user is waiting to read it.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
@@ -25,18 +27,20 @@ use super::{Files, OpenError};
 use crate::links::Gates;
 use crate::system::wall_clock::unix_ms;
 
-/// How many files are fetched at once, and how many if readers wait for them.
+/// How many files are fetched at once.
 const FETCHES_MAX: usize = 4;
+/// The higher limit for files that are demanded, or are still being uploaded.
 const DEMANDED_FETCHES_MAX: usize = 12;
 /// How many parts are requested before the first has arrived.
 const PIPELINE_PARTS: usize = 4;
 /// How many failed files are remembered. Further failures pause all fetching.
 const RETRIES_MAX: usize = 1024;
-/// The delay after a failure doubles between these.
+/// The delay after a failure doubles between these limits.
 const RETRY_MIN: Duration = Duration::from_millis(100);
 const RETRY_MAX: Duration = Duration::from_secs(10);
 const DIAL_LIMIT: Duration = Duration::from_secs(10);
-/// How often the ledger is asked without a change, since it may have given up on another server's fetch.
+/// How often the ledger is asked although it reports no change. It may have given up waiting for
+/// another server to fetch a file.
 const RECHECK: Duration = Duration::from_secs(60);
 
 #[derive(Debug, thiserror::Error)]
@@ -54,7 +58,7 @@ enum FetchError {
 /// How a message's fetch ended.
 type Fetched = (Identity, Result<(), FetchError>);
 
-/// A connection that all fetches from one server share. The first dials it.
+/// A connection that all fetches from one server share. The first fetch dials it.
 type SharedConnection = Arc<OnceCell<Connection>>;
 
 /// A file that is being fetched, or whose last attempt failed.
@@ -71,6 +75,37 @@ enum AttemptState {
     RetryAt(Instant),
 }
 
+impl Attempt {
+    /// Returns whether to keep this attempt, given what the ledger wants now. Aborts a running
+    /// fetch that is not kept.
+    fn keep_or_abort(
+        &self,
+        wanted: Option<&WantedFile>,
+        linked: &BTreeMap<ServerName, SocketAddr>,
+        now: Instant,
+    ) -> bool {
+        match &self.state {
+            AttemptState::Running(task) => {
+                let is_better_elsewhere =
+                    wanted.is_some_and(|wanted| !wanted.sources.contains(&self.source));
+                let is_useful = linked.contains_key(&self.source) && !is_better_elsewhere;
+                if !is_useful {
+                    task.abort();
+                }
+                is_useful
+            }
+            AttemptState::RetryAt(at) => match wanted {
+                Some(wanted) => *wanted == self.wanted,
+                None => *at > now,
+            },
+        }
+    }
+
+    fn is_retry_due(&self) -> bool {
+        matches!(self.state, AttemptState::RetryAt(at) if at <= Instant::now())
+    }
+}
+
 struct Fetcher {
     files: Files,
     endpoint: Endpoint,
@@ -84,6 +119,7 @@ struct Fetcher {
     is_on_demand: bool,
 }
 
+/// Fetches files until the server stops. `demands` names the messages whose files users wait for.
 pub(super) async fn run(
     files: Files,
     endpoint: Endpoint,
@@ -91,16 +127,13 @@ pub(super) async fn run(
     mut demands: mpsc::Receiver<Identity>,
 ) {
     let mut ledger = files.0.services.ledger.clone();
-    let tasks = JoinSet::new();
-    let attempts = BTreeMap::new();
-    let connections = BTreeMap::new();
     let mut fetcher = Fetcher {
         files,
         endpoint,
         gates,
-        tasks,
-        attempts,
-        connections,
+        tasks: JoinSet::new(),
+        attempts: BTreeMap::new(),
+        connections: BTreeMap::new(),
         started: 0,
         is_on_demand: false,
     };
@@ -123,17 +156,21 @@ pub(super) async fn run(
 }
 
 impl Fetcher {
-    /// Stops the fetches that have become pointless, and starts those that are due. Returns `None` if
-    /// the server is stopping.
+    /// Stops the fetches that have become pointless, and starts those that are due. Returns `None`
+    /// if the server is stopping.
     async fn schedule(&mut self, demanded: BTreeSet<Identity>) -> Option<()> {
         let known: Vec<Identity> = self.attempts.keys().copied().collect();
         let requested: Vec<Identity> = demanded.iter().copied().collect();
+
+        // `current` has the attempted and demanded files that the ledger wants. `next` has the
+        // newest of the other files that it wants.
         let (current, next, is_on_demand) = (self.files.0.services.inbox)
             .request(move |replica, now| {
                 let ledger = replica.files();
-                let of = |message: &Identity| Some((*message, ledger.wanted(now.time, message)?));
+                let look_up =
+                    |message: &Identity| Some((*message, ledger.wanted(now.time, message)?));
                 let current: BTreeMap<_, _> =
-                    known.iter().chain(&requested).filter_map(of).collect();
+                    known.iter().chain(&requested).filter_map(look_up).collect();
                 let new = ledger
                     .all_wanted(now.time)
                     .filter(|wanted| !current.contains_key(&wanted.message));
@@ -145,19 +182,8 @@ impl Fetcher {
 
         let now = Instant::now();
         let linked = self.gates.linked();
-        self.attempts.retain(|message, attempt| match (&attempt.state, current.get(message)) {
-            (AttemptState::Running(task), wanted) => {
-                let is_better_elsewhere =
-                    wanted.is_some_and(|wanted| !wanted.sources.contains(&attempt.source));
-                let is_useful = linked.contains_key(&attempt.source) && !is_better_elsewhere;
-                if !is_useful {
-                    task.abort();
-                }
-                is_useful
-            }
-            (AttemptState::RetryAt(_), Some(wanted)) => *wanted == attempt.wanted,
-            (AttemptState::RetryAt(at), None) => *at > now,
-        });
+        self.attempts
+            .retain(|message, attempt| attempt.keep_or_abort(current.get(message), &linked, now));
 
         for message in demanded {
             // If no server has all of a file, each may still have the part that a reader needs.
@@ -188,6 +214,7 @@ impl Fetcher {
         self.attempts.values().filter(|attempt| matches!(attempt.state, AttemptState::Running(_)))
     }
 
+    /// The number of running fetches of files that are still being uploaded to their source.
     fn uploads_followed(&self) -> usize {
         self.running().filter(|attempt| !attempt.wanted.is_whole).count()
     }
@@ -201,29 +228,15 @@ impl Fetcher {
     ) {
         let message = wanted.message;
         let last = self.attempts.get(&wanted.message);
-        let is_due = |last: &Attempt| matches!(last.state, AttemptState::RetryAt(at) if at <= Instant::now());
-        if !last.is_none_or(is_due) || self.running().count() >= limit {
+        if !last.is_none_or(Attempt::is_retry_due) || self.running().count() >= limit {
             return;
         }
 
         let failures = last.map_or(0, |last| last.failures);
-        let tried =
-            last.and_then(|last| wanted.sources.iter().position(|source| *source == last.source));
-        let sources = wanted.sources.iter().cycle().take(2 * wanted.sources.len());
-        let first = tried.map_or(self.started % wanted.sources.len().max(1), |tried| tried + 1);
-        let Some((source, address)) =
-            sources.skip(first).find_map(|source| linked.get_key_value(source))
-        else {
-            return;
-        };
-
+        let Some((source, address)) = self.choose_source(wanted, last, linked) else { return };
         self.started += 1;
-        let is_open = |shared: &SharedConnection| {
-            shared.get().is_none_or(|connection| connection.close_reason().is_none())
-        };
-        self.connections
-            .retain(|at, connection| is_open(connection) && linked.values().any(|link| link == at));
 
+        self.forget_dead_connections(linked);
         let connection = self.connections.entry(*address).or_default().clone();
         let files = self.files.clone();
         let endpoint = self.endpoint.clone();
@@ -232,7 +245,8 @@ impl Fetcher {
         let task = self.tasks.spawn(async move {
             let fetched = async {
                 let dial = || endpoint.dial_peer_for_transfers(address, DIAL_LIMIT);
-                fetch(&files, connection.get_or_try_init(dial).await?, message, is_on_demand).await
+                let connection = connection.get_or_try_init(dial).await?;
+                fetch(&files, connection, message, is_on_demand).await
             };
             (message, fetched.await)
         });
@@ -243,6 +257,34 @@ impl Fetcher {
         self.attempts.insert(message, Attempt { wanted, source, failures, state });
     }
 
+    /// Picks a linked source for a file. A retry moves on to the source after the one last tried.
+    fn choose_source<'a>(
+        &self,
+        wanted: &WantedFile,
+        last: Option<&Attempt>,
+        linked: &'a BTreeMap<ServerName, SocketAddr>,
+    ) -> Option<(&'a ServerName, &'a SocketAddr)> {
+        let sources = &wanted.sources;
+        let tried = last.and_then(|last| sources.iter().position(|source| *source == last.source));
+        let first = match tried {
+            Some(tried) => tried + 1,
+            None => self.started % sources.len().max(1),
+        };
+
+        // Going through the list twice reaches every source, wherever the search starts.
+        let mut candidates = sources.iter().chain(sources).skip(first);
+        candidates.find_map(|source| linked.get_key_value(source))
+    }
+
+    /// Forgets the connections that have closed, or whose server is no longer linked.
+    fn forget_dead_connections(&mut self, linked: &BTreeMap<ServerName, SocketAddr>) {
+        self.connections.retain(|address, shared| {
+            let is_open = shared.get().is_none_or(|connection| connection.close_reason().is_none());
+            is_open && linked.values().any(|linked_address| linked_address == address)
+        });
+    }
+
+    /// Records how a fetch ended, and when the file may be tried again.
     fn on_ended(&mut self, ended: Result<(task::Id, Fetched), task::JoinError>) {
         let Ok((id, (message, result))) = ended else { return };
         let Some(attempt) = self.attempts.get_mut(&message) else { return };
@@ -250,7 +292,8 @@ impl Fetcher {
             return;
         }
         if result.is_ok() && attempt.wanted.is_remote && self.is_on_demand {
-            return drop(self.attempts.remove(&message));
+            self.attempts.remove(&message);
+            return;
         }
 
         let mut delay = RETRY_MIN.saturating_mul(1 << attempt.failures.min(16)).min(RETRY_MAX);
@@ -261,6 +304,7 @@ impl Fetcher {
             Err(FetchError::Transfer(TransferError::Refused(_))) if !attempt.wanted.is_whole => {
                 delay = delay.min(RETRY_MIN * 5);
             }
+            // Warn when the delay reaches its maximum, and then on every 64th failure.
             Err(error) if delay == RETRY_MAX && attempt.failures % 64 == 7 => {
                 let mid = message.mid;
                 let source = &attempt.source;
@@ -283,7 +327,7 @@ impl Fetcher {
     }
 }
 
-/// Fetches the missing parts of a file from one server, starting with those that it already has.
+/// Fetches the missing parts of a file from one server, starting with those that the server has.
 async fn fetch(
     files: &Files,
     connection: &Connection,
@@ -295,7 +339,7 @@ async fn fetch(
     let ticket = FileTicket::new(Bearer::Server, message, unix_ms(SystemTime::now()));
     let mut stream = Requester::over_quic(connection).await?;
     let status = stream.open(&ticket.seal(&files.0.services.token_key)).await?;
-    let lacking: BTreeSet<_> = status.missing.into_iter().collect();
+    let source_lacks: BTreeSet<_> = status.missing.into_iter().collect();
 
     let mut requested = VecDeque::new();
     loop {
@@ -303,7 +347,7 @@ async fn fetch(
         let wants_pieces = !is_on_demand || file.has_reader();
         while requested.len() < PIPELINE_PARTS
             && let Some(part) = file
-                .next_to_fetch(|part| !requested.contains(part) && !lacking.contains(part))
+                .next_to_fetch(|part| !requested.contains(part) && !source_lacks.contains(part))
                 .or_else(|| file.next_to_fetch(|part| !requested.contains(part)))
             && (wants_pieces || !matches!(part, Part::Piece(_)))
         {

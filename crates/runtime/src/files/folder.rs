@@ -42,18 +42,27 @@ impl FileFolder {
         let Identity { room, account, mid } = message;
         let name =
             hex::encode([mid.to_bytes(), account.to_bytes(), room.to_bytes()].as_flattened());
-        self.0.join(name + if completeness == Completeness::Partial { PARTIAL_SUFFIX } else { "" })
+        let suffix = match completeness {
+            Completeness::Whole => "",
+            Completeness::Partial => PARTIAL_SUFFIX,
+        };
+        self.0.join(name + suffix)
     }
 
-    /// Lists the stored files. It syncs the folder first, because a process that was killed may have
-    /// renamed one without doing so.
+    /// Lists the stored files. It syncs the folder first, because a process that was killed may
+    /// have renamed one without doing so.
     pub(crate) fn list(&self) -> io::Result<Vec<(Identity, Completeness)>> {
         if !self.0.try_exists()? {
             return Ok(Vec::new());
         }
         files::sync_folder(&self.0)?;
-        let parse = |entry: fs::DirEntry| parse_name(entry.file_name().to_str()?);
-        fs::read_dir(&self.0)?.filter_map(|entry| entry.map(parse).transpose()).collect()
+
+        let mut stored = Vec::new();
+        for entry in fs::read_dir(&self.0)? {
+            let name = entry?.file_name();
+            stored.extend(name.to_str().and_then(parse_name));
+        }
+        Ok(stored)
     }
 
     /// Opens a message's file, if there is one.
@@ -85,8 +94,10 @@ impl FileFolder {
 
     /// Durably marks a file as whole or as partial. Sync its contents before marking it whole.
     pub fn mark(&self, message: &Identity, new: Completeness) -> io::Result<()> {
-        let old =
-            if new == Completeness::Whole { Completeness::Partial } else { Completeness::Whole };
+        let old = match new {
+            Completeness::Whole => Completeness::Partial,
+            Completeness::Partial => Completeness::Whole,
+        };
         fs::rename(self.path(message, old), self.path(message, new))?;
         files::sync_folder(&self.0)
     }
@@ -96,8 +107,9 @@ impl FileFolder {
         let mut is_changed = false;
         for completeness in [Completeness::Whole, Completeness::Partial] {
             match fs::remove_file(self.path(message, completeness)) {
+                Ok(()) => is_changed = true,
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-                removed => is_changed = removed.map(|()| true)?,
+                Err(error) => return Err(error),
             }
         }
         if is_changed { files::sync_folder(&self.0) } else { Ok(()) }
@@ -114,18 +126,17 @@ impl FileFolder {
         message: &Identity,
         attachment: &'a Attachment,
     ) -> io::Result<VerifiedFile<'a>> {
-        let file =
-            File::open(self.path(message, Completeness::Whole)).map_err(|error| {
-                match error.kind() {
-                    io::ErrorKind::NotFound => {
-                        io::Error::new(error.kind(), "this server doesn't have all of it")
-                    }
-                    _ => error,
-                }
-            })?;
-        let hashes =
-            PieceHashes::verified(attachment, &read_part(&file, attachment, Part::Hashes)?);
-        Ok(VerifiedFile { file, attachment, hashes: hashes.ok_or_else(damaged)? })
+        let file = match File::open(self.path(message, Completeness::Whole)) {
+            Ok(file) => file,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                return Err(io::Error::new(error.kind(), "this server doesn't have all of it"));
+            }
+            Err(error) => return Err(error),
+        };
+
+        let hash_bytes = read_part(&file, attachment, Part::Hashes)?;
+        let hashes = PieceHashes::verified(attachment, &hash_bytes).ok_or_else(damaged)?;
+        Ok(VerifiedFile { file, attachment, hashes })
     }
 }
 
@@ -139,7 +150,7 @@ pub struct VerifiedFile<'a> {
 impl VerifiedFile<'_> {
     pub fn read(&self, part: Part) -> io::Result<Vec<u8>> {
         let bytes = read_part(&self.file, self.attachment, part)?;
-        self.hashes.matches(self.attachment, part, &bytes).then_some(bytes).ok_or_else(damaged)
+        if self.hashes.matches(self.attachment, part, &bytes) { Ok(bytes) } else { Err(damaged()) }
     }
 }
 
@@ -147,6 +158,7 @@ fn damaged() -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, "it is damaged; run `chatty verify`")
 }
 
+/// The inverse of [`FileFolder::path`]. Returns `None` for a name that no attachment has.
 fn parse_name(name: &str) -> Option<(Identity, Completeness)> {
     let (name, completeness) = match name.strip_suffix(PARTIAL_SUFFIX) {
         Some(name) => (name, Completeness::Partial),

@@ -1,7 +1,10 @@
 //! One attachment on this disk: which parts it has, and verified reads and writes of them.
 //!
-//! Its methods block on the disk. Hashing and copying happen outside its lock, so that several
-//! transfers of one file proceed in parallel.
+//! A *part* is a piece of the content, the thumbnail, or the list of the pieces' hashes. A file is
+//! *whole* once all its parts are synced.
+//!
+//! The methods block on the disk. Hashing and copying happen outside the file's lock, so that
+//! several transfers of one file proceed in parallel.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -41,7 +44,7 @@ pub(super) struct FileContext {
     pub(super) report: Box<dyn Fn(Identity, bool) + Send + Sync>,
 }
 
-/// A message's file, of which there may be nothing on disk yet. There is at most one for each message.
+/// A message's file, which may have nothing on disk yet. There is at most one for each message.
 pub(super) struct StoredFile {
     pub(super) message: Identity,
     context: Arc<FileContext>,
@@ -88,16 +91,17 @@ impl StoredFile {
         lock(&self.urgent).iter().any(|part| matches!(part, Part::Piece(_)))
     }
 
-    /// The missing part to fetch next, among those that `is_eligible`.
+    /// The eligible missing part to fetch next: the hashes, then urgent parts, then the others.
     pub(super) fn next_to_fetch(&self, is_eligible: impl Fn(&Part) -> bool) -> Option<Part> {
         let urgent = lock(&self.urgent);
         let missing = self.missing.borrow();
-        let first = missing.get(&Part::Hashes).into_iter();
-        first.chain(urgent.intersection(&missing)).chain(missing.iter()).copied().find(is_eligible)
+        let hashes = missing.get(&Part::Hashes).into_iter();
+        let by_priority = hashes.chain(urgent.intersection(&missing)).chain(missing.iter());
+        by_priority.copied().find(is_eligible)
     }
 
-    /// Examines the disk, unless that has been done. A whole file's pieces are checked only when they
-    /// are read.
+    /// Examines the disk, unless that has been done. A whole file's pieces are checked only when
+    /// they are read.
     pub(super) fn load(&self, attachment: &Arc<Attachment>) -> io::Result<()> {
         let mut state = lock(&self.state);
         if state.attachment.as_ref() == Some(attachment) {
@@ -106,8 +110,8 @@ impl StoredFile {
         self.examine(&mut state, attachment)
     }
 
-    /// Reads a range of a whole file's parts from the disk, and returns whether they are intact. Damaged
-    /// ones become missing.
+    /// Reads a range of a whole file's parts from the disk, and returns whether they are intact.
+    /// Damaged parts become missing.
     pub(super) fn scrub(
         &self,
         attachment: &Arc<Attachment>,
@@ -133,6 +137,7 @@ impl StoredFile {
         Ok(is_intact || lock(&self.state).is_deleted)
     }
 
+    /// Opens the file afresh, finds out which parts it lacks, and reports whether it is whole.
     fn examine(&self, state: &mut State, attachment: &Arc<Attachment>) -> io::Result<()> {
         let (file, completeness) = self.context.folder.open(&self.message)?.unzip();
         let hashes = file.as_ref().and_then(|file| read_part(file, attachment, Part::Hashes).ok());
@@ -140,6 +145,7 @@ impl StoredFile {
             hashes.and_then(|bytes| PieceHashes::verified(attachment, &bytes)).map(Arc::new);
         state.file = file.map(Arc::new);
         state.is_whole = completeness == Some(Completeness::Whole);
+
         let is_trusted = state.is_whole && state.hashes.is_some();
         let missing = if is_trusted { BTreeSet::new() } else { find_missing(state, attachment) };
         let is_complete = missing.is_empty();
@@ -154,7 +160,7 @@ impl StoredFile {
         Ok(())
     }
 
-    /// Reads and verifies a part. Returns `None` if it is missing, which a damaged part becomes.
+    /// Reads and verifies a part. Returns `None` if it is missing. A damaged part becomes missing.
     pub(super) fn read(&self, attachment: &Attachment, part: Part) -> io::Result<Option<Vec<u8>>> {
         let state = lock(&self.state);
         let (Some(file), Some(hashes)) = (state.file.clone(), state.hashes.clone()) else {
@@ -170,11 +176,13 @@ impl StoredFile {
             Ok(_) => "does not match its hash".to_owned(),
             Err(error) => format!("is unreadable: {error}"),
         };
+
         let mut state = lock(&self.state);
         if self.missing.send_if_modified(|missing| missing.insert(part)) {
             tracing::warn!("{part:?} of the file of message {} {problem}", self.message.mid);
         }
-        self.withdraw(&mut state).map(|()| None)
+        self.withdraw(&mut state)?;
+        Ok(None)
     }
 
     /// Verifies and stores a part, unless it is already there.
@@ -184,15 +192,7 @@ impl StoredFile {
         part: Part,
         bytes: &[u8],
     ) -> Result<(), WriteError> {
-        let known = lock(&self.state).hashes.clone();
-        let hashes = match &known {
-            Some(hashes) => {
-                Some(Arc::clone(hashes)).filter(|hashes| hashes.matches(attachment, part, bytes))
-            }
-            None if part == Part::Hashes => PieceHashes::verified(attachment, bytes).map(Arc::new),
-            None => return Err(WriteError::NoHashes),
-        };
-        let hashes = hashes.ok_or(WriteError::Mismatch)?;
+        let hashes = self.verify(attachment, part, bytes)?;
         let Some((file, is_new)) = self.file_for(part)? else { return Ok(()) };
         write_part(&file, attachment, part, bytes)?;
 
@@ -201,14 +201,17 @@ impl StoredFile {
             // It was deleted or examined again meanwhile. If the part is missing, it is sent again.
             return Ok(());
         }
-        if state.hashes.replace(hashes).is_none() && !is_new {
-            // Only the hashes were damaged, perhaps.
+
+        let had_hashes = state.hashes.replace(hashes).is_some();
+        if !had_hashes && !is_new {
+            // Perhaps only the hashes were damaged. The other parts can now be checked.
             self.missing.send_replace(find_missing(&state, attachment));
         }
         self.missing.send_if_modified(|missing| missing.remove(&part));
         if self.missing.borrow().is_empty() {
             return Ok(self.finish(&mut state)?);
         }
+
         state.unsynced_bytes += bytes.len();
         if state.unsynced_bytes >= SYNC_BYTES {
             state.unsynced_bytes = 0;
@@ -216,6 +219,24 @@ impl StoredFile {
             file.sync_data().inspect_err(|_| self.discard(&mut lock(&self.state)))?;
         }
         Ok(())
+    }
+
+    /// Checks the bytes of a part, and returns the file's hashes.
+    fn verify(
+        &self,
+        attachment: &Attachment,
+        part: Part,
+        bytes: &[u8],
+    ) -> Result<Arc<PieceHashes>, WriteError> {
+        let known = lock(&self.state).hashes.clone();
+        match known {
+            Some(hashes) if hashes.matches(attachment, part, bytes) => Ok(hashes),
+            Some(_) => Err(WriteError::Mismatch),
+            None if part == Part::Hashes => {
+                PieceHashes::verified(attachment, bytes).map(Arc::new).ok_or(WriteError::Mismatch)
+            }
+            None => Err(WriteError::NoHashes),
+        }
     }
 
     /// The file to write a part to, and whether it was just created. `None` if the part is there.
@@ -237,9 +258,12 @@ impl StoredFile {
 
     /// Makes a file that has all its parts durable, and only then reports it as whole.
     fn finish(&self, state: &mut State) -> io::Result<()> {
-        if let Some(file) = state.file.clone().filter(|_| !state.is_whole) {
-            let mark = || self.context.folder.mark(&self.message, Completeness::Whole);
-            file.sync_data().and_then(|()| mark()).inspect_err(|_| self.discard(state))?;
+        if let Some(file) = state.file.clone()
+            && !state.is_whole
+        {
+            file.sync_data()
+                .and_then(|()| self.context.folder.mark(&self.message, Completeness::Whole))
+                .inspect_err(|_| self.discard(state))?;
             state.is_whole = true;
         }
         (self.context.report)(self.message, state.is_whole);
@@ -273,6 +297,7 @@ impl StoredFile {
         self.clear(&mut state)
     }
 
+    /// Removes the file from the disk, and marks all its parts as missing.
     fn clear(&self, state: &mut State) -> io::Result<()> {
         state.file = None;
         state.hashes = None;

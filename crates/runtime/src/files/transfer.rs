@@ -1,4 +1,7 @@
-//! What a ticket's holder can do with a file. Every operation checks their access again.
+//! Reads and writes the parts of an attachment for a user or for another server.
+//!
+//! The caller presents a *ticket*: a sealed token that names its holder and the file's message.
+//! Every read, write and poll checks again that the holder still has access.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,9 +20,9 @@ use super::stored_file::{StoredFile, WriteError};
 
 /// How long a user waits for a part that is on its way.
 const READ_WAIT: Duration = Duration::from_secs(20);
-/// The same if it comes from another site.
+/// How long a user waits for a part that comes from another site.
 const REMOTE_READ_WAIT: Duration = chatty_net::transfer::STALL_LIMIT.saturating_sub(READ_WAIT);
-/// How long a user waits for a part that no server is known to have. Each linked one is asked.
+/// How long a user waits for a part that no server is known to have, while linked ones are asked.
 const SEARCH_WAIT: Duration = Duration::from_secs(3);
 /// How long another server waits for a part, before it tries elsewhere.
 const PEER_WAIT: Duration = Duration::from_secs(2);
@@ -62,8 +65,8 @@ impl Files {
     /// Opens the file that a sealed ticket is for.
     pub async fn transfer(&self, sealed: &str) -> Result<Transfer, TransferRefusal> {
         let invalid = || TransferRefusal::new(RefusalCode::Forbidden, "this link is not valid");
-        self.authorize(FileTicket::open(sealed, &self.0.services.token_key).ok_or_else(invalid)?)
-            .await
+        let ticket = FileTicket::open(sealed, &self.0.services.token_key).ok_or_else(invalid)?;
+        self.authorize(ticket).await
     }
 
     /// Opens a message's file for the operator's import.
@@ -122,35 +125,33 @@ impl Transfer {
     async fn reauthorize(&self) -> Result<(), TransferRefusal> {
         let current = self.files.authorize(self.ticket).await?;
         // A sender can give one message ID to two servers with different files, of which one wins.
-        let is_same = current.attachment == self.attachment;
-        is_same.then_some(()).ok_or_else(|| unavailable("the message's file has changed"))
+        if current.attachment != self.attachment {
+            return Err(unavailable("the message's file has changed"));
+        }
+        Ok(())
     }
 
+    /// Whether only servers at other sites hold the file.
     async fn is_elsewhere(&self) -> bool {
         let message = self.ticket.message;
-        self.files
-            .0
-            .services
-            .inbox
-            .request(move |replica, _| replica.files().is_elsewhere(&message))
-            .await
-            == Some(true)
+        let inbox = &self.files.0.services.inbox;
+        let answer = inbox.request(move |replica, _| replica.files().is_elsewhere(&message)).await;
+        answer == Some(true)
     }
 
     /// Why a file that is stored here won't be replicated soon, if it won't.
     pub(crate) async fn replication_delay(&self) -> Option<&'static str> {
-        self.files
-            .0
-            .services
-            .inbox
-            .request(|replica, _| {
-                if replica.members().may_be_away(&replica.members().me) {
-                    Some(STORED_AT_SITE)
-                } else {
-                    (!replica.has_quorum()).then_some(STORED_WITHOUT_MAJORITY)
-                }
-            })
-            .await?
+        let inbox = &self.files.0.services.inbox;
+        let delay = inbox.request(|replica, _| {
+            if replica.members().may_be_away(&replica.members().me) {
+                Some(STORED_AT_SITE)
+            } else if !replica.has_quorum() {
+                Some(STORED_WITHOUT_MAJORITY)
+            } else {
+                None
+            }
+        });
+        delay.await?
     }
 
     /// Reads a verified part. If it is missing or damaged here, waits while it is fetched.
@@ -170,20 +171,8 @@ impl Transfer {
                 return Ok(bytes);
             }
 
-            let waited = started.elapsed();
-            if self.ticket.bearer == Bearer::Server {
-                if waited >= PEER_WAIT {
-                    return Err(unavailable("this server lacks that part of the file"));
-                }
-            } else if waited >= SEARCH_WAIT && self.status().await?.state == FileState::Incomplete {
-                let reason =
-                    "the upload was not finished, or the servers that have the file are down";
-                return Err(TransferRefusal::new(RefusalCode::Incomplete, reason));
-            } else if waited >= READ_WAIT
-                && (waited >= REMOTE_READ_WAIT || !self.is_elsewhere().await)
-            {
-                return Err(unavailable("the file has not reached this server yet"));
-            } else {
+            self.check_wait(started.elapsed()).await?;
+            if self.ticket.bearer != Bearer::Server {
                 self.file.prioritize(part);
                 // If the queue is full, the next round asks again.
                 let _ = self.files.0.demands.try_send(self.ticket.message);
@@ -192,7 +181,27 @@ impl Transfer {
         }
     }
 
-    /// Verifies and stores a part. Only the message's author can. It is durable once the file is whole.
+    /// Fails if the reader has waited long enough for a missing part.
+    async fn check_wait(&self, waited: Duration) -> Result<(), TransferRefusal> {
+        if self.ticket.bearer == Bearer::Server {
+            if waited >= PEER_WAIT {
+                return Err(unavailable("this server lacks that part of the file"));
+            }
+            return Ok(());
+        }
+
+        if waited >= SEARCH_WAIT && self.status().await?.state == FileState::Incomplete {
+            let reason = "the upload was not finished, or the servers that have the file are down";
+            return Err(TransferRefusal::new(RefusalCode::Incomplete, reason));
+        }
+        if waited >= READ_WAIT && (waited >= REMOTE_READ_WAIT || !self.is_elsewhere().await) {
+            return Err(unavailable("the file has not reached this server yet"));
+        }
+        Ok(())
+    }
+
+    /// Verifies and stores a part, which only the message's author may do. The part is durable once
+    /// the file is whole.
     pub async fn write(&self, part: Part, bytes: Vec<u8>) -> Result<(), TransferRefusal> {
         let message = self.ticket.message;
         if !matches!(self.ticket.bearer, Bearer::User(account, _) if account == message.account) {
@@ -209,11 +218,9 @@ impl Transfer {
         let message = self.ticket.message;
         self.reauthorize().await?;
         self.files.store(self.file.clone(), self.attachment.clone(), part, bytes).await?;
-        self.files
-            .0
-            .services
-            .inbox
-            .submit(move |replica, now| replica.on_file_upload(now, &message));
+
+        let inbox = &self.files.0.services.inbox;
+        inbox.submit(move |replica, now| replica.on_file_upload(now, &message));
         Ok(())
     }
 
@@ -227,11 +234,12 @@ impl Transfer {
         Ok(TransferStatus { missing, state, replicas: u16::try_from(replicas).unwrap_or(u16::MAX) })
     }
 
-    /// Like [`Self::status`], but if nothing is missing here, first waits briefly for the file to be
-    /// replicated.
+    /// Like [`Self::status`], but if nothing is missing here, first waits briefly for the file to
+    /// be replicated.
     pub async fn poll(&self) -> Result<TransferStatus, TransferRefusal> {
         self.reauthorize().await?;
         let started = Instant::now();
+        let inbox = &self.files.0.services.inbox;
         let mut ledger = self.files.0.services.ledger.clone();
         loop {
             ledger.mark_unchanged();
@@ -239,8 +247,7 @@ impl Transfer {
             let is_settled = status.state == FileState::Replicated || !status.missing.is_empty();
             if is_settled
                 || started.elapsed() >= POLL_WAIT
-                || self.files.0.services.inbox.request(|replica, _| replica.has_quorum()).await
-                    == Some(false)
+                || inbox.request(|replica, _| replica.has_quorum()).await == Some(false)
             {
                 return Ok(status);
             }
