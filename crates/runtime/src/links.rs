@@ -1,4 +1,5 @@
-//! The links to the other servers: one to each, whichever side dialled.
+//! The links to the other servers. A *link* is the one connection over which two servers replicate,
+//! whichever side dialled it. A *run* is one execution of a server, from its start until it stops.
 //!
 //! A site without a vote is never dialled, so it can be behind NAT.
 //!
@@ -47,6 +48,10 @@ use crate::transport::send_queue::{EncodedFrame, SendQueue};
 /// Two connections within this time were dialled at the same moment.
 const RACE: Duration = Duration::from_secs(2);
 
+/// The size of a datagram's IP and UDP headers, which a connection's statistics leave out.
+const IPV4_UDP_HEADER_BYTES: u64 = 28;
+const IPV6_UDP_HEADER_BYTES: u64 = 48;
+
 /// Whether a server is linked; diallers wait for it to change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Linked {
@@ -69,19 +74,20 @@ pub(crate) struct LinkInfo {
 }
 
 impl LinkInfo {
-    /// Whether the link stays although there is another connection to that run: both were dialled at the same moment,
-    /// and this one by the server with the smaller id.
+    /// Whether this link is kept in favour of a new connection to `run`. That is so if the two
+    /// servers dialled each other at the same moment, and the one with the smaller ID dialled this.
     fn stays(&self, run: Origin, dialled_by: ServerId, smaller: ServerId) -> bool {
-        let race =
+        let is_race =
             self.since.elapsed() < patience(self.round_trip, RACE) && self.dialled_by != dialled_by;
-        self.run == run && race && self.dialled_by == smaller
+        self.run == run && is_race && self.dialled_by == smaller
     }
 }
 
 /// All links. Owned by the replica's task.
 pub struct Links {
     me: ServerId,
-    last: u64,
+    /// The number of the newest link.
+    last_id: u64,
     live: BTreeMap<LinkId, Link>,
     gates: Gates,
     announcements: Announcements,
@@ -91,14 +97,15 @@ struct Link {
     peer: Peer,
     info: LinkInfo,
     connection: Connection,
+    /// One queue for each [`Class`] of frames.
     queues: [Arc<SendQueue>; 4],
-    /// Its traffic at the last count.
+    /// The traffic that [`Links::count_traffic`] has already counted.
     counted: Traffic,
 }
 
 /// The outcome for a new connection.
 pub(crate) enum Admission {
-    /// It becomes this link, replacing the old one if there was one.
+    /// The connection becomes a link. The fields are its ID, its peer and the link it replaces.
     Link(LinkId, Peer, Option<LinkId>),
     /// The existing link stays.
     Refused,
@@ -107,7 +114,13 @@ pub(crate) enum Admission {
 impl Links {
     /// Creates an empty set of links.
     pub fn new(me: ServerId, gates: Gates) -> Self {
-        Self { me, last: 0, live: BTreeMap::new(), gates, announcements: Announcements::default() }
+        Self {
+            me,
+            last_id: 0,
+            live: BTreeMap::new(),
+            gates,
+            announcements: Announcements::default(),
+        }
     }
 
     /// Returns the documents that travel over these links.
@@ -117,12 +130,12 @@ impl Links {
 
     /// Returns the link to a different run with the same server ID.
     pub(crate) fn rival(&self, peer: &Peer) -> Option<(LinkId, &Peer)> {
-        let rival = |link: &Link| {
+        let is_rival = |link: &Link| {
             link.peer.slot == peer.slot
                 && link.peer.server == peer.server
                 && link.peer.origin != peer.origin
         };
-        self.live.iter().find(|(_, link)| rival(link)).map(|(id, link)| (*id, &link.peer))
+        self.live.iter().find(|(_, link)| is_rival(link)).map(|(id, link)| (*id, &link.peer))
     }
 
     /// Returns the IDs of all links.
@@ -156,8 +169,8 @@ impl Links {
             self.close(old, DUPLICATE, "replaced by a newer connection");
         }
 
-        self.last += 1;
-        let id = LinkId(self.last);
+        self.last_id += 1;
+        let id = LinkId(self.last_id);
         let PendingLink { peer, dialled_by, connection, outgoing, incoming, .. } = ready;
         let queues: [Arc<SendQueue>; 4] = Default::default();
         self.announcements.link_up(id, peer.clone(), Class::Control.of(queues.each_ref()).clone());
@@ -185,15 +198,19 @@ impl Links {
         link.info.stays(new.peer.origin, new.dialled_by, self.me.min(link.peer.server))
     }
 
-    /// Who is at the other end and for how long, if the link is there.
+    /// Returns a link's peer and its age, if the link exists.
     pub(crate) fn peer(&self, link: LinkId) -> Option<(&Peer, Duration)> {
         self.live.get(&link).map(|link| (&link.peer, link.info.since.elapsed()))
     }
 
-    /// Adds what each link has carried since the last call.
+    /// Adds what each link has carried since the last call, and notes changes of its address.
     pub(crate) fn count_traffic(&mut self, totals: &mut BTreeMap<ServerName, Traffic>) {
         for link in self.live.values_mut() {
-            let header_bytes = if canonical(link.info.address).is_ipv4() { 28 } else { 48 };
+            let header_bytes = if canonical(link.info.address).is_ipv4() {
+                IPV4_UDP_HEADER_BYTES
+            } else {
+                IPV6_UDP_HEADER_BYTES
+            };
             let stats = link.connection.stats();
             let [sent_bytes, received_bytes] = [stats.udp_tx, stats.udp_rx]
                 .map(|direction| direction.bytes + direction.datagrams * header_bytes);
@@ -204,9 +221,9 @@ impl Links {
             total.received_bytes += received_bytes - before.received_bytes;
 
             // A NAT may have given the peer another port.
-            if std::mem::replace(&mut link.info.address, link.connection.remote_address())
-                != link.info.address
-            {
+            let address = link.connection.remote_address();
+            if address != link.info.address {
+                link.info.address = address;
                 self.gates.of(&link.peer.slot).linked.send_replace(Linked::Yes(link.info));
             }
         }
@@ -219,7 +236,7 @@ impl Links {
         }
     }
 
-    /// Drops what waits for the network.
+    /// Discards the frames of one class that are queued on a link.
     pub(crate) fn drop_queue(&self, link: LinkId, class: Class) {
         if let Some(link) = self.live.get(&link) {
             class.of(link.queues.each_ref()).clear();
@@ -235,12 +252,13 @@ impl Links {
         }
     }
 
-    /// The link to that address.
+    /// Returns the link whose peer is at `address`.
     pub(crate) fn at(&self, address: SocketAddr) -> Option<LinkId> {
-        let at = |link: &Link| canonical(link.connection.remote_address()) == canonical(address);
-        self.live.iter().find(|(_, link)| at(link)).map(|(id, _)| *id)
+        let is_at = |link: &Link| canonical(link.connection.remote_address()) == canonical(address);
+        self.live.iter().find(|(_, link)| is_at(link)).map(|(id, _)| *id)
     }
 
+    /// Makes a link's new state known to this server's tasks, and announces the linked addresses.
     fn publish(&self, server_name: &ServerName, state: Linked) {
         self.gates.of(server_name).linked.send_replace(state);
         self.announcements.publish(Topic::PeerAddresses, &self.gates.linked());

@@ -68,7 +68,7 @@ pub struct Announced<T> {
 pub struct AnnouncementWatch(watch::Receiver<State>);
 
 impl AnnouncementWatch {
-    /// Cancel safe.
+    /// Waits for the next change, or for ever if none can come. This is cancel safe.
     pub async fn changed(&mut self) {
         if self.0.changed().await.is_err() {
             std::future::pending::<()>().await;
@@ -87,7 +87,8 @@ impl Announcements {
 
         let frame = frame.freeze();
         self.0.send_if_modified(|state| {
-            if state.own.insert(topic, frame.clone()).as_ref() != Some(&frame) {
+            let previous = state.own.insert(topic, frame.clone());
+            if previous.as_ref() != Some(&frame) {
                 state.links.values().for_each(|link| link.send(&frame));
             }
             // Watchers only care about other servers.
@@ -109,6 +110,7 @@ impl Announcements {
         AnnouncementWatch(self.0.subscribe())
     }
 
+    /// Registers a new link, and sends it all of this server's documents.
     pub(super) fn link_up(&self, id: LinkId, peer: Peer, queue: Arc<SendQueue>) {
         let link = Link { peer, queue, received: BTreeMap::new() };
         self.0.send_modify(|state| {

@@ -19,20 +19,24 @@ pub(super) fn voters_differ(
         return None;
     }
 
+    // Ordering the servers by name gives both sides the same text.
     let (first, second) = if me.0 < other.0 { (me, other) } else { (other, me) };
-    let list = |common: &SharedConfig| {
-        let names: Vec<_> = common.voters.iter().map(ServerName::as_str).collect();
-        names.join(", ")
-    };
+    let (first_name, first_config) = first;
+    let (second_name, second_config) = second;
     Some(format!(
         "the configurations differ: {0} has the voters {1}, but {2} has {3}, so they would disagree about what \
          is replicated. Give both the same [[servers]] list in server.toml, \
          and restart the one that was wrong",
-        first.0,
-        list(first.1),
-        second.0,
-        list(second.1)
+        first_name,
+        voter_list(first_config),
+        second_name,
+        voter_list(second_config)
     ))
+}
+
+fn voter_list(config: &SharedConfig) -> String {
+    let names: Vec<_> = config.voters.iter().map(ServerName::as_str).collect();
+    names.join(", ")
 }
 
 /// The mismatch last logged for each server, so that it is not repeated on every dial.
@@ -40,13 +44,16 @@ pub(super) fn voters_differ(
 pub struct MismatchLog(Mutex<BTreeMap<ServerName, String>>);
 
 impl MismatchLog {
-    /// Whether this differs from what was last logged.
-    fn should_log(&self, server_name: &ServerName, what: &str) -> bool {
+    /// Remembers a mismatch, and returns whether it differs from the last one for that server.
+    fn should_log(&self, server_name: &ServerName, mismatch: &str) -> bool {
         let mut logged = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         // This is bounded, because only configured servers are greeted.
-        logged.insert(server_name.clone(), what.to_owned()).is_none_or(|before| before != what)
+        logged
+            .insert(server_name.clone(), mismatch.to_owned())
+            .is_none_or(|before| before != mismatch)
     }
 
+    /// Logs why a server is not linked, unless that reason was the last one logged for it.
     pub(super) fn error(&self, server_name: &ServerName, reason: &str) {
         // The reason may come from either side.
         let reason = reason.trim_start_matches(crate::transport::close::REMOTE_CLOSE_PREFIX);
@@ -70,14 +77,14 @@ impl MismatchLog {
         let describe = |retention: Retention| {
             format!("days = {}, messages = {}", retention.age_ms / 86_400_000, retention.messages)
         };
-        let what = format!(
+        let mismatch = format!(
             "{server_name} has a different [retention] in its server.toml ({}) than this server ({}): rooms without \
              their own policy follow the most lenient server",
             describe(there),
             describe(here)
         );
-        if self.should_log(server_name, &what) {
-            tracing::warn!("{what}");
+        if self.should_log(server_name, &mismatch) {
+            tracing::warn!("{mismatch}");
         }
     }
 }

@@ -1,5 +1,9 @@
 //! Dials the other servers, with one task for each. A task is idle while its server is linked and
 //! has seen our current certificate.
+//!
+//! A dial tries the server's own address first, and then other addresses that may lead to it. After
+//! a failure the task backs off. It is more patient with a server at another *site* (location), or
+//! behind a slow network path.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -21,15 +25,17 @@ use crate::transport::close;
 const BACKOFF_MIN: Duration = Duration::from_millis(200);
 /// The maximum delay. Up to half is subtracted at random, so that servers do not retry in lockstep.
 const BACKOFF_MAX: Duration = Duration::from_secs(5);
-/// The same on a slow path, and after [`LONG_OUTAGE`].
+/// The maximum delay on a slow path, and after [`LONG_OUTAGE`].
 const SLOW_BACKOFF_MAX: Duration = Duration::from_secs(30);
 const LONG_OUTAGE: Duration = Duration::from_mins(5);
-/// The same after such an outage, while another server of its site is linked. These dials are what a metered link is charged for.
+/// The maximum delay after [`LONG_OUTAGE`], while another server at the same remote site is linked.
+/// It is long because a metered link is charged for these dials.
 const SPARE_BACKOFF_MAX: Duration = Duration::from_mins(10);
 /// A link that lasts this long resets the backoff.
 const STABLE_AFTER: Duration = Duration::from_secs(10);
-/// The time for the first answer, and the same on a slow path.
+/// How long a dial waits for the first answer.
 const LIMIT: Duration = Duration::from_secs(4);
+/// How long it waits on a slow path, or when dials have been failing for a while.
 const SLOW_LIMIT: Duration = Duration::from_secs(10);
 /// The most dials at the same time.
 const PARALLEL: usize = 8;
@@ -44,6 +50,7 @@ enum DialReason {
     NewCertificate,
 }
 
+/// What a dialler does after it wakes up.
 enum DialStep {
     Dial(DialReason),
     /// Our connection ended.
@@ -63,6 +70,8 @@ pub async fn dial_all(endpoint: Endpoint, greeter: Greeter, hints: Announcements
         let members = cluster.borrow_and_update().members.clone();
         let others: Vec<_> =
             members.others().filter(|server| members.relies_on(&server.name)).cloned().collect();
+
+        // Stop dialling the servers that have left or changed their address.
         running.extract_if(.., |to, _| !others.contains(to)).for_each(|(_, task)| task.abort());
         while tasks.try_join_next().is_some() {}
 
@@ -97,15 +106,18 @@ struct Dialler {
     endpoint: Endpoint,
     to: ServerAddr,
     greeter: Greeter,
+    /// Tells at which addresses the linked servers see their peers.
     hints: Announcements,
     linked: watch::Receiver<Linked>,
     redial: Arc<Notify>,
+    /// Limits the simultaneous dials of all diallers together.
     parallel: Arc<Semaphore>,
     rng: Rng,
     /// Whether the last handshake had a long round trip.
     is_path_long: bool,
+    /// When the current series of failed dials began.
     failing_since: Option<Instant>,
-    /// Since when dials have failed although another site is linked.
+    /// Since when dials have failed while [`Self::is_spare`] was true.
     spare_since: Option<Instant>,
 }
 
@@ -124,7 +136,7 @@ impl Dialler {
         loop {
             let next = tokio::select! { biased;
                 reason = closed(open.as_ref()) => DialStep::Closed(reason),
-                linked = self.linked.wait_for(|l| *l == Linked::No), if open.is_none() => {
+                linked = self.linked.wait_for(|linked| *linked == Linked::No), if open.is_none() => {
                     linked.map_or(DialStep::Stop, |_| DialStep::Dial(DialReason::NotLinked))
                 }
                 () = self.redial.notified() => DialStep::Dial(DialReason::NewCertificate),
@@ -167,23 +179,25 @@ impl Dialler {
         }
     }
 
+    /// Sleeps for up to `wait`, and then doubles it. Resets it if the server was linked meanwhile.
     async fn back_off(&mut self, wait: &mut Duration, last_error: &mut String) {
-        // A long pause ends if the link that made it possible is lost.
+        // A long pause ends early if the other link to the server's site is lost.
         let until = tokio::time::Instant::now() + self.jittered(*wait);
-        while tokio::time::timeout(SLOW_BACKOFF_MAX, tokio::time::sleep_until(until)).await.is_err()
-            && self.is_spare()
-        {}
+        loop {
+            let pause = tokio::time::sleep_until(until);
+            let is_over = tokio::time::timeout(SLOW_BACKOFF_MAX, pause).await.is_ok();
+            if is_over || !self.is_spare() {
+                break;
+            }
+        }
 
-        let is_long = |since: &mut Option<Instant>| {
-            since.get_or_insert_with(Instant::now).elapsed() > LONG_OUTAGE
-        };
         if !self.is_spare() {
             self.spare_since = None;
         }
 
-        let max = if is_long(&mut self.spare_since) {
+        let max = if is_long_outage(&mut self.spare_since) {
             SPARE_BACKOFF_MAX
-        } else if is_long(&mut self.failing_since) || self.is_slow() {
+        } else if is_long_outage(&mut self.failing_since) || self.is_slow() {
             SLOW_BACKOFF_MAX
         } else {
             BACKOFF_MAX
@@ -198,6 +212,7 @@ impl Dialler {
         }
     }
 
+    /// Whether the server is at another site.
     fn is_remote(&self) -> bool {
         self.greeter.cluster.borrow().members.is_remote(&self.to.name)
     }
@@ -214,7 +229,8 @@ impl Dialler {
             && linked.keys().any(|name| members.site(name) == members.site(&self.to.name))
     }
 
-    /// The public name, if this dialler tries it in case all addresses have changed.
+    /// The address under the cluster's public name, which helps if all addresses have changed. It
+    /// is tried only from outside the main site, and only by the first remote server's dialler.
     fn public_address(&self) -> Option<String> {
         let cluster = self.greeter.cluster.borrow().clone();
         let members = &cluster.members;
@@ -223,19 +239,26 @@ impl Dialler {
             .find(|server| members.is_remote(&server.name) && members.relies_on(&server.name))?;
         let name = cluster.roster.as_ref()?.view.roster.public_name.as_ref()?;
         let (_, port) = first.addr.rsplit_once(':')?;
-        (*first == self.to && members.site(&members.me).is_some() && !self.is_spare())
-            .then(|| format!("{name}:{port}"))
+
+        let is_outside_main_site = members.site(&members.me).is_some();
+        if *first != self.to || !is_outside_main_site || self.is_spare() {
+            return None;
+        }
+        Some(format!("{name}:{port}"))
     }
 
     /// Links with whichever server answers at the public name. Its hello has the current addresses.
     async fn dial_public(&self) -> Option<()> {
-        let mut addresses =
-            resolve(&self.public_address()?, None, self.endpoint.local_addr().ok()).await.ok()?;
+        let public = self.public_address()?;
+        let mut addresses = resolve(&public, None, self.endpoint.local_addr().ok()).await.ok()?;
+
+        // Leave out the addresses that are already known as those of members.
         let members = self.greeter.cluster.borrow().members.clone();
         for server in &members.all {
             let known = resolve(&server.addr, None, None).await.unwrap_or_default();
             addresses.retain(|address| !known.contains(address));
         }
+
         let (connection, identity) = self.dial_first(&addresses).await.ok()?;
         self.greeter.introduce(connection, identity, self.greeter.me.server).await.ok()
     }
@@ -252,6 +275,7 @@ impl Dialler {
         }
     }
 
+    /// Connects to the server and exchanges hellos. `known` is the address that answered last.
     async fn dial(
         &mut self,
         reason: DialReason,
@@ -259,8 +283,8 @@ impl Dialler {
     ) -> Result<Connection, String> {
         let _permit = self.parallel.clone().acquire_owned().await.map_err(|_| "stopping")?;
         let linked = self.linked.clone();
-        let needless = || reason == DialReason::NotLinked && *linked.borrow() != Linked::No;
-        if needless() {
+        let is_needless = || reason == DialReason::NotLinked && *linked.borrow() != Linked::No;
+        if is_needless() {
             return Err("linked meanwhile".into());
         }
 
@@ -268,15 +292,15 @@ impl Dialler {
             Ok(reached) => reached,
             Err(error) => self.reach_otherwise(known).await.ok_or(error)?,
         };
+
         let was_slow = self.is_slow();
         self.is_path_long = connection.min_rtt() >= LONG_PATH;
-
         if self.is_path_long && !was_slow {
             let reason = "reconnecting with the settings for a slow link";
             close::close(&connection, close::DONE, reason);
             return Err(reason.into());
         }
-        if needless() {
+        if is_needless() {
             close::close(&connection, close::DUPLICATE, "already linked by another connection");
             return Err("linked meanwhile".into());
         }
@@ -292,7 +316,8 @@ impl Dialler {
         address: &str,
         known: Option<SocketAddr>,
     ) -> Result<(Connection, Identity), String> {
-        self.reach(&resolve(address, known, self.endpoint.local_addr().ok()).await?).await
+        let addresses = resolve(address, known, self.endpoint.local_addr().ok()).await?;
+        self.reach(&addresses).await
     }
 
     /// Tries the addresses that may work although the server's own has failed.
@@ -301,11 +326,14 @@ impl Dialler {
         if self.is_remote() {
             // Its own address may be valid only inside its container network.
             let outer = members.for_clients().iter().find(|server| server.name == self.to.name)?;
-            let outer = Some(outer).filter(|outer| outer.addr != self.to.addr)?;
+            if outer.addr == self.to.addr {
+                return None;
+            }
             return self.reach_by_name(&outer.addr, known).await.ok();
         }
 
-        // A cache may still hold a name's previous address, while a neighbour already has a link from the new one.
+        // A DNS cache may still hold a name's previous address, while a neighbour already has a
+        // link from the new one.
         let is_name = self.to.addr.parse::<SocketAddr>().is_err();
         let neighbours = self.hints.read::<BTreeMap<ServerName, SocketAddr>>(Topic::PeerAddresses);
         let seen = neighbours
@@ -330,19 +358,16 @@ impl Dialler {
         Ok((connection, identity))
     }
 
-    /// The first address that answers. Tries one after the other: a server that is dialled at two addresses at once has
-    /// two connections to choose from.
+    /// Connects to the first address that answers. The addresses are tried one after the other,
+    /// because a server that is dialled at two at once would have two connections to choose from.
     async fn dial_first(&self, addresses: &[SocketAddr]) -> Result<(Connection, Identity), String> {
         let mut failed = Vec::new();
         for address in addresses {
             self.endpoint.expect_peer(self.to.name.as_str(), *address);
             let is_patient = self.is_slow()
                 || self.failing_since.is_some_and(|since| since.elapsed() > SLOW_BACKOFF_MAX);
-            match self
-                .endpoint
-                .dial_link(*address, if is_patient { SLOW_LIMIT } else { LIMIT }, self.is_slow())
-                .await
-            {
+            let limit = if is_patient { SLOW_LIMIT } else { LIMIT };
+            match self.endpoint.dial_link(*address, limit, self.is_slow()).await {
                 Ok(dialled) => return Ok(dialled),
                 Err(error) => failed.push(error.to_string()),
             }
@@ -350,12 +375,19 @@ impl Dialler {
         Err(failed.join("; "))
     }
 
+    /// Returns a random duration between half of `wait` and all of it.
     fn jittered(&mut self, wait: Duration) -> Duration {
         let micros = u64::try_from(wait.as_micros()).unwrap_or(u64::MAX);
         Duration::from_micros(micros / 2 + self.rng.below(micros / 2 + 1))
     }
 }
 
+/// Whether an outage has lasted for over [`LONG_OUTAGE`]. If `since` is unset, it begins now.
+fn is_long_outage(since: &mut Option<Instant>) -> bool {
+    since.get_or_insert_with(Instant::now).elapsed() > LONG_OUTAGE
+}
+
+/// Waits until the connection closes, or for ever if there is none.
 async fn closed(connection: Option<&Connection>) -> ConnectionError {
     match connection {
         Some(connection) => connection.closed().await,
@@ -363,7 +395,7 @@ async fn closed(connection: Option<&Connection>) -> ConnectionError {
     }
 }
 
-/// The addresses of a name, from the likeliest on.
+/// Resolves a name to its addresses, the likeliest first.
 async fn resolve(
     addr: &str,
     known: Option<SocketAddr>,
@@ -384,15 +416,16 @@ fn in_order(
 ) -> Vec<SocketAddr> {
     let known = known.map(canonical);
     let is_known = |address: &SocketAddr| known == Some(canonical(*address));
-    let is_near = |a: &SocketAddr| local.is_none_or(|local| can_reach(local.ip(), a.ip()));
+    let is_near =
+        |address: &SocketAddr| local.is_none_or(|local| can_reach(local.ip(), address.ip()));
     found.sort_by_key(|address| (!is_known(address), !is_near(address)));
 
     // A name may appear in `/etc/hosts` more than once.
     let mut seen = Vec::new();
     found.retain(|address| {
-        let new = !seen.contains(address);
+        let is_new = !seen.contains(address);
         seen.push(*address);
-        new
+        is_new
     });
     found.truncate(ADDRESSES_MAX);
     found

@@ -27,9 +27,11 @@ const UNKNOWN_LIMIT: Duration = Duration::from_secs(4);
 pub(crate) struct DuplicateChecks(BTreeMap<ServerName, DuplicateCheck>);
 
 struct DuplicateCheck {
+    /// The run that is already linked.
     old: Origin,
     /// Pings sent before this time prove nothing.
     started: Time,
+    /// When the old run is considered dead if it has not answered.
     until: Instant,
     newcomer: PendingLink,
 }
@@ -58,8 +60,11 @@ impl DuplicateChecks {
     /// Handles the answer to a ping sent at `sent`. Returns the newcomer that must now be refused.
     pub(crate) fn answered(&mut self, by: &Peer, sent: Time) -> Option<PendingLink> {
         let check = self.0.get(&by.slot)?;
-        let lives = check.old == by.origin && check.started <= sent;
-        if lives { self.0.remove(&by.slot).map(|check| check.newcomer) } else { None }
+        let is_old_run_alive = check.old == by.origin && check.started <= sent;
+        if !is_old_run_alive {
+            return None;
+        }
+        self.0.remove(&by.slot).map(|check| check.newcomer)
     }
 
     /// Returns a newcomer whose old run is no longer linked or did not answer.

@@ -30,7 +30,7 @@ use crate::inbox::{InboxEvent, InboxSender, PendingLink, Streams};
 use crate::system::wall_clock::unix_ms;
 use crate::transport::close::{self, CONFIG_MISMATCH, CloseReason, DUPLICATE, PROTOCOL, REFUSED};
 
-/// The longest time from the handshake to the other side's hello, on a fast network.
+/// The longest time from the QUIC handshake to the other side's hello, on a fast network.
 const LIMIT: Duration = Duration::from_secs(5);
 
 /// What the tasks that link with one server share.
@@ -73,7 +73,7 @@ impl Gates {
     }
 }
 
-/// Sends this server's hello.
+/// Performs this server's side of the handshake.
 #[derive(Clone)]
 pub struct Greeter {
     pub me: Arc<Identity>,
@@ -113,6 +113,7 @@ impl Greeter {
         other: Identity,
         dialled_by: ServerId,
     ) -> Result<(), GreetError> {
+        // Only the server with the smaller ID uses its gate.
         if self.me.server >= other.server {
             let ready = self.greet(connection, other, dialled_by, Linked::No).await?;
             self.inbox.send(InboxEvent::LinkReady(Box::new(ready)));
@@ -142,7 +143,7 @@ impl Greeter {
         Ok(())
     }
 
-    /// Exchanges hellos on a new connection. If there is a link already that may stay, the other side speaks first.
+    /// Exchanges hellos on a new connection, and closes it if that fails.
     async fn greet(
         &self,
         connection: Connection,
@@ -150,84 +151,75 @@ impl Greeter {
         dialled_by: ServerId,
         linked: Linked,
     ) -> Result<PendingLink, GreetError> {
-        let allowed = may_link(&self.cluster.borrow(), &self.me, &other);
-        let done = match allowed {
-            Ok(()) => tokio::time::timeout(
-                patience(connection.rtt(), LIMIT),
-                self.exchange(&connection, dialled_by, linked),
-            )
-            .await
-            .unwrap_or(Err(GreetError::TimedOut))
-            .and_then(|done| self.compare(&other, &done.0).map(|()| done)),
-            Err(cause) => Err(GreetError::NotAllowed(cause)),
+        let exchanged = self.checked_exchange(&connection, &other, dialled_by, linked).await;
+        let (hello, outgoing, incoming) =
+            exchanged.inspect_err(|error| self.refuse(&connection, &other, error))?;
+
+        let retention = hello.common.as_ref().map(|common| common.retention).unwrap_or_default();
+        let settings = Settings { retention, admits_guests: hello.admits_guests };
+        let greeting = match hello.roster {
+            Some(roster) => Greeting::Roster(roster, hello.roster_holders),
+            None => Greeting::Fixed(hello.common.map(|common| common.voters)),
+        };
+        let peer = Peer {
+            slot: other.slot,
+            generation: other.generation,
+            server: other.server,
+            origin: hello.origin,
+            standing: hello.standing,
+            minor: hello.minor,
+        };
+        Ok(PendingLink { peer, greeting, settings, dialled_by, connection, outgoing, incoming })
+    }
+
+    /// Exchanges hellos in limited time, if the peer may link, and checks its configuration.
+    async fn checked_exchange(
+        &self,
+        connection: &Connection,
+        other: &Identity,
+        dialled_by: ServerId,
+        linked: Linked,
+    ) -> Result<(Hello, LinkStreams, Streams), GreetError> {
+        let allowed = may_link(&self.cluster.borrow(), &self.me, other);
+        allowed.map_err(GreetError::NotAllowed)?;
+
+        let limit = patience(connection.rtt(), LIMIT);
+        let exchange = tokio::time::timeout(limit, self.exchange(connection, dialled_by, linked));
+        let exchanged = exchange.await.unwrap_or(Err(GreetError::TimedOut))?;
+
+        let (hello, _, _) = &exchanged;
+        self.compare(other, hello)?;
+        Ok(exchanged)
+    }
+
+    /// Closes a connection whose handshake failed, and tells the other side why.
+    fn refuse(&self, connection: &Connection, other: &Identity, error: &GreetError) {
+        let code = match error {
+            GreetError::NotAllowed(_) => REFUSED,
+            GreetError::ConfigMismatch(_) => CONFIG_MISMATCH,
+            GreetError::Duplicate => DUPLICATE,
+            _ => PROTOCOL,
         };
 
-        match done {
-            Ok((hello, outgoing, incoming)) => {
-                let Identity { slot: server_name, generation, server, .. } = other;
-                let Hello {
-                    origin,
-                    standing: disk_health,
-                    minor,
-                    common,
-                    roster,
-                    admits_guests,
-                    roster_holders,
-                    ..
-                } = hello;
-
-                let retention = common.as_ref().map(|common| common.retention).unwrap_or_default();
-                let settings = Settings { retention, admits_guests };
-                let fixed = || Greeting::Fixed(common.map(|common| common.voters));
-                let greeting =
-                    roster.map_or_else(fixed, |roster| Greeting::Roster(roster, roster_holders));
-
-                let peer = Peer {
-                    slot: server_name,
-                    generation,
-                    server,
-                    origin,
-                    standing: disk_health,
-                    minor,
-                };
-
-                Ok(PendingLink {
-                    peer,
-                    greeting,
-                    settings,
-                    dialled_by,
-                    connection,
-                    outgoing,
-                    incoming,
-                })
-            }
-            Err(error) => {
-                let code = match error {
-                    GreetError::NotAllowed(_) => REFUSED,
-                    GreetError::ConfigMismatch(_) => CONFIG_MISMATCH,
-                    GreetError::Duplicate => DUPLICATE,
-                    _ => PROTOCOL,
-                };
-
-                // The other side may have detected the mismatch first.
-                let lost = connection.close_reason().map(|error| CloseReason::of(&error));
-                if let Some(CloseReason { code: Some(CONFIG_MISMATCH), reason: cause }) = lost {
-                    self.mismatches.error(&other.slot, &cause);
-                }
-                close::close(&connection, code, &error.to_string());
-                Err(error)
-            }
+        // The other side may have detected the mismatch first.
+        let lost = connection.close_reason().map(|error| CloseReason::of(&error));
+        if let Some(CloseReason { code: Some(CONFIG_MISMATCH), reason: cause }) = lost {
+            self.mismatches.error(&other.slot, &cause);
         }
+        close::close(connection, code, &error.to_string());
     }
 
     /// Checks that the peer's configuration is compatible. Older versions do not send it.
     fn compare(&self, other: &Identity, hello: &Hello) -> Result<(), GreetError> {
         let Some(theirs) = &hello.common else { return Ok(()) };
-        // With a roster, the core compares the voters.
-        let ours = self.common();
+        let ours = self.shared_config();
         let has_roster = self.cluster.borrow().roster.is_some();
         let differs = voters_differ((&self.me.slot, &ours), (&other.slot, theirs));
-        if let Some(mut reason) = differs.filter(|_| !has_roster) {
+
+        // With a roster, the core compares the voters.
+        if let Some(mut reason) = differs
+            && !has_roster
+        {
             if hello.roster.is_some() {
                 reason = format!(
                     "the cluster's servers have changed, but {} still has a fixed list; run \
@@ -243,6 +235,8 @@ impl Greeter {
         Ok(())
     }
 
+    /// Returns the peer's hello, our streams and theirs. If there is already a link, which may
+    /// stay, the other side speaks first.
     async fn exchange(
         &self,
         connection: &Connection,
@@ -263,8 +257,11 @@ impl Greeter {
         let control = theirs.iter_mut().find(|(class, _)| *class == Class::Control);
         let Some((_, control)) = control else { return Err(GreetError::NoHello) };
         let first = control.next().await?.ok_or(GreetError::NoHello)?;
-        let hello = (first.kind == self.hello().kind()).then(|| Hello::decode(&first.body));
-        let Some(Ok(hello)) = hello else { return Err(GreetError::NoHello) };
+        if first.kind != self.hello().kind() {
+            return Err(GreetError::NoHello);
+        }
+        let hello = Hello::decode(&first.body).map_err(|_| GreetError::NoHello)?;
+
         if let Linked::Yes(link) = linked {
             if link.stays(hello.origin, dialled_by, self.me.server) {
                 return Err(GreetError::Duplicate);
@@ -284,13 +281,13 @@ impl Greeter {
         control.flush().await.map_err(LinkError::from)
     }
 
-    fn common(&self) -> SharedConfig {
+    fn shared_config(&self) -> SharedConfig {
         let voters = self.cluster.borrow().members.voters().cloned().collect();
         SharedConfig { voters, retention: self.settings.retention }
     }
 
     fn hello(&self) -> Frame {
-        let common = self.common();
+        let common = self.shared_config();
         let cluster = self.cluster.borrow();
         let me = cluster.members.all.iter().find(|server| server.name == self.me.slot);
         Frame::Hello(Hello {
