@@ -47,7 +47,7 @@ impl Default for Measurements {
     }
 }
 
-/// Takes the measurements.
+/// Updates the [`Measurements`] as the event loop reports its disk writes and ticks.
 pub struct Probe {
     measurements: Measurements,
     /// When the current disk write began.
@@ -63,16 +63,18 @@ impl Probe {
         Self { measurements, write_began: None, appended: 0, unreplicated: VecDeque::new() }
     }
 
-    /// A batch is handed to the disk. `own` is this run's log.
+    /// Notes that a batch is handed to the disk, and counts its messages. `own` is this run's log.
     pub(crate) fn write_began(&mut self, batch: &Batch, own: Log) {
         self.write_began = Some(Instant::now());
         for entry in batch.entries.iter().filter(|entry| entry.event.identity().is_some()) {
             self.measurements.written.inc();
-            self.measurements.accepted.inc_by((entry.log == own).into());
+            if entry.log == own {
+                self.measurements.accepted.inc();
+            }
         }
     }
 
-    /// That batch is durable.
+    /// Notes that the batch being written is durable.
     pub(crate) fn write_ended(&mut self) {
         if let Some(began) = self.write_began.take() {
             self.measurements.disk_write.observe(began.elapsed().as_secs_f64());
@@ -82,7 +84,8 @@ impl Probe {
     /// Notes which of this run's events are new, and which have been replicated.
     pub(crate) fn tick_ended(&mut self, replica: &Replica, now: Instant) {
         let appended = replica.broadcast().next_seq() - 1;
-        let is_new = std::mem::replace(&mut self.appended, appended) < appended;
+        let is_new = appended > self.appended;
+        self.appended = appended;
         if is_new && self.unreplicated.len() < TIMED_MAX {
             self.unreplicated.push_back((appended, now));
         }

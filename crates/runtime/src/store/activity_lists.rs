@@ -1,6 +1,8 @@
-//! The rows of the [lists](ActivityList) of Activity: a list and a key, with the message as the value.
+//! Stores the [lists](ActivityList) of the Activity view, such as a user's mentions or threads.
 //!
-//! They are in `meta`, where older releases leave them alone. So they are built again after such a release has run.
+//! The lists are derived from the records in `activity_rows.rs`. A row's key is the list and a
+//! position in it, and its value names the message. The rows are in the `meta` keyspace, where
+//! older releases neither read nor update them, so they are rebuilt after such a release has run.
 
 use chatty_core::event::Identity;
 use chatty_core::id::AccountId;
@@ -24,7 +26,7 @@ pub(super) fn row_key(list: ActivityList, key: Key) -> Vec<u8> {
     [&[tag::LISTED][..], &to_bytes(&list), &key_bytes(key)].concat()
 }
 
-/// What follows from a change of a record.
+/// Returns the rows to write or delete when a record changes. `records` is `[before, after]`.
 pub(super) fn changes(
     (account, message): (AccountId, &Identity),
     records: [Option<&ActivityRecord>; 2],
@@ -33,8 +35,9 @@ pub(super) fn changes(
         record.map(|record| record.listings(account, message.room)).unwrap_or_default()
     });
     let change = |listing: &(ActivityList, Key)| {
+        let (list, key) = *listing;
         let value = after.contains(listing).then(|| identity_key(message).to_vec());
-        (row_key(listing.0, listing.1), value)
+        (row_key(list, key), value)
     };
     before.symmetric_difference(&after).map(change).collect()
 }
@@ -43,32 +46,39 @@ pub(super) fn changes(
 pub(super) fn rebuild(tables: &Tables) -> Result<(), StoreError> {
     let before = tables.db.snapshot();
     let mut rows = Vec::new();
-    let write = |rows: &mut Vec<RowChange>, at_least: usize| {
-        if rows.len() < at_least {
-            return Ok(());
-        }
-
-        let mut batch = tables.db.batch();
-        for (key, value) in rows.drain(..) {
-            match value {
-                Some(value) => batch.insert(&tables.meta, key, value),
-                None => batch.remove(&tables.meta, key),
-            }
-        }
-        tables.make_room().and_then(|()| batch.commit()).map_err(store_error)
-    };
 
     for row in before.prefix(&tables.meta, [tag::LISTED]) {
         rows.push((row.key().map_err(store_error)?.to_vec(), None));
-        write(&mut rows, BATCH_ROWS)?;
+        if rows.len() >= BATCH_ROWS {
+            flush(tables, &mut rows)?;
+        }
     }
+    flush(tables, &mut rows)?;
 
-    write(&mut rows, 1)?;
     for row in before.prefix(&tables.activity, [RECORD]) {
         let (key, value) = row.into_inner().map_err(store_error)?;
         let (account, message, record) = read_record(&key, &value)?;
         rows.extend(changes((account, &message), [None, Some(&record)]));
-        write(&mut rows, BATCH_ROWS)?;
+        if rows.len() >= BATCH_ROWS {
+            flush(tables, &mut rows)?;
+        }
     }
-    write(&mut rows, 1)
+    flush(tables, &mut rows)
+}
+
+/// Commits the collected changes as one batch, and leaves `rows` empty.
+fn flush(tables: &Tables, rows: &mut Vec<RowChange>) -> Result<(), StoreError> {
+    if rows.is_empty() {
+        return Ok(());
+    }
+
+    let mut batch = tables.db.batch();
+    for (key, value) in rows.drain(..) {
+        match value {
+            Some(value) => batch.insert(&tables.meta, key, value),
+            None => batch.remove(&tables.meta, key),
+        }
+    }
+    tables.make_room().map_err(store_error)?;
+    batch.commit().map_err(store_error)
 }

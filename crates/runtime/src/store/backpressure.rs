@@ -1,5 +1,8 @@
 //! Seals full memtables while the database's worker is busy, and pauses writes if it falls behind.
 //!
+//! A *memtable* holds a keyspace's newest rows in memory. *Sealing* it starts a new one, and queues
+//! the old one to be flushed to the disk.
+//!
 //! fjall asks its worker to seal a full memtable after every batch, through a queue of 1,000
 //! entries. During a long compaction these requests fill the queue. The worker then blocks forever
 //! when it queues the flush for itself, and memtables and the journal grow without limit
@@ -9,7 +12,7 @@
 use std::thread;
 use std::time::Duration;
 
-use fjall::{AbstractTree as _, Keyspace, PersistMode};
+use fjall::{AbstractTree as _, PersistMode};
 
 use super::Table;
 use super::tables::{Tables, memtable_bytes};
@@ -27,10 +30,10 @@ impl Tables {
     pub(super) fn make_room(&self) -> fjall::Result<()> {
         for table in Table::ALL {
             let keyspace = self.keyspace(table);
-            let is_full = || keyspace.tree.active_memtable().size() > memtable_bytes(table);
+            let is_full = keyspace.tree.active_memtable().size() > memtable_bytes(table);
 
             // An idle worker seals it at once, so that the writer is not delayed.
-            if is_full() && self.is_worker_busy() {
+            if is_full && self.is_worker_busy() {
                 while keyspace.sealed_memtable_count() >= SEALED_MEMTABLES {
                     // This returns an error if the worker has failed.
                     self.db.persist(PersistMode::Buffer)?;
@@ -48,12 +51,12 @@ impl Tables {
             return Ok(());
         }
 
-        let is_large =
-            |keyspace: &&Keyspace| keyspace.tree.active_memtable().size() > CALM_MEMTABLE_BYTES;
-        self.keyspaces()
-            .into_iter()
-            .filter(is_large)
-            .try_for_each(|keyspace| keyspace.rotate_memtable().map(drop))
+        for keyspace in self.keyspaces() {
+            if keyspace.tree.active_memtable().size() > CALM_MEMTABLE_BYTES {
+                keyspace.rotate_memtable()?;
+            }
+        }
+        Ok(())
     }
 
     fn is_worker_busy(&self) -> bool {

@@ -17,7 +17,7 @@ use chatty_core::store::{
 };
 use chatty_core::time::{Hlc, Key};
 
-/// The format of a database without changes of features.
+/// The format of a database in which no feature has written a change yet.
 pub(super) const FORMAT: u32 = 2;
 /// The previous format, which is still read. It has one row per event.
 pub(super) const FORMAT_BEFORE: u32 = 1;
@@ -42,7 +42,7 @@ pub(super) mod tag {
     pub(crate) const NAME_HOLDER: u8 = b's';
     /// A file whose message is in a timeline.
     pub(crate) const FILE: u8 = b'a';
-    /// A room's sum.
+    /// A room's checksum.
     pub(crate) const SUM: u8 = b'r';
     /// An entry of a list of Activity. Older releases ignore it.
     pub(crate) const LISTED: u8 = b'i';
@@ -56,12 +56,15 @@ pub(super) mod tag {
     pub(crate) const UNPURGED: &[u8] = b"u";
 }
 
-/// `log`: (origin, shard, seq of the first event).
+/// The length of a log's ID in a key: its origin and its shard.
+const LOG_ID_BYTES: usize = 18;
+
+/// A key in the `log` keyspace: (origin, shard, seq of the first event).
 pub(super) fn event_key(log: Log, seq: u64) -> [u8; 26] {
     let mut key = [0; 26];
     key[..16].copy_from_slice(&log.origin.to_bytes());
-    key[16..18].copy_from_slice(&log.shard.to_be_bytes());
-    key[18..].copy_from_slice(&seq.to_be_bytes());
+    key[16..LOG_ID_BYTES].copy_from_slice(&log.shard.to_be_bytes());
+    key[LOG_ID_BYTES..].copy_from_slice(&seq.to_be_bytes());
     key
 }
 
@@ -79,7 +82,7 @@ pub(super) struct Chunk {
 }
 
 impl Chunk {
-    /// Whether the next event may be in it too.
+    /// Whether the next event fits into this row.
     pub(super) fn has_room(&self, entry: &Entry) -> bool {
         let bytes = self.value.len() + size_of::<u64>() + entry.event.cost();
         self.events < CHUNK_EVENTS && bytes <= CHUNK_BYTES
@@ -104,7 +107,7 @@ impl Chunk {
     }
 }
 
-/// The events of a row, of which the first has the number `seq`; ends with an error.
+/// Decodes the events of a row, of which the first has the number `seq`. An error is the last item.
 pub(super) fn read_chunk(
     log: Log,
     mut seq: u64,
@@ -114,14 +117,16 @@ pub(super) fn read_chunk(
     std::iter::from_fn(move || {
         let read = read_event(log, seq, rest.take()?);
         if let Ok((_, after)) = &read {
-            rest = Some(*after).filter(|after| !after.is_empty());
+            if !after.is_empty() {
+                rest = Some(*after);
+            }
             seq = seq.saturating_add(1);
         }
         Some(read.map(|(entry, _)| entry))
     })
 }
 
-/// An event at the beginning of some bytes, and those after it.
+/// Decodes the event at the start of `value`, and also returns the remaining bytes.
 fn read_event(log: Log, seq: u64, value: &[u8]) -> Result<(Entry, &[u8]), StoreError> {
     let bad = || StoreError::Corrupt(format!("event {seq} of log {log} does not parse"));
     let mut cursor = Cursor(value);
@@ -140,11 +145,11 @@ pub(super) fn log_of_event_key(key: &[u8]) -> Option<Log> {
 
 /// The sequence number at the end of an event's key.
 pub(super) fn event_seq(key: &[u8]) -> Result<u64, StoreError> {
-    let seq = key.get(18..).and_then(|seq| seq.try_into().ok()).map(u64::from_be_bytes);
+    let seq = key.get(LOG_ID_BYTES..).and_then(|seq| seq.try_into().ok()).map(u64::from_be_bytes);
     seq.ok_or_else(|| StoreError::Corrupt("a key of the logs has the wrong length".into()))
 }
 
-/// `tl`: (room, hlc, origin, seq).
+/// A key in the `tl` keyspace, which holds the timelines: (room, hlc, origin, seq).
 pub(super) fn position_key(room: RoomId, key: Key) -> [u8; 48] {
     let mut bytes = [0; 48];
     bytes[..16].copy_from_slice(&room.to_bytes());
@@ -157,7 +162,7 @@ pub(super) fn read_position(bytes: &[u8]) -> Result<Key, StoreError> {
     key.ok_or_else(|| StoreError::Corrupt("a key of the timelines has the wrong length".into()))
 }
 
-/// Length of a [`Key`] as bytes, which sort as keys do.
+/// The length of an encoded [`Key`]. Encoded keys sort in the same order as the keys themselves.
 pub(super) const KEY_BYTES: usize = 32;
 
 pub(super) fn key_bytes(key: Key) -> [u8; KEY_BYTES] {
@@ -175,8 +180,10 @@ pub(super) fn read_key(bytes: &[u8]) -> Option<Key> {
     cursor.0.is_empty().then_some(key)
 }
 
-/// `mid`: the id first, since it begins with its time: new rows then come near the end, so that a
-/// look-up of a new id opens no old table and compaction moves tables without rewriting them.
+/// A key in the `mid` keyspace: (mid, account, room).
+///
+/// The message ID comes first because it begins with its time. New rows then come near the end, so
+/// a lookup of a new ID opens no old table, and compaction moves tables without rewriting them.
 pub(super) fn identity_key(identity: &Identity) -> [u8; 48] {
     let Identity { room, account, mid } = identity;
     let mut key = [0; 48];
@@ -192,10 +199,13 @@ pub(super) fn read_identity(key: &[u8]) -> Result<Identity, StoreError> {
     let mid = Mid::from_bytes(cursor.array().ok_or_else(bad)?);
     let account = AccountId::from_bytes(cursor.array().ok_or_else(bad)?);
     let room = RoomId::from_bytes(cursor.array().ok_or_else(bad)?);
-    cursor.0.is_empty().then_some(Identity { room, account, mid }).ok_or_else(bad)
+    if !cursor.0.is_empty() {
+        return Err(bad());
+    }
+    Ok(Identity { room, account, mid })
 }
 
-/// `reg`: any bytes that differ for different registers.
+/// A key in the `reg` keyspace, which holds the registers.
 pub(super) fn register_key(key: &RegisterKey) -> Vec<u8> {
     chatty_core::types::to_bytes(key)
 }
@@ -218,7 +228,8 @@ pub(super) fn read_register(key: &RegisterKey, value: &[u8]) -> Result<Register,
 /// Starts a value of `lost` that is not a register's key. No such key starts with it.
 const OTHER_SUCCESSOR: u8 = 0x7f;
 
-/// `lost`: what superseded the event. Released programs only wrote registers.
+/// A value in the `lost` keyspace: what superseded an event. A register is stored as its bare key,
+/// because earlier releases wrote nothing else.
 pub(super) fn successor_value(successor: &Successor) -> Vec<u8> {
     match successor {
         Successor::Register(register) => register_key(register),
@@ -243,9 +254,10 @@ pub(super) fn read_annotations(
     })
 }
 
+/// The key of the `meta` row that says how far a log goes.
 pub(super) fn log_key(log: Log) -> Vec<u8> {
     let mut key = vec![tag::LOG];
-    key.extend(event_key(log, 0).iter().take(18));
+    key.extend(event_key(log, 0).iter().take(LOG_ID_BYTES));
     key
 }
 
@@ -275,9 +287,10 @@ pub(super) fn disk_prefix(server: ServerId) -> Vec<u8> {
     key
 }
 
+/// The key of the `meta` row that says how much of a log another server holds.
 pub(super) fn disk_key(server: ServerId, log: Log) -> Vec<u8> {
     let mut key = disk_prefix(server);
-    key.extend(event_key(log, 0).iter().take(18));
+    key.extend(event_key(log, 0).iter().take(LOG_ID_BYTES));
     key
 }
 
@@ -366,7 +379,7 @@ pub(super) fn read_sum(key: &[u8], value: &[u8]) -> Option<(RoomId, RoomChecksum
     Some((room, RoomChecksum { messages: value.u64()?, digest: value.u64()? }))
 }
 
-/// What is left to read; `None` once it is too short.
+/// The bytes that are left to decode. Each method returns `None` if there are too few.
 struct Cursor<'a>(&'a [u8]);
 
 impl Cursor<'_> {

@@ -2,7 +2,8 @@
 //!
 //! Erasing an event only writes a newer row, and the old bytes stay in journals and tables. A purge
 //! copies the live rows to `db.purge` while the server keeps writing. It copies the rows that
-//! changed meanwhile again (`change_log.rs`), the last few with writes paused, and swaps the folders:
+//! changed meanwhile again (`change_log.rs`), the last few with writes paused. Then it swaps the
+//! folders:
 //!
 //! 1. `db` is renamed to `db.old`.
 //! 2. `db.purge` is renamed to `db`. Writes resume once that is durable.
@@ -33,6 +34,8 @@ use crate::system::files;
 use crate::system::wall_clock::unix_ms;
 
 const MIB: u64 = 1024 * 1024;
+/// The unit in which `stat` counts the blocks of a file.
+const STAT_BLOCK_BYTES: u64 = 512;
 /// The bytes that are read at once and become one table. Each table is synced, so the journal's
 /// fsync never waits behind more than this.
 const STEP_BYTES: usize = 4 * 1024 * 1024;
@@ -153,7 +156,7 @@ impl Purger {
         Ok(Purge(self))
     }
 
-    /// With the exclusive lock, no batch is half collected.
+    /// Calls `change` under the exclusive lock, so that no batch is half collected at that moment.
     fn between_batches(&self, change: fn(&ChangeLog)) {
         if let Some(tables) = &*self.shared.write().unwrap_or_else(PoisonError::into_inner) {
             change(&tables.changes);
@@ -191,7 +194,8 @@ impl Purge<'_> {
         Ok(copy)
     }
 
-    /// Each step reads a new snapshot, so that the purge keeps no outdated tables alive.
+    /// Copies one keyspace in steps. Each step reads a new snapshot, so that the purge keeps no
+    /// outdated tables alive.
     fn copy_table(&self, table: Table, copy: &Tables) -> Result<(), PurgeError> {
         let mut from = Bound::Unbounded;
         loop {
@@ -205,8 +209,8 @@ impl Purge<'_> {
             for (key, value) in rows {
                 ingestion.write(key, value).map_err(write_error)?;
             }
-
             ingestion.finish().map_err(write_error)?;
+
             if self.read(|tables| Ok(tables.changes.len()))? >= BACKLOG_ROWS {
                 self.catch_up(copy)?;
             }
@@ -223,6 +227,7 @@ impl Purge<'_> {
         guarded("reading", || with_tables(&self.0.shared, run))
     }
 
+    /// Pauses reads and writes, completes the copy and swaps it in. Then deletes the original.
     pub(super) fn switch_to(self, copy: Tables) -> Result<PurgeSummary, PurgeError> {
         let Purger { shared, folder, stagger, .. } = self.0;
         let began = Instant::now();
@@ -236,6 +241,7 @@ impl Purge<'_> {
         *shared = Some(opened.map_err(|error| PurgeError::Swap(error.to_string()))?);
         drop(shared);
         let pause = began.elapsed();
+
         discard(folder, &old_path(folder)).map_err(PurgeError::Delete)?;
         Ok(PurgeSummary { bytes: bytes_on_disk(folder), pause })
     }
@@ -253,6 +259,7 @@ fn closed() -> StoreError {
     StoreError::Io("the database is closed".into())
 }
 
+/// Reads the next rows of a keyspace, up to the limits of one step.
 fn read_step(
     tables: &Tables,
     table: Table,
@@ -293,14 +300,15 @@ fn copy_changes(tables: &Tables, copy: &Tables) -> Result<usize, PurgeError> {
 /// Makes the copy equal to a database that nobody is writing to, checks it and closes it.
 fn complete(tables: &Tables, copy: Tables) -> Result<(), PurgeError> {
     copy_changes(tables, &copy)?;
+
     // Text that was erased after the purge began may have been copied, and needs another one.
     let mut batch = copy.db.batch().durability(Some(PersistMode::SyncData));
     match tables.changes.first_erasure_ms() {
         Some(ms) => batch.insert(&copy.meta, tag::UNPURGED, ms.to_be_bytes()),
         None => batch.remove(&copy.meta, tag::UNPURGED),
     }
-
     batch.commit().map_err(write_error)?;
+
     let heads = read_heads(&copy).map_err(write_error)?;
     if heads != read_heads(tables)? {
         return Err(write_error("its logs differ from the original's"));
@@ -341,6 +349,7 @@ pub(super) fn recover(folder: &Path) -> io::Result<()> {
     files::remove_folder(&copy_path(folder))
 }
 
+/// Where the copy is written. Databases are also moved there to be deleted.
 fn copy_path(folder: &Path) -> PathBuf {
     folder.with_extension("purge")
 }
@@ -354,7 +363,7 @@ pub(super) fn old_path(folder: &Path) -> PathBuf {
 fn bytes_on_disk(folder: &Path) -> u64 {
     let size = |entry: fs::DirEntry| match entry.metadata() {
         Ok(found) if found.is_dir() => bytes_on_disk(&entry.path()),
-        Ok(found) => found.blocks() * 512,
+        Ok(found) => found.blocks() * STAT_BLOCK_BYTES,
         // Compaction has just deleted it.
         Err(_) => 0,
     };

@@ -1,5 +1,7 @@
-//! The primitive lookups, on one snapshot of the database. A reader sees only whole batches, and
-//! never waits for the writer.
+//! Implements the core's [`StoreReader`] lookups on one snapshot of the database. A reader sees
+//! only whole batches, and never waits for the writer.
+//!
+//! `tables.rs` describes the keyspaces, and `encoding.rs` the layout of their rows.
 
 use std::cell::RefCell;
 use std::iter;
@@ -28,7 +30,7 @@ use super::{activity_lists, activity_rows};
 #[doc(hidden)]
 pub struct SnapshotReader<'a> {
     tables: &'a Tables,
-    at: Snapshot,
+    snapshot: Snapshot,
     /// Only set for the writer, which alone knows everything that was written.
     recent_ids: Option<&'a RefCell<RecentIds>>,
 }
@@ -36,17 +38,17 @@ pub struct SnapshotReader<'a> {
 impl<'a> SnapshotReader<'a> {
     /// Takes a snapshot.
     pub(super) fn now(tables: &'a Tables) -> Self {
-        Self { tables, at: tables.db.snapshot(), recent_ids: None }
+        Self { tables, snapshot: tables.db.snapshot(), recent_ids: None }
     }
 
     /// Takes a snapshot for the writer, which is about to write the identities that it looks up.
-    pub(super) fn for_writing(tables: &'a Tables, newest: &'a RefCell<RecentIds>) -> Self {
-        Self { recent_ids: Some(newest), ..Self::now(tables) }
+    pub(super) fn for_writing(tables: &'a Tables, recent_ids: &'a RefCell<RecentIds>) -> Self {
+        Self { recent_ids: Some(recent_ids), ..Self::now(tables) }
     }
 
-    /// The time of the newest message id that is not scheduled, in unix milliseconds; 0: there is none.
+    /// The Unix millisecond of the newest message ID that is not scheduled, or 0 if there is none.
     pub(super) fn newest_mid_ms(&self) -> Result<u64, StoreError> {
-        for row in self.at.iter(&self.tables.mid).rev() {
+        for row in self.snapshot.iter(&self.tables.mid).rev() {
             let mid = read_identity(&row.key().map_err(store_error)?)?.mid;
             if !mid.is_scheduled() {
                 return Ok(mid.unix_ms());
@@ -58,27 +60,29 @@ impl<'a> SnapshotReader<'a> {
     /// The row that contains the event, or an earlier row if the log is shorter.
     fn row_of(&self, log: Log, seq: u64) -> Option<Guard> {
         let first = event_key(log, seq.saturating_sub(CHUNK_EVENTS - 1));
-        self.at.range(&self.tables.log, first..=event_key(log, seq)).next_back()
+        self.snapshot.range(&self.tables.log, first..=event_key(log, seq)).next_back()
     }
 
-    /// All events of the row in which that one is.
+    /// All events of the row that contains event `seq`.
     pub(super) fn chunk_of(&self, log: Log, seq: u64) -> Result<Vec<Entry>, StoreError> {
         let Some(row) = self.row_of(log, seq) else { return Ok(Vec::new()) };
         let (key, value) = row.into_inner().map_err(store_error)?;
         read_chunk(log, event_seq(&key)?, &value).collect()
     }
 
-    /// The number of a log's last event; 0: it has none.
+    /// The number of a log's last event, or 0 if it has none.
     pub(super) fn last_of(&self, log: Log) -> Result<u64, StoreError> {
         let all = event_key(log, 0)..=event_key(log, u64::MAX);
-        let Some(row) = self.at.range(&self.tables.log, all).next_back() else { return Ok(0) };
+        let Some(row) = self.snapshot.range(&self.tables.log, all).next_back() else {
+            return Ok(0);
+        };
         let (key, value) = row.into_inner().map_err(store_error)?;
         let last = read_chunk(log, event_seq(&key)?, &value).last().transpose()?;
         Ok(last.map_or(0, |entry| entry.event.seq))
     }
 
     fn get(&self, from: &Keyspace, key: impl AsRef<[u8]>) -> Result<Option<UserValue>, StoreError> {
-        self.at.get(from, key).map_err(store_error)
+        self.snapshot.get(from, key).map_err(store_error)
     }
 }
 
@@ -101,9 +105,10 @@ impl StoreReader for SnapshotReader<'_> {
         let mut bytes = 0;
         let mut seq = from;
 
+        // The later rows are looked up only if the row that contains `from` is not enough.
         let after = (Bound::Excluded(event_key(log, from)), Bound::Included(event_key(log, to)));
-        let after = iter::once_with(|| self.at.range(&self.tables.log, after)).flatten();
-        for row in self.row_of(log, from).into_iter().chain(after) {
+        let later_rows = iter::once_with(|| self.snapshot.range(&self.tables.log, after)).flatten();
+        for row in self.row_of(log, from).into_iter().chain(later_rows) {
             let (key, value) = row.into_inner().map_err(store_error)?;
             for entry in read_chunk(log, event_seq(&key)?, &value) {
                 let entry = entry?;
@@ -133,19 +138,19 @@ impl StoreReader for SnapshotReader<'_> {
 
     fn keys_before(&self, room: RoomId, below: Key, limit: usize) -> Result<Vec<Key>, StoreError> {
         let range = position_key(room, Key::MIN)..position_key(room, below);
-        let newest_first = self.at.range(&self.tables.tl, range).rev().take(limit);
+        let newest_first = self.snapshot.range(&self.tables.tl, range).rev().take(limit);
         newest_first.map(|row| read_position(&row.key().map_err(store_error)?)).collect()
     }
 
     fn keys_after(&self, room: RoomId, above: Key, limit: usize) -> Result<Vec<Key>, StoreError> {
         let from = Bound::Excluded(position_key(room, above));
         let to = Bound::Included(position_key(room, Key::MAX));
-        let oldest_first = self.at.range(&self.tables.tl, (from, to)).take(limit);
+        let oldest_first = self.snapshot.range(&self.tables.tl, (from, to)).take(limit);
         oldest_first.map(|row| read_position(&row.key().map_err(store_error)?)).collect()
     }
 
     fn keys(&self, identity: &Identity) -> Result<Vec<Key>, StoreError> {
-        if self.recent_ids.is_some_and(|newest| newest.borrow_mut().is_new(identity)) {
+        if self.recent_ids.is_some_and(|recent| recent.borrow_mut().is_new(identity)) {
             return Ok(Vec::new());
         }
         let Some(value) = self.get(&self.tables.mid, identity_key(identity))? else {
@@ -161,7 +166,7 @@ impl StoreReader for SnapshotReader<'_> {
         limit: usize,
     ) -> Result<Vec<(Identity, Vec<Key>)>, StoreError> {
         let from = after.map_or(Bound::Unbounded, |after| Bound::Excluded(identity_key(after)));
-        let rows = self.at.range(&self.tables.mid, (from, Bound::Unbounded));
+        let rows = self.snapshot.range(&self.tables.mid, (from, Bound::Unbounded));
         let mut found = Vec::new();
         for row in rows.take(limit) {
             let (key, value) = row.into_inner().map_err(store_error)?;
@@ -183,7 +188,7 @@ impl StoreReader for SnapshotReader<'_> {
         // The subkey comes last, and 0 is encoded as one byte.
         let mut prefix = register_key(&RegisterKey::Feature(feature, room, 0));
         prefix.pop();
-        let rows = self.at.prefix(&self.tables.reg, prefix);
+        let rows = self.snapshot.prefix(&self.tables.reg, prefix);
         rows.map(|row| read_register_key(&row.key().map_err(store_error)?)).collect()
     }
 
@@ -198,8 +203,9 @@ impl StoreReader for SnapshotReader<'_> {
         message: &Identity,
     ) -> Result<Option<ActivityRecord>, StoreError> {
         let key = activity_rows::record_key(account, message);
-        let value = self.get(&self.tables.activity, &key)?;
-        value.map(|value| Ok(activity_rows::read_record(&key, &value)?.2)).transpose()
+        let Some(value) = self.get(&self.tables.activity, &key)? else { return Ok(None) };
+        let (_, _, record) = activity_rows::read_record(&key, &value)?;
+        Ok(Some(record))
     }
 
     fn activity_of(
@@ -208,8 +214,9 @@ impl StoreReader for SnapshotReader<'_> {
         room: Option<RoomId>,
         limit: usize,
     ) -> Result<Vec<(Identity, ActivityRecord)>, StoreError> {
-        let rows =
-            self.at.prefix(&self.tables.activity, activity_rows::records_prefix(account, room));
+        let rows = self
+            .snapshot
+            .prefix(&self.tables.activity, activity_rows::records_prefix(account, room));
         let read = |row: Guard| {
             let (key, value) = row.into_inner().map_err(store_error)?;
             activity_rows::read_record(&key, &value).map(|(_, message, record)| (message, record))
@@ -230,11 +237,12 @@ impl StoreReader for SnapshotReader<'_> {
             let bad = || StoreError::Corrupt("a row of a list of Activity does not parse".into());
             Ok((key.ok_or_else(bad)?, read_identity(&message)?))
         };
-        self.at.range(&self.tables.meta, from..to).rev().take(limit).map(read).collect()
+        self.snapshot.range(&self.tables.meta, from..to).rev().take(limit).map(read).collect()
     }
 
     fn activity_accounts(&self, message: &Identity) -> Result<Vec<(AccountId, bool)>, StoreError> {
-        let rows = self.at.prefix(&self.tables.activity, activity_rows::links_prefix(message));
+        let rows =
+            self.snapshot.prefix(&self.tables.activity, activity_rows::links_prefix(message));
         let read = |row: Guard| {
             let (key, value) = row.into_inner().map_err(store_error)?;
             Ok((activity_rows::read_link(&key)?.1, *value == [1]))
@@ -249,7 +257,7 @@ impl StoreReader for SnapshotReader<'_> {
     ) -> Result<Vec<(Key, Successor)>, StoreError> {
         let bad = || StoreError::Corrupt("the key of a superseded write is damaged".into());
         let from = after.map_or(Bound::Unbounded, |after| Bound::Excluded(key_bytes(after)));
-        let rows = self.at.range(&self.tables.lost, (from, Bound::Unbounded)).take(limit);
+        let rows = self.snapshot.range(&self.tables.lost, (from, Bound::Unbounded)).take(limit);
         rows.map(|row| {
             let (key, successor) = row.into_inner().map_err(store_error)?;
             Ok((read_key(&key).ok_or_else(bad)?, read_successor(&successor)?))
@@ -278,6 +286,7 @@ impl StoreReader for SnapshotReader<'_> {
     }
 }
 
+/// Decodes a value of the `mid` keyspace: the keys of the events that have this identity.
 pub(super) fn read_keys(identity: &Identity, value: &[u8]) -> Result<Vec<Key>, StoreError> {
     let bad = || {
         StoreError::Corrupt(format!("the timeline position of message {} is damaged", identity.mid))

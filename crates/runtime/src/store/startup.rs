@@ -15,7 +15,7 @@ pub struct OpenedStore {
     pub store: FjallStore,
     /// The newest run before this one that wrote events, and how many.
     pub prev: Option<(Origin, u64)>,
-    /// What it holds.
+    /// The state that was loaded from the database.
     pub loaded: LoadedState,
 }
 

@@ -1,4 +1,7 @@
-//! The database: eight keyspaces, their memory bounds, and the mapping of its errors.
+//! Opens the fjall database with its eight keyspaces, bounds their memory, and classifies errors.
+//!
+//! A *keyspace* is a sorted map of rows, and [`Table`] names one. The constants below use "table"
+//! in fjall's sense: one of the files in which a keyspace is stored.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -13,20 +16,20 @@ use super::change_log::ChangeLog;
 use super::encoding::{FORMAT, FORMAT_BEFORE, tag};
 use super::{integrity::manifest, integrity::toc};
 
-/// Cached blocks. Little, since the kernel caches the files too.
+/// The size of the block cache. It is small, since the kernel caches the files too.
 const CACHE_BYTES: u64 = 8 * MIB;
 /// The most bytes of all journals together. A start after a crash replays them.
 const JOURNAL_BYTES: u64 = 128 * MIB;
-/// Threads for flushing and compaction. There is one, because with two, one spins while the other compacts.
-/// It has normal priority, because under overload the writer waits for it.
+/// Threads for flushing and compaction. There is one, because with two, one spins while the other
+/// compacts. It has normal priority, because under overload the writer waits for it.
 const WORKERS: usize = 1;
 /// The target table size. A compaction rewrites the part of a level that the new rows overlap. Our
 /// rows arrive in order, or at a few points, so with small tables most data is never rewritten.
 /// (With the default of 64 MiB, a store of a million messages was rewritten on every fourth
 /// memtable flush.)
 const TABLE_BYTES: u64 = 4 * MIB;
-/// The first level is merged into the next when it has this many tables: with eight a message costs 8 %
-/// less than with four, and a fifth fewer bytes are written.
+/// The first level is merged into the next when it has this many tables. With eight, a message
+/// costs 8 % less than with four, and a fifth fewer bytes are written.
 const FIRST_LEVEL_TABLES: u8 = 8;
 /// The memtable sizes of neighbouring servers in the configuration differ by one part in this many.
 /// All servers hold the same messages, so with equal sizes they would compact at the same time and
@@ -44,7 +47,8 @@ pub(crate) struct Tables {
     pub(super) log: Keyspace,
     /// (room, key) → nothing: each room's timeline.
     pub(super) tl: Keyspace,
-    /// (mid, account, room) → the keys of that identity, the smallest first: of messages and of changes.
+    /// (mid, account, room) → the keys of the messages or changes with that identity, the smallest
+    /// first.
     pub(super) mid: Keyspace,
     /// Registers.
     pub(super) reg: Keyspace,
@@ -61,12 +65,13 @@ pub(crate) struct Tables {
 }
 
 impl Tables {
-    /// Opens or creates the database in this folder. Its journals must already be checked. `stagger`
-    /// is the server's index among the replicas.
+    /// Opens or creates the database in this folder. Its journals must already be checked.
+    /// `stagger` is the server's index among the replicas.
     pub(super) fn open(folder: &Path, stagger: usize) -> Result<Self, StoreError> {
         toc::check(folder)?;
         manifest::check(folder)?;
         let db = open_database(folder)?;
+
         let parts = STAGGER_STEPS + u64::try_from(stagger).unwrap_or(0) % STAGGER_STEPS;
         let open = |name, table| {
             let compaction = Leveled::default()
@@ -120,6 +125,7 @@ impl Tables {
         }
     }
 
+    /// Checks that this version can read the data. Records the format if the database is new.
     fn check_format(&self) -> Result<(), StoreError> {
         let held = self.meta.get(tag::FORMAT).map_err(store_error)?;
         let held = held.as_deref().map(|format| format.try_into().map(u32::from_be_bytes));
