@@ -13,12 +13,12 @@ use std::path::Path;
 
 use chatty_core::store::StoreError;
 
-/// The extension of its name; the rest is the database's.
+/// The file has the name of the database's folder, with this extension.
 const EXTENSION: &str = "high";
-/// The count and its checksum.
+/// The file's length: the count and its checksum, each a big-endian `u64`.
 const BYTES: usize = 16;
 
-/// The file.
+/// The open file that holds the count.
 pub(crate) struct HighWaterMark {
     file: File,
 }
@@ -31,9 +31,10 @@ impl HighWaterMark {
         let failed = |error: io::Error| StoreError::Io(format!("{}: {error}", path.display()));
         let file = File::options().create(true).truncate(false).read(true).write(true).open(&path);
         let file = file.map_err(failed)?;
+
         let mut bytes = [0; BYTES];
         match file.read_exact_at(&mut bytes, 0) {
-            Ok(()) => Ok((Self { file }, read(bytes))),
+            Ok(()) => Ok((Self { file }, decode(bytes))),
             Err(error) if error.kind() == ErrorKind::UnexpectedEof => Ok((Self { file }, None)),
             Err(error) => Err(failed(error)),
         }
@@ -55,13 +56,14 @@ impl HighWaterMark {
     }
 }
 
-fn read(bytes: [u8; BYTES]) -> Option<u64> {
+/// Returns the count, unless its checksum is wrong.
+fn decode(bytes: [u8; BYTES]) -> Option<u64> {
     let (count, sum) = bytes.split_first_chunk()?;
     let events = u64::from_be_bytes(*count);
     (*sum == checksum(events).to_be_bytes()).then_some(events)
 }
 
-/// Eight bytes that a torn or flipped count does not match.
+/// The first eight bytes of the count's hash, which reveal a torn write or a flipped bit.
 fn checksum(events: u64) -> u64 {
     let hash = blake3::hash(&events.to_be_bytes());
     hash.as_bytes().iter().take(8).fold(0, |sum, byte| (sum << 8) | u64::from(*byte))

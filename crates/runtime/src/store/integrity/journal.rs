@@ -1,4 +1,4 @@
-//! Checks the database's journals before it opens them.
+//! Checks the journals (write-ahead logs) of the database, before the database opens them.
 //!
 //! Each commit writes one batch to the newest journal and syncs it before the next begins. A power
 //! cut therefore leaves at most one incomplete batch, at the end, with any of its pages missing.
@@ -16,12 +16,14 @@
 //! may hold pages that are marked clean but never reached the disk. This matters because whatever
 //! is accepted here is announced to other servers.
 //!
+//! A journal is a sequence of these entries, each of which begins with a tag byte:
+//!
 //! ```text
-//!   1 rows u32 LE, number u64                                     a batch begins
-//!   2 kind u8, compression u8, keyspace u64, length of the key u16 LE, of the value u32 LE,
-//!     of the value as it stands here u32 LE, key, value           a row of it
-//!   4 keyspace u64                                                a keyspace is cleared
-//!   3 checksum u64 LE, "FJL" version u8                           it ends; XXH3 of its rows
+//!   1 start of a batch   rows u32 LE, number u64
+//!   2 row                kind u8, compression u8, keyspace u64, key length u16 LE,
+//!                        value length u32 LE, stored value length u32 LE, key, value
+//!   4 cleared keyspace   keyspace u64
+//!   3 end of a batch     XXH3 of its rows u64 LE, "FJL", version u8
 //! ```
 
 use std::fs::{self, File};
@@ -43,7 +45,7 @@ const BATCH_BYTES_MIN: u64 = 13 + 13;
 const COMPRESSED: u8 = 1;
 /// The last bytes of an intact batch.
 const TRAILER: &[u8] = b"FJL\x03";
-/// What a journal with broken batches is called once it is copied without them.
+/// The extension that a journal gets once it has been copied without its broken batches.
 const BROKEN: &str = "broken";
 /// The extension of the numbered files that hold bytes cut off a journal.
 const TAIL: &str = "cut";
@@ -56,32 +58,35 @@ const TAILS_MAX: usize = 16;
 /// If a journal is corrupt or cannot be truncated.
 pub(crate) fn check(folder: &Path) -> Result<(), StoreError> {
     let journals = journals(folder);
-    let last = journals.iter().rposition(|path| !is_empty(path));
+    let newest_used = journals.iter().rposition(|path| !is_empty(path));
     for (nth, path) in journals.iter().enumerate() {
         let io = |error: io::Error| StoreError::Io(format!("{}: {error}", path.display()));
         drop_page_cache(path).map_err(io)?;
-        let Ok((whole, behind)) = scan(path) else { continue };
-        if behind.is_empty() {
+        let Ok((intact, tail)) = scan(path) else { continue };
+        if tail.is_empty() {
             continue;
         }
-        if Some(nth) < last || next_intact(&behind, whole.number).is_some() {
-            let reason = format!("{} is corrupt after byte {}", path.display(), whole.bytes);
+
+        let is_older = newest_used.is_some_and(|newest| nth < newest);
+        if is_older || next_intact(&tail, intact.number).is_some() {
+            let reason = format!("{} is corrupt after byte {}", path.display(), intact.bytes);
             return Err(StoreError::Corrupt(reason));
         }
 
         tracing::info!("{}: discarding an incomplete write at the end", path.display());
         // This also runs when the disk is full, and the server must open its database then.
-        match save_tail(folder, &behind) {
-            Ok(saved) => tracing::info!(at = whole.bytes, "its bytes are in {}", saved.display()),
-            Err(error) => tracing::warn!("its {} bytes could not be saved: {error}", behind.len()),
+        match save_tail(folder, &tail) {
+            Ok(saved) => tracing::info!(at = intact.bytes, "its bytes are in {}", saved.display()),
+            Err(error) => tracing::warn!("its {} bytes could not be saved: {error}", tail.len()),
         }
         let file = File::options().write(true).open(path).map_err(io)?;
-        file.set_len(whole.bytes).and_then(|()| file.sync_all()).map_err(io)?;
+        file.set_len(intact.bytes).and_then(|()| file.sync_all()).map_err(io)?;
     }
     Ok(())
 }
 
-/// Writes bytes that are about to be cut off a journal to a new file, and deletes the oldest such files.
+/// Saves bytes that are about to be cut off a journal in a new file, and deletes the oldest such
+/// files.
 fn save_tail(folder: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
     let earlier = numbered(folder, TAIL);
     let next =
@@ -107,23 +112,24 @@ pub(crate) fn drop_broken_batches(folder: &Path) -> Result<(), StoreError> {
     for path in journals(folder) {
         let io = |error: io::Error| StoreError::Io(format!("{}: {error}", path.display()));
         drop_page_cache(&path).map_err(io)?;
-        let Ok((mut whole, behind)) = scan(&path) else { continue };
-        if behind.is_empty() {
+        let Ok((mut intact, tail)) = scan(&path) else { continue };
+        if tail.is_empty() {
             continue;
         }
 
         let copy = path.with_extension("copy");
         let mut file = File::create(&copy).map_err(io)?;
         let before = File::open(&path).map_err(io)?;
-        io::copy(&mut before.take(whole.bytes), &mut file).map_err(io)?;
+        io::copy(&mut before.take(intact.bytes), &mut file).map_err(io)?;
 
-        let mut rest = behind.as_slice();
-        while let Some(start) = next_intact(rest, whole.number) {
+        let mut rest = tail.as_slice();
+        while let Some(start) = next_intact(rest, intact.number) {
             let (broken, next) = rest.split_at(start);
             tracing::error!("{}: skipping {} damaged bytes", path.display(), broken.len());
-            whole = read_intact(&mut &*next);
-            let (intact, after) = next.split_at(usize::try_from(whole.bytes).unwrap_or(next.len()));
-            file.write_all(intact).map_err(io)?;
+            intact = read_intact(&mut &*next);
+            let length = usize::try_from(intact.bytes).unwrap_or(next.len());
+            let (batches, after) = next.split_at(length);
+            file.write_all(batches).map_err(io)?;
             rest = after;
         }
 
@@ -145,7 +151,7 @@ fn numbered(folder: &Path, extension: &str) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     let mut found: Vec<PathBuf> = entries
         .map(|entry| entry.path())
-        .filter(|path| path.extension().is_some_and(|its| its == extension))
+        .filter(|path| path.extension().is_some_and(|found| found == extension))
         .collect();
     found.sort_by_key(|path| number(path));
     found
@@ -162,7 +168,7 @@ fn drop_page_cache(path: &Path) -> io::Result<()> {
     Ok(fadvise(&file, 0, None, Advice::DontNeed)?)
 }
 
-/// Whether nothing was ever written there.
+/// Whether nothing was ever written to a journal.
 fn is_empty(journal: &Path) -> bool {
     let mut first = [0];
     File::open(journal).and_then(|mut file| file.read(&mut first)).is_ok() && first == [0]
@@ -172,33 +178,37 @@ fn is_empty(journal: &Path) -> bool {
 #[derive(Clone, Copy, Default)]
 struct IntactRun {
     bytes: u64,
-    /// The number of the last, if there is one.
+    /// The number of the last batch, if there is one.
     number: Option<u64>,
 }
 
 /// Returns the intact batches at the start of a journal and the bytes written after them, excluding
 /// preallocated space.
 fn scan(path: &Path) -> io::Result<(IntactRun, Vec<u8>)> {
-    let whole = read_intact(&mut BufReader::new(File::open(path)?));
+    let intact = read_intact(&mut BufReader::new(File::open(path)?));
     let mut file = File::open(path)?;
-    file.seek(SeekFrom::Start(whole.bytes))?;
+    file.seek(SeekFrom::Start(intact.bytes))?;
 
-    let mut behind = Vec::new();
+    let mut tail = Vec::new();
+    // Zeroes count as part of the tail only if other bytes follow them.
     let mut zeroes = 0;
     let mut piece = vec![0; 64 * 1024];
     loop {
         // Most of a journal is preallocated space: 64 MiB at each start.
-        let Some(skipped) = skip_hole(&mut file)? else { return Ok((whole, behind)) };
+        let Some(skipped) = skip_hole(&mut file)? else { return Ok((intact, tail)) };
         zeroes += skipped;
 
         let length = file.read(&mut piece)?;
+        if length == 0 {
+            return Ok((intact, tail));
+        }
+
         let read = piece.get(..length).unwrap_or_default();
         match read.iter().rposition(|byte| *byte != 0) {
-            _ if length == 0 => return Ok((whole, behind)),
             None => zeroes += length,
             Some(last) => {
-                behind.resize(behind.len() + zeroes, 0);
-                behind.extend_from_slice(read.get(..=last).unwrap_or_default());
+                tail.resize(tail.len() + zeroes, 0);
+                tail.extend_from_slice(read.get(..=last).unwrap_or_default());
                 zeroes = length - last - 1;
             }
         }
@@ -219,37 +229,40 @@ fn skip_hole(file: &mut File) -> io::Result<Option<usize>> {
 
 /// Reads consecutive intact batches.
 fn read_intact(from: &mut impl Read) -> IntactRun {
-    let mut whole = IntactRun::default();
+    let mut intact = IntactRun::default();
     let mut entry = Vec::new();
-    while let Ok(batch) = batch(from, &mut entry) {
-        whole = IntactRun { bytes: whole.bytes + batch.bytes, number: batch.number };
+    while let Ok(batch) = read_batch(from, &mut entry) {
+        intact = IntactRun { bytes: intact.bytes + batch.bytes, number: batch.number };
     }
-    whole
+    intact
 }
 
-/// Where whole batches resume after a broken one. `last` is the number of the last whole batch before it.
+/// Returns the offset in `tail` at which intact batches resume after a broken one. `last` is the
+/// number of the last intact batch before it.
 ///
-/// A message could contain bytes that look like a batch, so the numbers must be close to `last`, which users don't
-/// know. There are two exceptions:
-/// - The database numbers batches across journals and deletes old journals, so any number can follow a broken first
-///   batch.
-/// - Flushes and compactions use up numbers too, so any higher number is accepted if the batches reach the end of the
-///   journal. An imitation is followed by the rest of the batch that contains it.
-fn next_intact(behind: &[u8], last: Option<u64>) -> Option<usize> {
+/// A message could contain bytes that look like a batch, so the numbers must be close to `last`,
+/// which users don't know. There are two exceptions:
+/// - The database numbers batches across journals and deletes old journals, so any number can
+///   follow a broken first batch.
+/// - Flushes and compactions use up numbers too, so any higher number is accepted if the batches
+///   reach the end of the journal. An imitation is followed by the rest of the batch that contains
+///   it.
+fn next_intact(tail: &[u8], last: Option<u64>) -> Option<usize> {
     let mut start = 1;
-    while let Some(mut rest) = behind.get(start..) {
+    while let Some(mut rest) = tail.get(start..) {
         let run = read_intact(&mut rest);
         let end = start + usize::try_from(run.bytes).ok()?;
         if let Some(number) = run.number {
             let Some(last) = last else { return Some(start) };
-            let is_close = |gap| gap <= 1 + end as u64 / BATCH_BYTES_MIN;
-            if number.checked_sub(last).is_some_and(|gap| is_close(gap) || end == behind.len()) {
+            let gap_max = 1 + end as u64 / BATCH_BYTES_MIN;
+            let reaches_end = end == tail.len();
+            if number.checked_sub(last).is_some_and(|gap| gap <= gap_max || reaches_end) {
                 return Some(start);
             }
         }
 
-        let skipped =
-            behind.get(end..)?.iter().skip(1).position(|byte| *byte == Tag::Begin as u8)?;
+        // Try again at the next byte that could begin a batch.
+        let skipped = tail.get(end..)?.iter().skip(1).position(|byte| *byte == Tag::Begin as u8)?;
         start = end + 1 + skipped;
     }
     None
@@ -269,22 +282,22 @@ fn broken() -> io::Error {
 }
 
 /// Reads a batch, and fails if it is not intact. `entry` is a scratch buffer.
-fn batch(from: &mut impl Read, entry: &mut Vec<u8>) -> io::Result<IntactRun> {
+fn read_batch(from: &mut impl Read, entry: &mut Vec<u8>) -> io::Result<IntactRun> {
     entry.clear();
-    let [tag] = read(from, entry)?;
+    let [tag] = read_array(from, entry)?;
     if tag != Tag::Begin as u8 {
         return Err(broken());
     }
 
-    let rows = u32::from_le_bytes(read(from, entry)?);
-    let number = u64::from_le_bytes(read(from, entry)?);
+    let rows = u32::from_le_bytes(read_array(from, entry)?);
+    let number = u64::from_le_bytes(read_array(from, entry)?);
     let mut bytes = entry.len() as u64;
     let mut sum = Xxh3::new();
     for _ in 0..rows {
         entry.clear();
-        match read(from, entry)? {
-            [tag] if tag == Tag::Row as u8 => row(from, entry)?,
-            [tag] if tag == Tag::Clear as u8 => read::<8>(from, entry).map(drop)?,
+        match read_array(from, entry)? {
+            [tag] if tag == Tag::Row as u8 => read_row(from, entry)?,
+            [tag] if tag == Tag::Clear as u8 => read_array::<8>(from, entry).map(drop)?,
             _ => return Err(broken()),
         }
         sum.update(entry);
@@ -292,33 +305,35 @@ fn batch(from: &mut impl Read, entry: &mut Vec<u8>) -> io::Result<IntactRun> {
     }
 
     entry.clear();
-    let [tag] = read(from, entry)?;
-    let checksum = u64::from_le_bytes(read(from, entry)?);
-    let trailer: [u8; 4] = read(from, entry)?;
-    let is_whole = tag == Tag::End as u8 && trailer == TRAILER && checksum == sum.digest();
+    let [tag] = read_array(from, entry)?;
+    let checksum = u64::from_le_bytes(read_array(from, entry)?);
+    let trailer: [u8; 4] = read_array(from, entry)?;
+    let is_intact = tag == Tag::End as u8 && trailer == TRAILER && checksum == sum.digest();
     bytes += entry.len() as u64;
-    is_whole.then_some(IntactRun { bytes, number: Some(number) }).ok_or_else(broken)
+    if is_intact { Ok(IntactRun { bytes, number: Some(number) }) } else { Err(broken()) }
 }
 
-fn row(from: &mut impl Read, bytes: &mut Vec<u8>) -> io::Result<()> {
-    let [_, compression] = read(from, bytes)?;
-    let _keyspace: [u8; 8] = read(from, bytes)?;
-    let key = u16::from_le_bytes(read(from, bytes)?);
-    let value = u32::from_le_bytes(read(from, bytes)?);
-    let here = u32::from_le_bytes(read(from, bytes)?);
+/// Reads the rest of a row after its tag, and appends it to `bytes`.
+fn read_row(from: &mut impl Read, bytes: &mut Vec<u8>) -> io::Result<()> {
+    let [_, compression] = read_array(from, bytes)?;
+    let _keyspace: [u8; 8] = read_array(from, bytes)?;
+    let key_len = u16::from_le_bytes(read_array(from, bytes)?);
+    let value_len = u32::from_le_bytes(read_array(from, bytes)?);
+    let stored_len = u32::from_le_bytes(read_array(from, bytes)?);
 
     // The uncompressed length is unused for an uncompressed value.
-    let unpacked = if compression == COMPRESSED { value } else { 0 };
-    if here.max(unpacked) > ROW_BYTES_MAX {
+    let unpacked_len = if compression == COMPRESSED { value_len } else { 0 };
+    if stored_len.max(unpacked_len) > ROW_BYTES_MAX {
         return Err(broken());
     }
 
-    let rest = u64::from(key) + u64::from(here);
-    let is_whole = from.take(rest).read_to_end(bytes)? as u64 == rest;
-    is_whole.then_some(()).ok_or_else(|| io::ErrorKind::UnexpectedEof.into())
+    let expected = u64::from(key_len) + u64::from(stored_len);
+    let found = from.take(expected).read_to_end(bytes)? as u64;
+    if found == expected { Ok(()) } else { Err(io::ErrorKind::UnexpectedEof.into()) }
 }
 
-fn read<const N: usize>(from: &mut impl Read, all: &mut Vec<u8>) -> io::Result<[u8; N]> {
+/// Reads `N` bytes, and also appends them to `all`.
+fn read_array<const N: usize>(from: &mut impl Read, all: &mut Vec<u8>) -> io::Result<[u8; N]> {
     let mut bytes = [0; N];
     from.read_exact(&mut bytes)?;
     all.extend_from_slice(&bytes);

@@ -25,9 +25,11 @@ const FORMAT: u8 = 3;
 /// The file that holds the format number, after [`MAGIC`].
 const MARKER: &str = "version";
 const MAGIC: &[u8] = b"FJL";
+/// The file in a keyspace's folder that names its newest version.
 const CURRENT: &str = "current";
 /// The folder of the keyspaces.
 pub(crate) const KEYSPACES: &str = "keyspaces";
+/// The kind of checksum that can be verified here.
 const XXH3: u8 = 0;
 
 /// Checks the latest version file of each keyspace in the database's folder.
@@ -58,16 +60,19 @@ pub(crate) fn check(folder: &Path) -> Result<(), StoreError> {
 fn other_format(folder: &Path) -> Option<u8> {
     let marker = fs::read(folder.join(MARKER)).ok()?;
     let [format] = marker.strip_prefix(MAGIC)? else { return None };
-    let newest = |keyspace: fs::DirEntry| {
-        let (number, _) = current(&keyspace.path())?;
-        fs::read(keyspace.path().join(format!("v{number}"))).ok()?.first().copied()
-    };
-    let keyspaces = fs::read_dir(folder.join(KEYSPACES)).ok()?.flatten().filter_map(newest);
-    let keyspaces: Vec<u8> = keyspaces.collect();
+    let keyspaces = fs::read_dir(folder.join(KEYSPACES)).ok()?.flatten();
+    let formats: Vec<u8> = keyspaces.filter_map(|entry| keyspace_format(&entry.path())).collect();
 
     // If there are none, a power cut interrupted the creation of the database.
-    let is_other = !keyspaces.is_empty() && !keyspaces.contains(&FORMAT);
+    let is_other = !formats.is_empty() && !formats.contains(&FORMAT);
     (*format != FORMAT && is_other).then_some(*format)
+}
+
+/// The format of a keyspace's newest version file, which is that file's first byte.
+fn keyspace_format(keyspace: &Path) -> Option<u8> {
+    let (number, _) = current(keyspace)?;
+    let version = fs::read(keyspace.join(format!("v{number}"))).ok()?;
+    version.first().copied()
 }
 
 /// The number of a keyspace's newest version, and its checksum.

@@ -75,32 +75,33 @@ pub fn needs_repair(folder: &Path) -> Option<String> {
 pub fn repair(folder: &Path, stagger: usize) -> Result<RepairSummary, StoreError> {
     let fresh = folder.with_extension("new");
     let io = |error: io::Error| StoreError::Io(format!("{}: {error}", folder.display()));
-    let aside = quarantine(folder).map_err(io)?;
-    rebuild(folder, &aside, &fresh, stagger).map_err(|error| {
+    let quarantined = quarantine(folder).map_err(io)?;
+    rebuild(folder, &quarantined, &fresh, stagger).map_err(|error| {
         // A partial copy is useless and takes up space.
         let _ = files::remove_folder(&fresh);
         match error {
             StoreError::Io(reason) => StoreError::Io(format!(
                 "{reason} (a repair needs as much free space as {} uses)",
-                aside.display()
+                quarantined.display()
             )),
             error => error,
         }
     })
 }
 
+/// Copies the quarantined database to a new one in `fresh`, and then moves that to `folder`.
 fn rebuild(
     folder: &Path,
-    aside: &Path,
+    quarantined: &Path,
     fresh: &Path,
     stagger: usize,
 ) -> Result<RepairSummary, StoreError> {
     let io = |error: io::Error| StoreError::Io(format!("{}: {error}", folder.display()));
     files::remove_folder(fresh).map_err(io)?;
-    let mut store = FjallStore::open_unchecked(fresh, stagger)?.0;
+    let (mut store, _) = FjallStore::open_unchecked(fresh, stagger)?;
 
     // The database may panic on damaged files.
-    let copied = catch_unwind(AssertUnwindSafe(|| copy(aside, &mut store)));
+    let copied = catch_unwind(AssertUnwindSafe(|| copy(quarantined, &mut store)));
     let opened = copied.unwrap_or(Ok(false))?;
     let disk_health = Some(DiskHealth::Lossy.max(store.load()?.disk_health));
     store.commit(&Batch { disk_health, ..Batch::default() })?;
@@ -108,10 +109,11 @@ fn rebuild(
     let retained = event_count(&store.heads);
     store.high_water.lower(retained).map_err(io)?;
     drop(store);
+
     fs::rename(fresh, folder).map_err(io)?;
     files::sync_parent(folder).map_err(io)?;
     files::remove(&note_path(folder)).map_err(io)?;
-    Ok(RepairSummary { kept: retained, opened, quarantined: aside.to_owned() })
+    Ok(RepairSummary { kept: retained, opened, quarantined: quarantined.to_owned() })
 }
 
 /// Copies what can be verified, and returns whether the damaged database could be opened. A read
@@ -128,11 +130,12 @@ fn copy(from: &Path, to: &mut FjallStore) -> Result<bool, StoreError> {
         Err(error @ (StoreError::Io(_) | StoreError::Unusable(_))) => return Err(error),
         Err(StoreError::Corrupt(_)) => return Ok(false),
     };
-    let slots = meta_rows(&tables, tag::NAME_HOLDER, read_name_holder).map_while(Result::ok);
+
+    let name_holders = meta_rows(&tables, tag::NAME_HOLDER, read_name_holder).map_while(Result::ok);
     let disk_health = tables.meta.get(tag::HEALTH).ok().flatten();
     let disk_health = disk_health.and_then(|row| read_health(&row).ok());
     let time = tables.meta.get(tag::TIME).ok().flatten().and_then(|row| read_time(&row).ok());
-    to.commit(&Batch { slots: slots.collect(), disk_health, time, ..Batch::default() })?;
+    to.commit(&Batch { slots: name_holders.collect(), disk_health, time, ..Batch::default() })?;
 
     if let Ok(Some(run)) = tables.meta.get(tag::RUN)
         && read_run(&run).is_ok()
@@ -169,19 +172,21 @@ pub(crate) fn logs(tables: &Tables) -> BTreeSet<Log> {
             logs.insert(log);
             from = from.max(event_key(log, u64::MAX).to_vec());
         }
+        // Appending a zero gives the smallest key after `from`.
         from.push(0);
     }
     logs
 }
 
+/// Copies a log up to its first event that is unreadable or breaks the hash chain.
 fn copy_log(
     snapshot: &SnapshotReader<'_>,
     log: Log,
     to: &mut FjallStore,
 ) -> Result<(), StoreError> {
-    let mut walk = ChainVerifier::START;
+    let mut verifier = ChainVerifier::START;
     loop {
-        let next = walk.next;
+        let next = verifier.next;
         let read = snapshot.events(log, next, next.saturating_add(COPY_EVENTS - 1), COPY_BYTES);
 
         // If the range cannot be read, read one event at a time up to the damage.
@@ -191,12 +196,12 @@ fn copy_log(
             Err(error @ StoreError::Io(_)) => return Err(error),
             Err(_) => return Ok(()),
         };
-        let proved: Vec<Entry> =
-            entries.into_iter().take_while(|entry| walk.verify(entry)).collect();
-        if proved.is_empty() {
+        let verified: Vec<Entry> =
+            entries.into_iter().take_while(|entry| verifier.verify(entry)).collect();
+        if verified.is_empty() {
             return Ok(());
         }
-        to.commit(&Batch { entries: proved, ..Batch::default() })?;
+        to.commit(&Batch { entries: verified, ..Batch::default() })?;
     }
 }
 

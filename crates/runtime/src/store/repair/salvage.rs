@@ -26,46 +26,52 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How often to check for them.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Passes to `give` the events of the database in `aside` that are missing from the one that `now`
-/// reads, in their original order. Waits after each batch until it is stored. Returns the number of
-/// events.
+/// Finds the events of the damaged database in `quarantined` that the `current` one lacks, and
+/// passes them to `give` in batches, in their original order. Waits after each batch until it is
+/// stored. Returns the number of events.
 ///
 /// # Errors
 /// One of the two databases cannot be read.
 pub fn salvage_events(
-    aside: &Path,
-    now: &FjallReader,
+    quarantined: &Path,
+    current: &FjallReader,
     mut give: impl FnMut(Vec<Entry>),
 ) -> Result<u64, StoreError> {
-    let old = guarded("opening it", || Tables::open(aside, 0))?;
-    let held = with_tables(&now.shared, |tables| Ok(heads(tables)))?;
+    let old = guarded("opening it", || Tables::open(quarantined, 0))?;
+    let held = with_tables(&current.shared, |tables| Ok(heads(tables)))?;
+
+    // The first pass learns which registers the events write, and which messages they delete.
     let mut damaged = DamagedState::new(|message: &Identity| {
         guarded("reading", || is_gone(&SnapshotReader::now(&old), message)) == Ok(true)
     });
-    let mut first_look = cursors(&old, &held);
-    while let Some(entry) = next(&old, &mut first_look) {
+    let mut first_pass = cursors(&old, &held);
+    while let Some(entry) = next_event(&old, &mut first_pass) {
         damaged.add(&entry);
     }
 
     let is_missing = |entry: &Entry| {
-        with_tables(&now.shared, |tables| damaged.is_missing(&SnapshotReader::now(tables), entry))
+        with_tables(&current.shared, |tables| {
+            damaged.is_missing(&SnapshotReader::now(tables), entry)
+        })
     };
-    let mut behind = cursors(&old, &held);
 
+    // The second pass hands over the events that are missing.
+    let mut second_pass = cursors(&old, &held);
     let mut count = 0;
     loop {
-        let mut piece: Vec<Entry> = Vec::new();
-        while piece.len() < BATCH_EVENTS
-            && let Some(entry) = next(&old, &mut behind)
+        let mut batch: Vec<Entry> = Vec::new();
+        while batch.len() < BATCH_EVENTS
+            && let Some(entry) = next_event(&old, &mut second_pass)
         {
             if is_missing(&entry)? {
-                piece.push(entry);
+                batch.push(entry);
             }
         }
 
-        let Some(last) = piece.last().cloned() else { return Ok(count) };
-        count += piece.len() as u64;
-        give(piece);
+        let Some(last) = batch.last().cloned() else { return Ok(count) };
+        count += batch.len() as u64;
+        give(batch);
+
         let until = Instant::now() + WRITE_TIMEOUT;
         while is_missing(&last)? && Instant::now() < until {
             thread::sleep(POLL_INTERVAL);
@@ -75,13 +81,15 @@ pub fn salvage_events(
 
 /// The unread part of a log.
 struct LogCursor {
-    /// The first that was not read yet.
+    /// The number of the first event that has not been read yet.
     next: u64,
+    /// The number of the log's last event.
     last: u64,
+    /// Events that have been read but not returned yet.
     ready: VecDeque<Entry>,
 }
 
-/// All logs of which the old database has more than is held now.
+/// Returns a cursor for each log that goes further in the old database than `held` says.
 fn cursors(old: &Tables, held: &BTreeMap<Log, u64>) -> BTreeMap<Log, LogCursor> {
     let ends = heads(old);
     let snapshot = SnapshotReader::now(old);
@@ -98,20 +106,21 @@ fn cursors(old: &Tables, held: &BTreeMap<Log, u64>) -> BTreeMap<Log, LogCursor> 
 }
 
 /// Returns the earliest of the logs' next events.
-fn next(old: &Tables, logs: &mut BTreeMap<Log, LogCursor>) -> Option<Entry> {
-    logs.retain(|log, behind| fill(old, *log, behind));
-    let first = logs.values_mut().min_by_key(|log| log.ready.front().map(|e| e.event.hlc))?;
+fn next_event(old: &Tables, logs: &mut BTreeMap<Log, LogCursor>) -> Option<Entry> {
+    logs.retain(|log, cursor| fill(old, *log, cursor));
+    let first =
+        logs.values_mut().min_by_key(|cursor| cursor.ready.front().map(|entry| entry.event.hlc))?;
     first.ready.pop_front()
 }
 
 /// Reads ahead, skipping unreadable rows, until there is an event. Returns whether there is one.
-fn fill(old: &Tables, log: Log, behind: &mut LogCursor) -> bool {
-    while behind.ready.is_empty() && behind.next <= behind.last {
-        let row = guarded("reading", || SnapshotReader::now(old).chunk_of(log, behind.next));
-        let events = row.into_iter().flatten().filter(|entry| entry.event.seq >= behind.next);
-        behind.ready.extend(events);
-        let read = behind.ready.back().map_or(behind.next, |last| last.event.seq);
-        behind.next = read.saturating_add(1);
+fn fill(old: &Tables, log: Log, cursor: &mut LogCursor) -> bool {
+    while cursor.ready.is_empty() && cursor.next <= cursor.last {
+        let row = guarded("reading", || SnapshotReader::now(old).chunk_of(log, cursor.next));
+        let events = row.into_iter().flatten().filter(|entry| entry.event.seq >= cursor.next);
+        cursor.ready.extend(events);
+        let read = cursor.ready.back().map_or(cursor.next, |last| last.event.seq);
+        cursor.next = read.saturating_add(1);
     }
-    !behind.ready.is_empty()
+    !cursor.ready.is_empty()
 }
