@@ -136,7 +136,7 @@ impl Dialler {
         loop {
             let next = tokio::select! { biased;
                 reason = closed(open.as_ref()) => DialStep::Closed(reason),
-                linked = self.linked.wait_for(|linked| *linked == Linked::No), if open.is_none() => {
+                linked = self.linked.wait_for(|state| *state == Linked::No), if open.is_none() => {
                     linked.map_or(DialStep::Stop, |_| DialStep::Dial(DialReason::NotLinked))
                 }
                 () = self.redial.notified() => DialStep::Dial(DialReason::NewCertificate),
