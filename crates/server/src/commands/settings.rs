@@ -1,4 +1,5 @@
-//! `chatty-server config`.
+//! `chatty-server config`: lists and changes the settings that apply to the whole cluster, through
+//! a running server on this machine.
 
 use std::io::{self, IsTerminal as _};
 
@@ -57,18 +58,22 @@ pub(super) struct Target {
 pub(super) fn run(command: ConfigCommand) -> Outcome {
     match command {
         ConfigCommand::List { json, server } => {
-            let line = |row: &SettingRow| match json {
-                true => serde_json::to_string(row),
-                false => Ok(format!("{:27}{:13}{}", row.key, row.source, row.value)),
-            };
-            rows(&server)?.iter().try_for_each(|row| Ok(print_out(line(row)?.trim_end())?))
+            for row in rows(&server)? {
+                let line = if json {
+                    serde_json::to_string(&row)?
+                } else {
+                    format!("{:27}{:13}{}", row.key, row.source, row.value)
+                };
+                print_out(line.trim_end())?;
+            }
+            Ok(())
         }
         ConfigCommand::Get { key, server } => {
+            // Reject an unknown key first, so that a missing row can only mean an older server.
             Setting::named(&key)?;
             let row = rows(&server)?.into_iter().find(|row| row.key == key);
-            Ok(print_out(
-                row.ok_or("the running server is too old for that setting; restart it")?.value,
-            )?)
+            let row = row.ok_or("the running server is too old for that setting; restart it")?;
+            Ok(print_out(row.value)?)
         }
         ConfigCommand::Set { target, value } => change(target, Some(value)),
         ConfigCommand::Unset(target) => change(target, None),
@@ -76,12 +81,17 @@ pub(super) fn run(command: ConfigCommand) -> Outcome {
 }
 
 fn rows(server: &AnyServer) -> Outcome<Vec<SettingRow>> {
-    Ok(serde_json::from_str(&control::settings(&server.first()?, SettingsCommand::List)?)?)
+    let json = control::settings(&server.first()?, SettingsCommand::List)?;
+    Ok(serde_json::from_str(&json)?)
 }
 
+/// Sets the value, or unsets it if it is `None`. If the server warns about the change, the operator
+/// has to confirm it.
 fn change(target: Target, mut value: Option<String>) -> Outcome {
     let setting = Setting::named(&target.key)?;
-    if let Some(file) = value.as_ref().filter(|_| setting.key == PUSH_CA.key) {
+    if setting.key == PUSH_CA.key
+        && let Some(file) = &value
+    {
         let roots = read_certificates(file.as_ref()).map_err(|error| format!("{file}: {error}"))?;
         value = Some(roots);
     } else if value.is_some() && matches!(setting.kind, Kind::Secret | Kind::Certificates) {
@@ -91,8 +101,10 @@ fn change(target: Target, mut value: Option<String>) -> Outcome {
         return Err(format!("{}: use {command}", setting.key).into());
     }
 
-    let unitless = value.as_ref().filter(|_| matches!(setting.kind, Kind::Size(_)));
-    if let Some(warning) = unitless.and_then(|value| size_warning(setting.key, value)) {
+    if matches!(setting.kind, Kind::Size(_))
+        && let Some(value) = &value
+        && let Some(warning) = size_warning(setting.key, value)
+    {
         print_err(format!("warning: {warning}"));
     }
 
@@ -108,5 +120,7 @@ fn change(target: Target, mut value: Option<String>) -> Outcome {
         }
         confirm(&warning)?;
     }
-    Ok(print_out(control::settings(&config, SettingsCommand::Change(change))?)?)
+
+    let response = control::settings(&config, SettingsCommand::Change(change))?;
+    Ok(print_out(response)?)
 }

@@ -1,4 +1,5 @@
-//! `chatty-server sso`.
+//! `chatty-server sso`: sets up and tests single sign-on with an OpenID Connect provider. Other
+//! commands also use this file's functions that read secrets and certificates.
 
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, IsTerminal as _, Read};
@@ -85,7 +86,8 @@ pub(super) fn run(command: SsoCommand) -> Outcome {
         SsoCommand::Setup { options, server } => (server.first()?, Some(options.into_request()?)),
         SsoCommand::Check { server } => (server.first()?, None),
     };
-    Ok(print_out(control::sso(&config, setup, |line| drop(print_out(line)))?)?)
+    let response = control::sso(&config, setup, |line| drop(print_out(line)))?;
+    Ok(print_out(response)?)
 }
 
 impl SetupOptions {
@@ -100,13 +102,10 @@ impl SetupOptions {
         ];
         values.retain(|(_, value)| value.is_some());
 
-        let list = |items: Vec<String>| {
-            let escaped: Vec<_> = items.iter().map(|item| item.replace(',', "\\,")).collect();
-            (!escaped.is_empty()).then(|| escaped.join(","))
-        };
+        // If any admission rule is given, all three are sent, which unsets the others.
         let admission = [
-            (SSO_GROUPS, list(self.group)),
-            (SSO_DOMAINS, list(self.domain)),
+            (SSO_GROUPS, comma_list(&self.group)),
+            (SSO_DOMAINS, comma_list(&self.domain)),
             (SSO_EVERYONE, self.everyone.then(|| "yes".into())),
         ];
         if admission.iter().any(|(_, value)| value.is_some()) {
@@ -121,16 +120,27 @@ impl SetupOptions {
     }
 }
 
-/// Reads an option's file, and names it in an error.
+/// Joins the items with commas, and escapes their own commas. Returns `None` if there are no items.
+fn comma_list(items: &[String]) -> Option<String> {
+    if items.is_empty() {
+        return None;
+    }
+    let escaped: Vec<_> = items.iter().map(|item| item.replace(',', "\\,")).collect();
+    Some(escaped.join(","))
+}
+
+/// Reads the file that an option names, if it was given. Errors start with the file's path.
 pub(super) fn read_file<T>(
     file: Option<PathBuf>,
     read: fn(&Path) -> Outcome<T>,
 ) -> Outcome<Option<T>> {
-    Ok(file
-        .map(|path| read(&path).map_err(|error| format!("{}: {error}", path.display())))
-        .transpose()?)
+    let Some(path) = file else { return Ok(None) };
+    let contents = read(&path).map_err(|error| format!("{}: {error}", path.display()))?;
+    Ok(Some(contents))
 }
 
+/// Reads the first line of a file, or of standard input if `file` is `-`. `what` names the secret
+/// in the prompt and in errors.
 pub(super) fn read_secret(file: &Path, what: &str) -> Outcome<Secret> {
     let is_stdin = file == Path::new("-");
     if is_stdin && io::stdin().is_terminal() {
@@ -150,16 +160,16 @@ pub(super) fn read_secret(file: &Path, what: &str) -> Outcome<Secret> {
     Ok(Secret::new(line.trim()))
 }
 
+/// Reads a PEM file's root certificates as the value of a setting: in Base64, separated by commas.
 pub(super) fn read_certificates(file: &Path) -> Outcome<String> {
     let mut encoded: Vec<String> = Vec::new();
     for certificate in CertificateDer::pem_file_iter(file)? {
         let certificate = certificate?;
         encoded.push(STANDARD.encode(&certificate));
+        // This only checks that the certificate is usable as a root.
         RootCertStore::empty().add(certificate)?;
     }
 
-    Ok(SSO_CA
-        .kind
-        .normalize(&encoded.join(","))
-        .ok_or("it must hold one or two root certificates in PEM format")?)
+    let value = SSO_CA.kind.normalize(&encoded.join(","));
+    Ok(value.ok_or("it must hold one or two root certificates in PEM format")?)
 }
