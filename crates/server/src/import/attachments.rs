@@ -27,21 +27,11 @@ impl CheckedFile {
             return Err("files can't be larger than 8 GiB".into());
         }
 
-        let mut hashes = Vec::new();
-        let mut head = Vec::new();
-        let hash = |index, piece: Vec<u8>| {
-            hashes.push(piece_hash(file.size, index, &piece));
-            if index == 0 {
-                head.extend(piece.iter().take(SNIFF_BYTES));
-            }
-            Ok(())
-        };
-        let read = archive.read_file(path, |bytes| for_each_piece(bytes, file.size, hash));
-        read.map_err(|error| error.to_string())?;
-        let hashes = PieceHashes::from_iter(hashes);
+        let (hashes, head) = hash_pieces(archive, path, file.size)?;
         let mut attachment = Attachment::new(&file.name, file.size, &head, &hashes);
 
-        // The first bytes don't tell a voice message from a video.
+        // Prefer the record's media type if it is valid, because the first bytes don't tell a voice
+        // message from a video.
         if let Some(media_type) = &file.media_type {
             let sniffed = std::mem::replace(&mut attachment.media_type, media_type.clone());
             if attachment.validate().is_err() {
@@ -56,10 +46,12 @@ impl CheckedFile {
 
         let size = file.width.zip(file.height).filter(|(width, height)| *width > 0 && *height > 0);
         attachment.dimensions = size.map(|(width, height)| Dimensions { width, height });
+
         let mut thumbnail = file.thumbnail.as_ref().and_then(|path| {
             archive.read_file(path, |bytes| read_up_to(bytes, PIECE_BYTES + 1)).ok()
         });
-        if thumbnail.as_deref().and_then(Thumbnail::of).is_none()
+        let has_usable_thumbnail = thumbnail.as_deref().and_then(Thumbnail::of).is_some();
+        if !has_usable_thumbnail
             && attachment.media_type.starts_with("image/")
             && let Ok(image) =
                 archive.read_file(path, |reader| read_up_to(reader, SOURCE_BYTES_MAX + 1))
@@ -74,14 +66,17 @@ impl CheckedFile {
         Ok(Self { attachment, path: path.to_owned(), hashes, thumbnail })
     }
 
-    /// Passes all parts to `send`.
+    /// Passes the hashes, the thumbnail and then each piece of the file to `send`.
     pub(super) fn upload(
         self,
         archive: &Archive,
         mut send: impl FnMut(Part, Vec<u8>) -> io::Result<()>,
     ) -> io::Result<()> {
         send(Part::Hashes, self.hashes.as_bytes().to_vec())?;
-        self.thumbnail.map_or(Ok(()), |bytes| send(Part::Thumbnail, bytes))?;
+        if let Some(thumbnail) = self.thumbnail {
+            send(Part::Thumbnail, thumbnail)?;
+        }
+
         let send_piece = |index, piece| send(Part::Piece(index), piece);
         let size = self.attachment.size;
         let sent = archive.read_file(&self.path, |bytes| for_each_piece(bytes, size, send_piece));
@@ -89,9 +84,27 @@ impl CheckedFile {
     }
 }
 
+/// Returns the hashes of a file's pieces, and its first bytes, which reveal its media type.
+fn hash_pieces(archive: &Archive, path: &str, size: u64) -> Result<(PieceHashes, Vec<u8>), String> {
+    let mut hashes = Vec::new();
+    let mut head: Vec<u8> = Vec::new();
+    let hash = |index, piece: Vec<u8>| {
+        hashes.push(piece_hash(size, index, &piece));
+        if index == 0 {
+            head.extend(piece.iter().take(SNIFF_BYTES));
+        }
+        Ok(())
+    };
+
+    let read = archive.read_file(path, |bytes| for_each_piece(bytes, size, hash));
+    read.map_err(|error| error.to_string())?;
+    Ok((PieceHashes::from_iter(hashes), head))
+}
+
 pub(super) fn read_up_to(bytes: &mut dyn Read, limit: usize) -> io::Result<Vec<u8>> {
     let mut read = Vec::new();
-    bytes.take(limit as u64).read_to_end(&mut read).map(|_| read)
+    bytes.take(limit as u64).read_to_end(&mut read)?;
+    Ok(read)
 }
 
 /// Splits a file into pieces, and checks that it has this size.

@@ -1,4 +1,8 @@
-//! The command's side of an import: reads the archive and sends it to the server.
+//! `chatty-server import`: reads another chat's export (the archive), and sends its users, rooms
+//! and messages to the running server.
+//!
+//! The archive's *source* names the chat that it came from. Imported IDs are derived from the
+//! source, so a repeated import finds what an earlier one has created.
 
 use std::collections::HashSet;
 use std::path::PathBuf;
@@ -93,7 +97,8 @@ pub(crate) fn run(args: &ImportArgs, config: &Config) -> Result<(), Box<dyn std:
     Ok(print_out(summary?)?)
 }
 
-/// Reads the export. Also returns the files that were to be downloaded, but are not.
+/// Reads the export, and downloads its files if the arguments ask for that. The tally counts the
+/// downloads that failed, or that a dry run left out.
 fn open(
     args: &ImportArgs,
     config: &Config,
@@ -143,23 +148,26 @@ fn open(
     let archive = read()?;
     let mut missing = Tally::default();
     let downloads = &archive.catalog().downloads;
-    match downloader.filter(|_| !downloads.is_empty()) {
-        None => {}
-        Some(_) if args.dry_run => {
-            for download in downloads.values() {
-                missing.add("would be downloaded", || download.name.escape_debug().to_string());
-            }
-        }
-        Some(downloader) => {
-            missing = downloader.run(downloads, bar)?;
-            // Two indexes at once would double the memory.
-            drop(archive);
-            return Ok((read()?, missing));
-        }
+    let Some(downloader) = downloader else { return Ok((archive, missing)) };
+    if downloads.is_empty() {
+        return Ok((archive, missing));
     }
-    Ok((archive, missing))
+    if args.dry_run {
+        for download in downloads.values() {
+            missing.add("would be downloaded", || download.name.escape_debug().to_string());
+        }
+        return Ok((archive, missing));
+    }
+
+    missing = downloader.run(downloads, bar)?;
+
+    // Read the export again, so that it finds the downloads. Two indexes at once would double the
+    // memory.
+    drop(archive);
+    Ok((read()?, missing))
 }
 
+/// Runs the import, and returns the summary as text or JSON.
 fn import(
     args: &ImportArgs,
     config: &Config,
@@ -168,10 +176,10 @@ fn import(
     let (archive, not_downloaded) = open(args, config, bar)?;
     bar.set_style(ProgressStyle::with_template("{bar:30} {human_pos}/{human_len} messages {msg}")?);
     bar.set_length(archive.catalog().messages);
+
     let stream = control::import(config)?;
-    if archive.catalog().source
-        == chatty_archive::source_of(credentials::load(config)?.identity.cluster)
-    {
+    let own_source = chatty_archive::source_of(credentials::load(config)?.identity.cluster);
+    if archive.catalog().source == own_source {
         let reason = "this export was made from this cluster, so importing it would copy its rooms and bring \
                       back deleted messages; import it into a new cluster, or restore a backup instead";
         return Err(reason.into());
@@ -198,6 +206,7 @@ fn import(
     Ok(if args.json { run.summary.to_json().to_string() } else { run.summary.to_string() })
 }
 
+/// The state of one import while it is being sent to the server.
 struct ImportRun<'a> {
     archive: &'a Archive,
     server: Connection<'a>,
@@ -218,19 +227,15 @@ impl<'a> ImportRun<'a> {
         let is_dry_run = self.is_dry_run;
         self.server.call(&Request::Begin { version: VERSION, source, is_dry_run })?;
 
-        let existing = self.choose_source()?;
+        let existing_rooms = self.choose_source()?;
         let source = self.source;
         let is_repair = self.is_repair;
         self.summary.source = source;
         self.server.call(&Request::Options { source: source.to_owned(), is_repair })?;
-        users::send(archive, &mut self.server, &mut self.summary)?;
-        let mut rooms: Vec<_> = catalog.rooms.values().collect();
-        rooms.sort_by_key(|room| convert_kind(room.kind));
 
-        // Version 0.2.0 created these too, without marking them as direct.
-        let empty = catalog.empty_direct_rooms.iter();
-        rooms.extend(empty.filter(|room| existing.contains(&RoomId::imported(source, &room.id))));
-        rooms.into_iter().try_for_each(|room| self.send_room(room))?;
+        users::send(archive, &mut self.server, &mut self.summary)?;
+        self.send_rooms(&existing_rooms)?;
+
         let Self { server, summary, rooms, .. } = self;
         server.call(&Request::Sync)?;
         StateSender { server, summary }.set_up_rooms(archive, source)?;
@@ -243,8 +248,8 @@ impl<'a> ImportRun<'a> {
         server.call(&Request::Finish).map(drop)
     }
 
-    /// A Slack export doesn't say whose it is, so an earlier import may have guessed another source. This keeps the one
-    /// under which the most rooms exist, and returns those rooms.
+    /// Chooses the source under which the most rooms already exist, and returns those rooms. A
+    /// Slack export doesn't name its workspace, so an earlier import may have guessed another one.
     fn choose_source(&mut self) -> io::Result<HashSet<RoomId>> {
         let catalog = self.archive.catalog();
         let mut most = HashSet::new();
@@ -253,8 +258,8 @@ impl<'a> ImportRun<'a> {
             let ids = catalog.rooms.keys().chain(&catalog.unselected_rooms).chain(empty);
             let rooms: Vec<_> = ids.map(|id| RoomId::imported(source, id)).collect();
             let mut existing = HashSet::new();
-            for some in rooms.chunks(ROOMS_PER_REQUEST) {
-                match self.server.call(&Request::FindRooms(some.to_vec()))? {
+            for chunk in rooms.chunks(ROOMS_PER_REQUEST) {
+                match self.server.call(&Request::FindRooms(chunk.to_vec()))? {
                     Response::Rooms(found) => existing.extend(found),
                     _ => return Err(unexpected()),
                 }
@@ -268,6 +273,26 @@ impl<'a> ImportRun<'a> {
         Ok(most)
     }
 
+    /// Sends the public rooms, then the private ones, and then the direct ones.
+    fn send_rooms(&mut self, existing: &HashSet<RoomId>) -> io::Result<()> {
+        let archive = self.archive;
+        let catalog = archive.catalog();
+        let mut rooms: Vec<_> = catalog.rooms.values().collect();
+        rooms.sort_by_key(|room| convert_kind(room.kind));
+
+        // Version 0.2.0 also created the empty direct rooms, without marking them as direct.
+        for room in catalog.empty_direct_rooms.iter() {
+            if existing.contains(&RoomId::imported(self.source, &room.id)) {
+                rooms.push(room);
+            }
+        }
+
+        for room in rooms {
+            self.send_room(room)?;
+        }
+        Ok(())
+    }
+
     fn send_room(&mut self, room: &'a record::Room) -> io::Result<()> {
         let catalog = self.archive.catalog();
         let mut new =
@@ -277,47 +302,59 @@ impl<'a> ImportRun<'a> {
 
         let members = room.members.iter().filter_map(|id| catalog.users.get(id));
         new.members = members.map(users::without_profile).collect();
+
+        // A public channel of a Mattermost team that some users can't join is private by default.
         let is_closed = self.archive.is_in_closed_team(&room.id);
         if is_closed && self.closed_teams == Some(ClosedTeams::Public) {
             new.kind = ImportedRoomKind::Public;
         }
         let mut response = self.server.call(&Request::Room(new.clone()))?;
 
-        // An earlier import has made it public, and that decision stays.
-        let is_skipped = |response: &Response| {
-            matches!(response, Response::Room { outcome: RoomOutcome::Skipped(_), .. })
-        };
-        if is_closed && self.closed_teams.is_none() && is_skipped(&response) {
+        // The server skips such a room if an earlier import made it public. That decision stays.
+        let is_skipped =
+            matches!(response, Response::Room { outcome: RoomOutcome::Skipped(_), .. });
+        if is_closed && self.closed_teams.is_none() && is_skipped {
             new.kind = ImportedRoomKind::Public;
             response = self.server.call(&Request::Room(new.clone()))?;
         }
 
         let Response::Room { outcome, capacity } = response else { return Err(unexpected()) };
-        let note = match (is_closed, new.kind, &outcome) {
-            (true, ImportedRoomKind::Private, RoomOutcome::Created(_)) => Some(
-                "public channel made private, because its team is closed to some users; see --closed-teams",
-            ),
-            (true, ImportedRoomKind::Public, RoomOutcome::Exists(_))
-                if self.closed_teams.is_none() =>
-            {
-                Some("channel stays public, although its team is now closed to some users")
-            }
-            _ => None,
-        };
-
-        note.into_iter().for_each(|note| self.summary.notes.add(note, || room.name.clone()));
-        if is_closed && new.kind == ImportedRoomKind::Public {
-            self.summary.kept_public.insert(&room.id);
+        if is_closed {
+            self.note_closed_team(room, new.kind, &outcome);
         }
         if let RoomOutcome::Skipped(reason) = &outcome {
             self.rooms.skipped.insert(&room.id, reason.clone());
         }
+        if let Some(capacity) = capacity {
+            self.rooms.capacities.insert(RoomId::imported(self.source, &room.id), capacity);
+        }
 
-        self.rooms
-            .capacities
-            .extend(capacity.map(|capacity| (RoomId::imported(self.source, &room.id), capacity)));
         self.summary.rooms.push((room, outcome));
         Ok(())
+    }
+
+    /// Records in the summary what has become of a closed team's channel that was sent as `kind`.
+    fn note_closed_team(
+        &mut self,
+        room: &'a record::Room,
+        kind: ImportedRoomKind,
+        outcome: &RoomOutcome,
+    ) {
+        if kind == ImportedRoomKind::Public {
+            self.summary.kept_public.insert(&room.id);
+        }
+
+        let note = match (kind, outcome) {
+            (ImportedRoomKind::Private, RoomOutcome::Created(_)) => {
+                "public channel made private, because its team is closed to some users; see \
+                 --closed-teams"
+            }
+            (ImportedRoomKind::Public, RoomOutcome::Exists(_)) if self.closed_teams.is_none() => {
+                "channel stays public, although its team is now closed to some users"
+            }
+            _ => return,
+        };
+        self.summary.notes.add(note, || room.name.clone());
     }
 }
 

@@ -1,4 +1,4 @@
-//! The command's connection to the server.
+//! The connection from `chatty-server import` to the running server, over a Unix socket.
 
 use std::io::{self, BufReader};
 use std::os::unix::net::UnixStream;
@@ -7,7 +7,7 @@ use chatty_services::import::protocol::{Request, Response};
 use chatty_services::system::console::print_err;
 use indicatif::ProgressBar;
 
-/// Sends requests, and shows what they wait for.
+/// Sends one request at a time, and shows on the progress bar what the server is waiting for.
 pub(super) struct Connection<'a> {
     stream: BufReader<UnixStream>,
     pub(super) bar: &'a ProgressBar,
@@ -20,6 +20,7 @@ impl<'a> Connection<'a> {
         Self { stream, bar, awaited: String::new() }
     }
 
+    /// Sends a request and waits for its final response. [`Response::Failed`] becomes an error.
     pub(super) fn call(&mut self, request: &Request) -> io::Result<Response> {
         let lost = |error| io::Error::other(format!("lost the connection to the server: {error}"));
         request.send(&mut self.stream).map_err(lost)?;
@@ -43,6 +44,7 @@ impl<'a> Connection<'a> {
         }
     }
 
+    /// Sends a request, and returns whether the server needs what the request offers.
     pub(super) fn is_needed(&mut self, request: &Request) -> io::Result<bool> {
         Ok(matches!(self.call(request)?, Response::Needed(true)))
     }

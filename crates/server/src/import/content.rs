@@ -1,4 +1,5 @@
-//! Restores polls, forwards, calls and link previews.
+//! Restores what an imported message has beyond its text: polls, forwards, calls and link previews.
+//! The archive provides these as a message's [`Additions`].
 
 use std::collections::BTreeMap;
 
@@ -20,7 +21,7 @@ use super::links::Links;
 /// The longest site, title and description of a preview.
 const PREVIEW_CHARS_MAX: usize = 500;
 
-/// A message's votes, its closing and its preview.
+/// Returns the notes to add to a message: a poll's votes and closing, and a link's preview.
 pub(super) fn notes(
     message: &ImportedMessage,
     additions: &Additions,
@@ -33,16 +34,9 @@ pub(super) fn notes(
     if let Some(ExportedContent::Poll { votes, closed }) = &additions.content
         && let Some(poll) = Poll::parse(&message.text)
     {
-        let mut choices: BTreeMap<&String, u16> = BTreeMap::new();
-        for (option, voters) in votes.iter().take(poll.options.len()).enumerate() {
-            for voter in voters {
-                let chosen = choices.entry(voter).or_default();
-                if poll.allows(*chosen | 1 << option) {
-                    *chosen |= 1 << option;
-                }
-            }
-        }
+        let mut choices = choices_by_voter(&poll, votes);
 
+        // Removing the choices gives a voter one note, even if they chose several options.
         let vote = |voter: &String| {
             let note = MessageNote::Vote(choices.remove(voter)?, 0);
             Some(ImportedNote {
@@ -52,22 +46,43 @@ pub(super) fn notes(
             })
         };
         notes.extend(votes.iter().flatten().filter_map(vote).take(REACTIONS_MAX));
-        notes.extend(closed.then(|| by_author(MessageNote::Close)));
+        if *closed {
+            notes.push(by_author(MessageNote::Close));
+        }
     }
 
     if let Some(page) = &additions.preview
         && message.text.contains(&page.link)
     {
-        let line = |text: &str| shorten(text.replace(char::is_control, " "), PREVIEW_CHARS_MAX);
         let page = PagePreview::new(
             page.link.replace(char::is_control, ""),
-            line(&page.site),
-            line(&page.title),
-            line(&page.description),
+            preview_line(&page.site),
+            preview_line(&page.title),
+            preview_line(&page.description),
         );
         notes.push(by_author(MessageNote::Preview(Some(page))));
     }
     notes
+}
+
+/// Turns the voters of each option into the choices of each voter, with one bit for each option.
+/// Choices that the poll doesn't allow are left out.
+fn choices_by_voter<'a>(poll: &Poll, votes: &'a [Vec<String>]) -> BTreeMap<&'a String, u16> {
+    let mut choices: BTreeMap<&String, u16> = BTreeMap::new();
+    for (option, voters) in votes.iter().take(poll.options.len()).enumerate() {
+        for voter in voters {
+            let chosen = choices.entry(voter).or_default();
+            let with_option = *chosen | (1 << option);
+            if poll.allows(with_option) {
+                *chosen = with_option;
+            }
+        }
+    }
+    choices
+}
+
+fn preview_line(text: &str) -> String {
+    shorten(text.replace(char::is_control, " "), PREVIEW_CHARS_MAX)
 }
 
 /// Gives a message its kind, and points a forward or a call at this chat.
@@ -80,7 +95,7 @@ pub(super) fn mark(
     let message = &mut converted.message;
     let form = Kind::of_form(&message.text);
     let kind = match content {
-        // In an export of 0.4.0, the form decides.
+        // An export of chatty 0.4.0 names no kinds, so the form of the text decides.
         None if archive.catalog().source.starts_with("chatty:") => form,
         None | Some(ExportedContent::Text) => Kind::Text,
         Some(ExportedContent::Poll { .. }) => Kind::Poll,
@@ -108,9 +123,13 @@ pub(super) fn mark(
 
     if kind == Kind::Call && form == Kind::Call {
         let text = call::announcement(links.web_address(), message.identity.room);
-        let ended = call::Ending::split(&message.text).map(|(_, ending)| ending.added_to(&text));
-        message.text = ended.unwrap_or(text);
+        message.text = match call::Ending::split(&message.text) {
+            Some((_, ending)) => ending.added_to(&text),
+            None => text,
+        };
     }
-    message.extensions =
-        Extensions::marking(kind.mark_for(&message.text).filter(|_| message.extras.file.is_none()));
+
+    let has_file = message.extras.file.is_some();
+    let mark = if has_file { None } else { kind.mark_for(&message.text) };
+    message.extensions = Extensions::marking(mark);
 }

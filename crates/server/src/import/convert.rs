@@ -20,8 +20,10 @@ const TIME_MS_MAX: u64 = (1 << 48) - 1;
 pub(super) struct Converter<'a> {
     archive: &'a Archive,
     source: &'a str,
-    /// The time of the last message, and the number of events with that time.
-    last_time: (u64, usize),
+    /// The time of the last message.
+    last_time_ms: u64,
+    /// How many events so far have that time.
+    events_at_last_time: usize,
 }
 
 /// A message, and what it has lost in the conversion.
@@ -39,6 +41,7 @@ pub(super) fn message_id(time: record::Timestamp, hash: u128) -> Mid {
     Mid::at(time.0.min(TIME_MS_MAX), hash)
 }
 
+/// Hashes the IDs that a room and one of its messages have in the archive.
 pub(super) fn hash(room: &str, id: &str) -> u128 {
     let hash = blake3::derive_key("chatty imported message", &to_bytes(&(room, id)));
     u128::from_be_bytes(hash.first_chunk().copied().unwrap_or_default())
@@ -46,10 +49,10 @@ pub(super) fn hash(room: &str, id: &str) -> u128 {
 
 impl<'a> Converter<'a> {
     pub(super) const fn new(archive: &'a Archive, source: &'a str) -> Self {
-        Self { archive, source, last_time: (0, 0) }
+        Self { archive, source, last_time_ms: 0, events_at_last_time: 0 }
     }
 
-    /// Converts everything but its file and its thread.
+    /// Converts a message, apart from its file and its thread.
     pub(super) fn convert(&mut self, record: &record::Message, additions: &Additions) -> Converted {
         let catalog = self.archive.catalog();
         let source = self.source;
@@ -61,10 +64,9 @@ impl<'a> Converter<'a> {
         };
         let mut message =
             ImportedMessage::new(identity(&record.id), record.name.clone(), record.text.clone());
-        let time_ms = message.identity.mid.unix_ms();
-        let mut losses = Vec::new();
         message.edited_ms = record.edited.map(|time| time.0);
         message.mentions = record.mentions.iter().take(MENTIONS_MAX).map(account).collect();
+
         let recipients = record.urgent_for.iter().filter_map(|user| catalog.users.get(user));
         message.urgent_for = recipients
             .take(MENTIONS_MAX)
@@ -80,22 +82,31 @@ impl<'a> Converter<'a> {
             users.map(|user| (account(&user.id), user.name.clone(), reaction.emoji.clone()))
         });
         message.reactions = reactions.take(REACTIONS_MAX).collect();
-        if message.reactions.len()
-            < record.reactions.iter().map(|reaction| reaction.users.len()).sum()
-        {
+
+        let mut losses = Vec::new();
+        let recorded_reactions: usize =
+            record.reactions.iter().map(|reaction| reaction.users.len()).sum();
+        if message.reactions.len() < recorded_reactions {
             losses
                 .push("a message has more reactions than chatty allows, so the last are left out");
         }
 
         message.notes = super::content::notes(&message, additions, catalog, source);
-        let rank = if self.last_time.0 == time_ms { self.last_time.1 } else { 0 };
-        self.last_time = (time_ms, rank + message.event_count());
-        message.rank = u16::try_from(rank).unwrap_or(u16::MAX);
+        message.rank = self.next_rank(&message);
 
         let room = catalog.rooms.get(&record.room).filter(|room| !room.name.is_empty());
-        let location =
-            format!("{} at {}", room.map_or(&record.room, |room| &room.name), record.time);
+        let room_name = room.map_or(&record.room, |room| &room.name);
+        let location = format!("{room_name} at {}", record.time);
         Converted { message, location, losses, file: None, is_pinned: record.pinned }
+    }
+
+    /// Returns how many events precede the message in its millisecond, and counts its own events.
+    fn next_rank(&mut self, message: &ImportedMessage) -> u16 {
+        let time_ms = message.identity.mid.unix_ms();
+        let rank = if self.last_time_ms == time_ms { self.events_at_last_time } else { 0 };
+        self.last_time_ms = time_ms;
+        self.events_at_last_time = rank + message.event_count();
+        u16::try_from(rank).unwrap_or(u16::MAX)
     }
 }
 
@@ -126,6 +137,7 @@ impl Converted {
         Ok(())
     }
 
+    /// Puts the name and size of a file that can't be imported at the start of the text.
     fn name_file(&mut self, file: &record::File) {
         let name = safe_name(&file.name);
         let size = format_size(file.size);

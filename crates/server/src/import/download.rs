@@ -64,7 +64,8 @@ impl Downloader {
         let export = export.canonicalize().unwrap_or_else(|_| export.to_owned());
         let beside_export = || export.with_added_extension("downloads");
         let folder = args.download_folder.clone().unwrap_or_else(beside_export);
-        Ok(Some(Self { folder, token: token.as_deref().map(Token::new).transpose()? }))
+        let token = token.as_deref().map(Token::new).transpose()?;
+        Ok(Some(Self { folder, token }))
     }
 
     /// Saves each download under its key, and returns the failures.
@@ -100,7 +101,8 @@ async fn download_all(
     bar: &ProgressBar,
 ) -> io::Result<Tally> {
     DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
-    // Two runs would write the same partial files.
+
+    // Lock the folder, because two runs would write the same partial files.
     let lock = fs::File::open(folder)?;
     if let Err(fs::TryLockError::WouldBlock) = lock.try_lock() {
         return Err(io::Error::other("another import is downloading there"));
@@ -111,7 +113,7 @@ async fn download_all(
     });
     let mut results = results.buffer_unordered(CONCURRENT_MAX).enumerate();
     let mut failures = Tally::default();
-    let mut list = String::new();
+    let mut failure_list = String::new();
     let list_path = folder.join(FAILURES_FILE);
     bar.set_message("Downloading files");
 
@@ -125,9 +127,11 @@ async fn download_all(
         let name = download.name.escape_debug();
         let example = || format!("{name}; all are in {}", list_path.display());
         failures.add(&format!("not downloaded, because {error}"), example);
-        list.push_str(&format!("{name}: {error}\n"));
+        failure_list.push_str(&format!("{name}: {error}\n"));
     }
-    fs::write(list_path, list).map(|()| failures)
+
+    fs::write(list_path, failure_list)?;
+    Ok(failures)
 }
 
 #[cfg(test)]

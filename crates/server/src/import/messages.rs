@@ -32,17 +32,17 @@ const FILES_PER_GROUP: usize = 32;
 pub(super) struct RoomLimits<'a> {
     /// Why the messages of these rooms are not imported.
     pub(super) skipped: HashMap<&'a str, String>,
-    /// How many more messages the rooms retain that limit their number.
+    /// For each room whose retention limits the number of messages, how many more fit.
     pub(super) capacities: HashMap<RoomId, u64>,
 }
 
-/// The messages' step of an import.
+/// The step of an import that sends the messages.
 pub(super) struct MessageSender<'a, 'run> {
     archive: &'a Archive,
     server: &'run mut Connection<'a>,
     summary: &'run mut Summary<'a>,
     rooms: RoomLimits<'a>,
-    /// The files whose messages are written.
+    /// The files that are still to be uploaded, each with its message, which the server has.
     uploads: Vec<(Identity, CheckedFile)>,
     pins: Pins,
 }
@@ -57,7 +57,7 @@ impl<'a, 'run> MessageSender<'a, 'run> {
         Self { archive, server, summary, rooms, uploads: Vec::new(), pins: BTreeMap::new() }
     }
 
-    /// Returns the messages that are pinned in the archive.
+    /// Sends all messages and their files. Returns the messages that are pinned in the archive.
     pub(super) fn send_all(mut self, source: &str) -> io::Result<Pins> {
         let archive = self.archive;
         let mut converter = Converter::new(archive, source);
@@ -101,12 +101,18 @@ impl<'a, 'run> MessageSender<'a, 'run> {
             links.observe(&record, converted.message.identity);
             links.rewrite(&mut converted.message.text);
             content::mark(&mut converted, additions.content, archive, &links);
+
             bytes += converted.message.event_count() * EVENT_BYTES + record.text.len();
-            bytes += converted.file.as_ref().map_or(0, |_| BATCH_BYTES / FILES_PER_GROUP);
+            if converted.file.is_some() {
+                // This ends the batch after about one group of files.
+                bytes += BATCH_BYTES / FILES_PER_GROUP;
+            }
             batch.push(converted);
         }
+
         self.send_batch(batch)?;
-        self.upload().map(|()| self.pins)
+        self.upload()?;
+        Ok(self.pins)
     }
 
     fn send_batch(&mut self, batch: Vec<Converted>) -> io::Result<()> {
@@ -114,16 +120,22 @@ impl<'a, 'run> MessageSender<'a, 'run> {
         let Response::Messages(reports) = self.server.call(&Request::Messages(messages))? else {
             return Err(unexpected());
         };
-        batch.into_iter().zip(reports).for_each(|(sent, report)| self.record(sent, report));
+        for (sent, report) in batch.into_iter().zip(reports) {
+            self.record(sent, report);
+        }
+
         if self.uploads.len() >= FILES_PER_GROUP { self.upload() } else { Ok(()) }
     }
 
+    /// Counts the server's report on a message, and remembers the message's file and pin for later.
     fn record(&mut self, sent: Converted, report: ImportReport) {
         let Converted { message, location, losses, file, is_pinned } = sent;
         let room = message.identity.room;
         self.summary.count(&report, &location);
         if report.outcome == ImportOutcome::Added {
-            losses.into_iter().for_each(|loss| self.summary.notes.add(loss, || location.clone()));
+            for loss in losses {
+                self.summary.notes.add(loss, || location.clone());
+            }
             match self.rooms.capacities.get_mut(&room) {
                 Some(0) => self.summary.over_retention += 1,
                 Some(capacity) => *capacity -= 1,
@@ -131,7 +143,10 @@ impl<'a, 'run> MessageSender<'a, 'run> {
             }
         }
 
-        if let Some(((carrier, outcome), file)) = report.file.zip(file) {
+        // The carrier is the message, or the further part of it, to which the file is attached.
+        if let Some((carrier, outcome)) = report.file
+            && let Some(file) = file
+        {
             if self.summary.is_dry_run {
                 self.summary.files += u64::from(outcome == ImportOutcome::Added);
             } else if outcome.is_stored() {
@@ -139,7 +154,8 @@ impl<'a, 'run> MessageSender<'a, 'run> {
             }
         }
 
-        // A deleted message keeps its place, so that the same ones fit the limit in every run.
+        // A deleted message still counts towards the limit on pins, so that every run pins the same
+        // messages.
         if is_pinned && (report.outcome.is_stored() || report.outcome == ImportOutcome::Deleted) {
             self.pins.entry(room).or_default().push((message.identity, location));
         }
@@ -147,7 +163,8 @@ impl<'a, 'run> MessageSender<'a, 'run> {
 
     fn upload(&mut self) -> io::Result<()> {
         for (message, file) in mem::take(&mut self.uploads) {
-            if self.server.is_needed(&Request::File(message, Box::new(file.attachment.clone())))? {
+            let offer = Request::File(message, Box::new(file.attachment.clone()));
+            if self.server.is_needed(&offer)? {
                 let send = |part, bytes| self.server.call(&Request::Part(part, bytes)).map(drop);
                 file.upload(self.archive, send)?;
                 self.summary.files += 1;

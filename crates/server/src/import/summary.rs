@@ -20,6 +20,7 @@ pub(super) struct Summary<'a> {
     /// The IDs of the rooms of closed teams that are imported as public.
     pub(super) kept_public: std::collections::HashSet<&'a str>,
     imported: u64,
+    /// The messages that an earlier import has already added.
     present: u64,
     /// Those of the present messages whose text or reactions were corrected.
     repaired: u64,
@@ -30,32 +31,30 @@ pub(super) struct Summary<'a> {
     pub(super) files: u64,
     /// Imported messages beyond their room's limit on the number of messages.
     pub(super) over_retention: u64,
-    /// In addition to those of the catalog.
+    /// The messages that this run has skipped. The catalog counts those skipped while reading.
     pub(super) skipped: Tally,
     pub(super) notes: Tally,
 }
 
 impl<'a> Summary<'a> {
     pub(super) fn new(catalog: &'a Catalog, is_dry_run: bool, is_repair: bool) -> Self {
-        let (new_users, imported, present, files, over_retention) = Default::default();
-        let (rooms, skipped, notes, repaired, pins, archived, emoji) = Default::default();
         Self {
             catalog,
             source: &catalog.source,
             is_dry_run,
             is_repair,
-            new_users,
-            rooms,
-            imported,
-            present,
-            repaired,
-            pins,
-            archived,
-            emoji,
-            files,
-            over_retention,
-            skipped,
-            notes,
+            new_users: 0,
+            rooms: Vec::new(),
+            imported: 0,
+            present: 0,
+            repaired: 0,
+            pins: 0,
+            archived: 0,
+            emoji: 0,
+            files: 0,
+            over_retention: 0,
+            skipped: Tally::default(),
+            notes: Tally::default(),
             kept_public: std::collections::HashSet::new(),
         }
     }
@@ -74,7 +73,8 @@ impl<'a> Summary<'a> {
             outcome => return self.skipped.add(skip_reason(outcome), || example(outcome)),
         }
 
-        if let Some((_, outcome)) = report.file.as_ref().filter(|(_, outcome)| !outcome.is_stored())
+        if let Some((_, outcome)) = &report.file
+            && !outcome.is_stored()
         {
             let reason = match outcome {
                 ImportOutcome::FileRefused(_) => "it exceeds a storage limit",
@@ -93,7 +93,7 @@ impl<'a> Summary<'a> {
         self.catalog.skipped.total() + self.skipped.total()
     }
 
-    /// The messages that exist in addition, because long entries and those with several files were split.
+    /// How many extra messages come from splitting long entries and those with several files.
     fn added_by_splitting(&self) -> u64 {
         (self.catalog.messages + self.catalog.skipped.total()).saturating_sub(self.catalog.entries)
     }
@@ -104,13 +104,6 @@ impl<'a> Summary<'a> {
 
     /// The form that `--json` prints.
     pub(super) fn to_json(&self) -> Value {
-        let list = |tallies: [&Tally; 2]| {
-            let lines = tallies.into_iter().flat_map(Tally::iter);
-            lines.map(|(reason, count, example)| {
-                json!({ "reason": reason, "count": count, "example": example })
-            }).collect::<Vec<_>>()
-        };
-
         let rooms = self.rooms.iter().map(|(room, outcome)| {
             let (status, name, reason) = match outcome {
                 RoomOutcome::Created(name) => ("created", Some(name), None),
@@ -140,14 +133,14 @@ impl<'a> Summary<'a> {
             "users": self.catalog.users.len(),
             "new_users": self.new_users,
             "rooms": Vec::from_iter(rooms),
-            "reasons": list([&self.catalog.skipped, &self.skipped]),
-            "notes": list([&self.catalog.notes, &self.notes]),
+            "reasons": tallies_to_json([&self.catalog.skipped, &self.skipped]),
+            "notes": tallies_to_json([&self.catalog.notes, &self.notes]),
         })
     }
 
     fn write_rooms(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let is_new = |(_, outcome): &&(_, RoomOutcome)| matches!(outcome, RoomOutcome::Created(_));
-        let new = self.rooms.iter().filter(is_new).count();
+        let outcomes = self.rooms.iter().map(|(_, outcome)| outcome);
+        let new = outcomes.filter(|outcome| matches!(outcome, RoomOutcome::Created(_))).count();
         writeln!(f, "Rooms: {} ({new} new)", self.rooms.len())?;
 
         for (room, outcome) in &self.rooms {
@@ -199,10 +192,20 @@ fn printable(text: &str) -> String {
     text.replace(char::is_control, " ")
 }
 
+fn tallies_to_json(tallies: [&Tally; 2]) -> Vec<Value> {
+    let mut objects = Vec::new();
+    for (reason, count, example) in tallies.into_iter().flat_map(Tally::iter) {
+        objects.push(json!({ "reason": reason, "count": count, "example": example }));
+    }
+    objects
+}
+
 fn write_tallies(f: &mut fmt::Formatter<'_>, tallies: [&Tally; 2]) -> fmt::Result {
-    tallies.into_iter().flat_map(Tally::iter).try_for_each(|(reason, count, example)| {
-        writeln!(f, "  {count:>7} {}", printable(&format!("{reason} (first: {example})")))
-    })
+    for (reason, count, example) in tallies.into_iter().flat_map(Tally::iter) {
+        let line = printable(&format!("{reason} (first: {example})"));
+        writeln!(f, "  {count:>7} {line}")?;
+    }
+    Ok(())
 }
 
 impl fmt::Display for Summary<'_> {

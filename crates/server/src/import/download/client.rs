@@ -32,6 +32,8 @@ pub(super) const OUTAGES_MAX: u32 = 8;
 const IDLE_LIMIT: Duration = Duration::from_secs(30);
 /// A longer `Retry-After` ends all downloads.
 const PAUSE_MAX: Duration = Duration::from_mins(15);
+/// A longer `Retry-After` is cut to this, so that adding it to the current time can't overflow.
+const RETRY_AFTER_MAX: Duration = PAUSE_MAX.saturating_mul(100);
 /// Slack's own limit is 1 GB.
 const FILE_BYTES_MAX: u64 = 2 << 30;
 
@@ -116,6 +118,7 @@ impl<C: Connector> Client<C> {
         result
     }
 
+    /// Repeats the download after temporary failures, and doubles the delay each time.
     async fn retry(&self, download: &Download, path: &Path) -> Result<(), DownloadError> {
         use DownloadError::{Interrupted, NotTried, RateLimited, Status, Unreachable};
         if self.outages.get() >= OUTAGES_MAX {
@@ -132,7 +135,7 @@ impl<C: Connector> Client<C> {
                 }
                 Err(RateLimited(pause)) => {
                     let pause = pause.unwrap_or(delay);
-                    let end = Instant::now() + pause.min(PAUSE_MAX * 100);
+                    let end = Instant::now() + pause.min(RETRY_AFTER_MAX);
                     self.paused_until.update(|until| until.max(end));
                     if pause > PAUSE_MAX {
                         return Err(RateLimited(Some(pause)));
@@ -165,6 +168,7 @@ impl<C: Connector> Client<C> {
         self.follow(url, self.token.as_ref(), download, path).await
     }
 
+    /// Requests `url` and follows its redirects. Only Slack's private file hosts may see a token.
     async fn follow(
         &self,
         mut url: Url,
@@ -201,6 +205,7 @@ impl<C: Connector> Client<C> {
         Ok(())
     }
 
+    /// Makes one request on a new connection, and saves the body unless it is a redirect.
     async fn request(
         &self,
         url: &Url,
@@ -219,6 +224,8 @@ impl<C: Connector> Client<C> {
         let stream = timeout(IDLE_LIMIT, self.connector.open(url.authority())).await;
         let stream =
             stream.map_err(io::Error::from).flatten().map_err(DownloadError::Unreachable)?;
+
+        // `stalled` completes once a whole `IDLE_LIMIT` has passed without new bytes.
         let has_progressed = Cell::new(true);
         let stalled = async {
             while has_progressed.replace(false) {
@@ -234,6 +241,7 @@ impl<C: Connector> Client<C> {
     }
 }
 
+/// Checks a response's status, and writes its body to `path`.
 async fn receive(
     response: Response<Incoming>,
     download: &Download,
@@ -274,10 +282,9 @@ async fn receive(
     // size, or by being an attachment.
     let is_page = header(CONTENT_TYPE).starts_with("text/html")
         || start.trim_ascii_start().to_ascii_lowercase().starts_with(b"<!doctype html");
-    if is_page
-        && Some(size) != download.size
-        && !header(CONTENT_DISPOSITION).starts_with("attachment")
-    {
+    let is_shared_file =
+        Some(size) == download.size || header(CONTENT_DISPOSITION).starts_with("attachment");
+    if is_page && !is_shared_file {
         return Err(DownloadError::Denied);
     }
 
@@ -287,7 +294,9 @@ async fn receive(
 
 /// Slack sends seconds, but HTTP also allows a date.
 fn parse_retry_after(value: &str) -> Option<Duration> {
-    let until_date =
-        || httpdate::parse_http_date(value).ok()?.duration_since(SystemTime::now()).ok();
-    value.parse().ok().map(Duration::from_secs).or_else(until_date)
+    if let Ok(seconds) = value.parse::<u64>() {
+        return Some(Duration::from_secs(seconds));
+    }
+    let date = httpdate::parse_http_date(value).ok()?;
+    date.duration_since(SystemTime::now()).ok()
 }

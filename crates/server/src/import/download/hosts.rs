@@ -14,7 +14,7 @@ const PUBLIC_DOMAINS: [&str; 2] = ["slack-edge.com", "slack-files.com"];
 pub(super) enum Host {
     /// A file host that needs a token.
     Private,
-    /// A file host that gets none.
+    /// A file host that must not see a token.
     Public,
     /// A workspace's site, to which Slack redirects those who have to log in. It is not contacted.
     Workspace,
@@ -24,21 +24,27 @@ pub(super) enum Host {
 
 impl Host {
     pub(super) fn of(url: &Url) -> Self {
-        let is_plain = url.scheme() == "https" && url.domain() == Some(url.authority());
-        let Some(host) = url.domain().filter(|_| is_plain) else { return Self::Other };
-        let is_in = |domain: &str| {
-            host.strip_suffix(domain).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
-        };
+        let Some(host) = url.domain() else { return Self::Other };
+        // The authority differs from the host if the URL has a port or a user name.
+        if url.scheme() != "https" || host != url.authority() {
+            return Self::Other;
+        }
+
         if PRIVATE_HOSTS.contains(&host) {
             Self::Private
-        } else if PUBLIC_DOMAINS.into_iter().any(is_in) {
+        } else if PUBLIC_DOMAINS.into_iter().any(|domain| is_in_domain(host, domain)) {
             Self::Public
-        } else if is_in("slack.com") {
+        } else if is_in_domain(host, "slack.com") {
             Self::Workspace
         } else {
             Self::Other
         }
     }
+}
+
+/// Whether `host` is `domain` or one of its subdomains.
+fn is_in_domain(host: &str, domain: &str) -> bool {
+    host.strip_suffix(domain).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
 }
 
 /// A Slack token. It has neither `Debug` nor `Display`, so that it isn't printed by accident.
