@@ -52,7 +52,7 @@ pub(super) fn is_taken(address: SocketAddr) -> bool {
     UdpSocket::bind(address).is_err_and(in_use) || TcpListener::bind(address).is_err_and(in_use)
 }
 
-/// Whether a server that is found at host:port runs on this machine: only here can its address be bound.
+/// Whether `addr` (host:port) belongs to this machine, which can bind only its own addresses.
 pub(super) fn is_local(addr: &str) -> bool {
     let Ok(mut addresses) = addr.to_socket_addrs() else { return false };
     addresses.any(|mut address| {

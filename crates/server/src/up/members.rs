@@ -1,4 +1,5 @@
-//! Adds, removes and replaces the servers of a local cluster. One with a fixed list is adopted first.
+//! Adds, removes and replaces the servers of a local cluster. A cluster that still has a fixed list
+//! of servers is *adopted* first: it gets a roster, which is a list of members that can change.
 //!
 //! `client.toml` lists an adopted cluster's members, and also the servers that are about to join:
 //! those that have a folder but no data, because they are new or were wiped. Starting such a server
@@ -33,9 +34,15 @@ use crate::cluster::{Outcome, join, members};
 pub(crate) fn add(dir: Option<&Path>) -> Outcome {
     let mut cluster = adopted(dir)?;
     let view = refresh(&mut cluster, |_| {})?;
+
+    // A listed server that is not in the roster is left over from an interrupted change.
     let unfinished =
         cluster.servers.iter().find(|server| view.roster.named(&server.name).is_none());
-    let server = unfinished.cloned().map_or_else(|| next_server(&cluster), Ok)?;
+    let server = match unfinished {
+        Some(server) => server.clone(),
+        None => next_server(&cluster)?,
+    };
+
     let home = cluster.layout.server(&server.name).dir;
     as_owner_of(&home, || files::create_folder(&home, Readable::ByOwner))?;
     refresh(&mut cluster, |listed| {
@@ -56,7 +63,8 @@ pub(crate) fn remove(dir: Option<&Path>, name: &ServerName) -> Outcome {
     }
 
     let mut cluster = adopted(dir)?;
-    if refresh(&mut cluster, |_| {})?.roster.named(name).is_some() {
+    let view = refresh(&mut cluster, |_| {})?;
+    if view.roster.named(name).is_some() {
         members::remove(&linked(&cluster)?, name)?;
     } else {
         print_out(format!("{name} has been removed."))?;
@@ -75,7 +83,9 @@ pub(crate) fn remove(dir: Option<&Path>, name: &ServerName) -> Outcome {
 /// Gives the servers of a cluster that was just created their roster, as `new` and `join` would.
 pub(super) fn adopt_new(cluster: &Cluster) -> Outcome {
     let layout = &cluster.layout;
-    Adoption { remaining: BTreeSet::new(), ..Adoption::plan(layout, None)? }.save(layout)?;
+    let adoption = Adoption { remaining: BTreeSet::new(), ..Adoption::plan(layout, None)? };
+    adoption.save(layout)?;
+
     for server in &cluster.servers {
         let config = config::load(&layout.server(&server.name).config())?;
         adopt_stopped(layout, &config)?;
@@ -102,10 +112,13 @@ fn adopted(dir: Option<&Path>) -> Outcome<Cluster> {
     let running = linked(&cluster)?;
     if running.iter().any(|config| matches!(roster_file::read(&config.data), Ok(None))) {
         let founders = Adoption::plan(&cluster.layout, None)?.view.servers();
-        let without = founders.into_iter().map(|server| server.name);
-        let without =
-            without.filter(|name| running.iter().all(|server| server.name != *name)).collect();
-        adopt::hand_over(cluster.layout.dir(), &Adopt { without, ..Adopt::default() })?;
+        let names = founders.into_iter().map(|server| server.name);
+        let not_running =
+            names.filter(|name| running.iter().all(|server| server.name != *name)).collect();
+        adopt::hand_over(
+            cluster.layout.dir(),
+            &Adopt { without: not_running, ..Adopt::default() },
+        )?;
     }
     Ok(cluster)
 }
@@ -117,21 +130,7 @@ fn refresh(cluster: &mut Cluster, edit: impl FnOnce(&mut Vec<ServerAddr>)) -> Ou
     let dir = layout.dir();
     as_owner_of(dir, || {
         let _guard = lock_file(dir, File::open(dir))?;
-        let saved = Adoption::load(&layout)?.ok_or("the cluster's adoption.json is missing")?;
-        let mut adoption = saved.clone();
-        let key = init::load_authority(&layout)?.roster_key();
-        for entry in fs::read_dir(layout.servers()).into_iter().flatten().flatten() {
-            let data = ServerLayout { dir: entry.path() }.configured_data();
-            if let Some(stored) =
-                roster_file::read(&data).ok().flatten().filter(|stored| stored.key == key)
-            {
-                adoption.learn(&stored.view);
-            }
-        }
-
-        if adoption != saved {
-            adoption.save(&layout)?;
-        }
+        let adoption = update_adoption(&layout)?;
 
         *cluster = init::open(dir)?;
         let mut listed = cluster.servers.clone();
@@ -151,6 +150,26 @@ fn refresh(cluster: &mut Cluster, edit: impl FnOnce(&mut Vec<ServerAddr>)) -> Ou
     })
 }
 
+/// Updates `adoption.json` with the newest roster that a server in the folder has stored.
+fn update_adoption(layout: &Layout) -> Outcome<Adoption> {
+    let saved = Adoption::load(layout)?.ok_or("the cluster's adoption.json is missing")?;
+    let mut adoption = saved.clone();
+    let key = init::load_authority(layout)?.roster_key();
+    for entry in fs::read_dir(layout.servers()).into_iter().flatten().flatten() {
+        let data = ServerLayout { dir: entry.path() }.configured_data();
+        if let Ok(Some(stored)) = roster_file::read(&data)
+            && stored.key == key
+        {
+            adoption.learn(&stored.view);
+        }
+    }
+
+    if adoption != saved {
+        adoption.save(layout)?;
+    }
+    Ok(adoption)
+}
+
 /// Whether the server runs from this cluster's folder, and has to join before it can start.
 pub(super) fn is_empty(layout: &Layout, name: &ServerName) -> bool {
     let server = layout.server(name);
@@ -163,8 +182,9 @@ fn next_server(cluster: &Cluster) -> Outcome<ServerAddr> {
     let first = init::first_address(&cluster.layout)?
         .and_then(|address| address.parse::<SocketAddr>().ok());
     let first = first.ok_or("add servers to this cluster with `invite` and `join`")?;
-    let mut candidates = (first.port()..=u16::MAX).zip(1..).filter_map(|(port, n): (u16, u32)| {
-        let name = ServerName::new(format!("s{n}")).ok()?;
+
+    for (port, number) in (first.port()..=u16::MAX).zip(1_u32..) {
+        let Ok(name) = ServerName::new(format!("s{number}")) else { continue };
         let addr = SocketAddr::new(first.ip(), port);
         let server = ServerAddr { name, addr: addr.to_string() };
         let is_listed =
@@ -172,12 +192,15 @@ fn next_server(cluster: &Cluster) -> Outcome<ServerAddr> {
         let is_used = cluster.servers.iter().any(is_listed)
             || cluster.layout.server(&server.name).dir.exists()
             || location::is_taken(addr);
-        (!is_used).then_some(server)
-    });
-    Ok(candidates.next().ok_or("no port is free")?)
+        if !is_used {
+            return Ok(server);
+        }
+    }
+    Err("no port is free".into())
 }
 
-/// The running servers, once they are linked to each other. There is at least one.
+/// Waits until the running servers are linked to each other, and returns their configurations.
+/// Fails if none is running.
 fn linked(cluster: &Cluster) -> Outcome<Vec<Config>> {
     let file = |server: &ServerAddr| cluster.layout.server(&server.name).config();
     let runs = |server: &ServerAddr| {
@@ -206,6 +229,7 @@ pub(super) fn join_empty(cluster: &mut Cluster, server: &ServerAddr) -> Outcome 
     let is_wiped = |member: &&Member| is_empty(&layout, &member.name);
     let wiped: Vec<&Member> = roster.members.iter().filter(is_wiped).collect();
     if wiped.len() == roster.members.len() && home.config().exists() {
+        // No member has any data, so there is nobody to join. Found the cluster again.
         let refounding = Refounding {
             name: server.name.clone(),
             address: server.addr.clone(),
@@ -221,12 +245,15 @@ pub(super) fn join_empty(cluster: &mut Cluster, server: &ServerAddr) -> Outcome 
     } else {
         let running = linked(cluster)?;
         let executor = running.first().ok_or("no server is running")?;
-        if !roster
-            .has_majority(&roster.voters, |disk| wiped.iter().all(|member| member.disk != disk))
-        {
+
+        // An invitation needs a majority. If too many voters are wiped, go on without them.
+        let has_majority = roster
+            .has_majority(&roster.voters, |disk| wiped.iter().all(|member| member.disk != disk));
+        if !has_majority {
             let lost = wiped.iter().map(|member| member.name.clone()).collect();
             control::roster(executor, RosterCommand::Recover { lost }, |line| print_err(line))?;
         }
+
         let link = control::roster(executor, RosterCommand::Invite { places: 1 }, |_| {})?;
         join::in_folder(&home.dir, server, link.parse()?)?;
     }

@@ -42,7 +42,7 @@ pub(super) fn lead_with_owner_link(cluster: &Cluster) -> bool {
     is_printed
 }
 
-/// A line for each server, under a heading.
+/// Formats a table with a row for each server. `seen` has the servers' statuses, in their order.
 pub(super) fn table(cluster: &Cluster, seen: &[Option<ServerStatus>]) -> String {
     let mut text = row(["NAME", "ADDRESS", "STATE", "LINKS", "PID"]);
     let others = cluster.servers.len().saturating_sub(1);
@@ -75,21 +75,23 @@ pub(super) fn next_steps(cluster: &Cluster, dir: Option<&Path>) -> String {
     if !irc.is_empty() {
         text += &format!("IRC:  {}\n", irc.join(" "));
     }
+
     let program = std::env::args_os().next().map_or("chatty-server".into(), PathBuf::from);
     let folder = quoted(cluster.layout.dir());
 
     // Without a folder, both programs use the same defaults, but `chatty` checks its environment
     // first.
     let is_named = dir.is_some() || std::env::var_os("CHATTY_CLUSTER").is_some();
-    let talk = if is_named { format!(" --cluster {folder}") } else { String::new() };
-    let stop = if dir.is_some() { format!(" --dir {folder}") } else { String::new() };
-    text += &format!("Talk: {}{talk}\n", quoted(&program.with_file_name("chatty")));
-    text += &format!("Stop: {} down{stop}\n", quoted(&program));
+    let talk_option = if is_named { format!(" --cluster {folder}") } else { String::new() };
+    let stop_option = if dir.is_some() { format!(" --dir {folder}") } else { String::new() };
+    text += &format!("Talk: {}{talk_option}\n", quoted(&program.with_file_name("chatty")));
+    text += &format!("Stop: {} down{stop_option}\n", quoted(&program));
     text + &format!("Data: {folder}\n")
 }
 
 /// Suggests killing the server at which the owner's link opens, if the others are a majority.
 pub(super) fn failover_suggestion(cluster: &Cluster) -> Option<String> {
+    // The others are a majority only if there are at least three servers.
     let [first, _, _, ..] = cluster.servers.as_slice() else { return None };
     let name = &first.name;
     let pid = Process::of(&cluster.layout.server(name).config())?.id();

@@ -33,7 +33,7 @@ impl Process {
         self.pid.as_raw_pid()
     }
 
-    /// Whether it is frozen.
+    /// Whether a signal or a debugger has stopped the process.
     pub(super) fn is_paused(self) -> bool {
         Stat::of(self.pid).is_some_and(|stat| matches!(stat.state, 'T' | 't'))
     }
@@ -42,9 +42,17 @@ impl Process {
     /// port and files until its last thread ends.
     pub(super) fn has_ended(self) -> bool {
         let Some(stat) = Stat::of(self.pid) else { return true };
-        let threads =
-            || fs::read_dir(format!("/proc/{}/task", self.pid)).map_or(0, Iterator::count);
-        stat.started != self.started || (matches!(stat.state, 'Z' | 'X') && threads() <= 1)
+        if stat.started != self.started {
+            // Another process has the ID now.
+            return true;
+        }
+
+        let is_zombie_or_dead = matches!(stat.state, 'Z' | 'X');
+        is_zombie_or_dead && self.thread_count() <= 1
+    }
+
+    fn thread_count(self) -> usize {
+        fs::read_dir(format!("/proc/{}/task", self.pid)).map_or(0, Iterator::count)
     }
 
     /// Waits for it to exit, and returns whether it did in time.
@@ -94,7 +102,9 @@ impl Stat {
         let (_, rest) = line.rsplit_once(") ")?;
         let mut fields = rest.split(' ');
         let state = fields.next()?.chars().next()?;
-        Some(Self { state, started: fields.nth(18)?.parse().ok()? })
+        // In proc_pid_stat(5), the state is field 3 and the start time is field 22.
+        let started = fields.nth(18)?.parse().ok()?;
+        Some(Self { state, started })
     }
 }
 
@@ -102,14 +112,20 @@ impl Stat {
 fn runs(pid: Pid, config: &Path) -> bool {
     let line = fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
     let Some(named) = config_of(&line) else { return false };
+
     // A relative path starts at the process's working directory, which only its user can read.
-    let stands = fs::read_link(format!("/proc/{pid}/cwd")).unwrap_or_default();
-    let named = stands.join(named);
-    let is_same = || Some(named.canonicalize().ok()? == config.canonicalize().ok()?);
-    named == config || (named.is_absolute() && is_same() == Some(true))
+    let working_dir = fs::read_link(format!("/proc/{pid}/cwd")).unwrap_or_default();
+    let named = working_dir.join(named);
+    named == config || (named.is_absolute() && is_same_file(&named, config))
 }
 
-/// The configuration that a command line names, if it runs a server: `chatty-server run --config FILE`.
+fn is_same_file(first: &Path, second: &Path) -> bool {
+    let Ok(first) = first.canonicalize() else { return false };
+    second.canonicalize().is_ok_and(|second| first == second)
+}
+
+/// Returns `FILE` if the command line is `chatty-server run --config FILE`. Its words are separated
+/// by zero bytes.
 fn config_of(line: &[u8]) -> Option<&Path> {
     let mut words = line.split(|byte| *byte == 0).skip(1);
     if words.next()? != b"run" {

@@ -1,4 +1,5 @@
-//! One server of the cluster: left alone if it runs, started if not.
+//! Makes sure that one server of a local cluster runs: finds its process or starts one, and reports
+//! why a start has failed.
 
 use std::fs::{self, File};
 use std::io;
@@ -78,7 +79,8 @@ impl Server {
 
     /// Whether it was started and does not answer yet.
     pub(super) fn is_starting(&self) -> bool {
-        matches!(&self.state, State::Started(started) if control::listen_address(&started.config).is_err())
+        let State::Started(started) = &self.state else { return false };
+        control::listen_address(&started.config).is_err()
     }
 
     /// Whether it could not start.
@@ -99,7 +101,7 @@ impl State {
 }
 
 impl Started {
-    /// The end of what it logged, if it has ended.
+    /// Returns the last lines that the process has logged, or `None` if it is still running.
     fn exit_reason(&mut self) -> Option<String> {
         let status = self.child.try_wait().ok().flatten()?;
         let log = fs::read(&self.log).unwrap_or_default();
@@ -130,15 +132,20 @@ fn find_or_start(layout: &Layout, name: &ServerName) -> Result<State, UpError> {
     let config = config::load(&file)?;
     wait_for_release(&config);
     adopt_stopped(layout, &config)?;
+    Ok(State::Started(spawn(&home, &file, config)?))
+}
 
+/// Starts `chatty-server run` with the configuration in `file`. Its output goes to the log.
+fn spawn(home: &ServerLayout, file: &Path, config: Config) -> Result<Started, FileError> {
     let log = home.dir.join(LOG);
     let opened = as_owner_of(&home.dir, || open_log(&log));
     let (out, log_from) = opened.map_err(FileError::new(&log, "opening"))?;
     let errors = out.try_clone().map_err(FileError::new(&log, "opening"))?;
+
     let program = std::env::current_exe().unwrap_or_else(|_| "chatty-server".into());
     let child = Command::new(&program)
         .args(["run", "--config"])
-        .arg(&file)
+        .arg(file)
         .current_dir(&home.dir)
         .stdin(Stdio::null())
         .stdout(out)
@@ -148,10 +155,11 @@ fn find_or_start(layout: &Layout, name: &ServerName) -> Result<State, UpError> {
         .process_group(0)
         .spawn()
         .map_err(FileError::new(&program, "starting"))?;
-    Ok(State::Started(Started { child, config, log, log_from }))
+    Ok(Started { child, config, log, log_from })
 }
 
-/// Everything that starts, stops or wipes a server takes this lock first, including `scripts/cluster`.
+/// Takes a server's lock. Everything that starts, stops or wipes a server does this first,
+/// including `scripts/cluster`.
 ///
 /// # Errors
 /// Any I/O error.
@@ -189,25 +197,29 @@ fn finish_wipe(layout: &Layout, name: &ServerName) -> Result<(), UpError> {
     })
 }
 
-/// Adopts a stopped server that was left out when its cluster was adopted.
+/// Gives a stopped server the roster, if it was left out when its cluster changed from a fixed list
+/// of servers to a roster (the adoption).
 pub(super) fn adopt_stopped(layout: &Layout, config: &Config) -> Outcome {
     let Some(adoption) = Adoption::load(layout)? else { return Ok(()) };
     if roster_file::read(&config.data)?.is_some() {
         return Ok(());
     }
+
     let authority = init::load_authority(layout)?;
     let data = DataDir::open(&config.data, &credentials::load(config)?.identity)?;
     let stored = as_owner_of(&config.data, || store_authority(config, &authority, adoption.view));
-    Ok(data.save_roster(&stored.map_err(|error| error.to_string())?)?)
+    let stored = stored.map_err(|error| error.to_string())?;
+    Ok(data.save_roster(&stored)?)
 }
 
 /// Waits for a server that was just killed to release its data and port. If something else holds
 /// them for longer, the new server reports that.
 fn wait_for_release(config: &Config) {
     let began = Instant::now();
-    let has_data = || matches!(data_dir::check_free(&config.data), Err(DataDirError::InUse { .. }));
-    let has_port = || began.elapsed() < PORT_LIMIT && location::is_taken(config.listen);
-    while began.elapsed() < STOP_LIMIT && (has_data() || has_port()) {
+    let is_data_held =
+        || matches!(data_dir::check_free(&config.data), Err(DataDirError::InUse { .. }));
+    let is_port_held = || began.elapsed() < PORT_LIMIT && location::is_taken(config.listen);
+    while began.elapsed() < STOP_LIMIT && (is_data_held() || is_port_held()) {
         std::thread::sleep(POLL_INTERVAL);
     }
 }

@@ -42,10 +42,10 @@ pub(super) fn all_respond(seen: &[Option<ServerStatus>]) -> bool {
 /// Whether all servers are ready and linked to each other.
 pub(super) fn all_ready(seen: &[Option<ServerStatus>]) -> bool {
     // There are more links if servers outside the cluster's folder have joined.
-    let is_whole = |status: ServerStatus| {
+    let is_ready = |status: ServerStatus| {
         status.state == ServerState::Ready && status.linked + 1 >= seen.len()
     };
-    seen.iter().all(|server| server.is_some_and(is_whole))
+    seen.iter().all(|server| server.is_some_and(is_ready))
 }
 
 /// Asks all servers at the same time; `None` for one that does not answer.
@@ -84,6 +84,8 @@ async fn query_concurrently(cluster: &Cluster) -> Result<Vec<Option<ServerStatus
     Ok(seen)
 }
 
+/// Requests one server's status, and asks again for as long as the server refuses. The caller sets
+/// the timeout.
 async fn query(endpoint: &Endpoint, trust: &Trust, addr: &str) -> Option<ServerStatus> {
     let (_, connection) = endpoint.dial_name(addr, trust, ANSWER_LIMIT).await.ok()?;
     let (send, receive) = connection.open_bi().await.ok()?;
