@@ -60,12 +60,12 @@ pub use restore::{read_back, write_database};
 
 /// The first bytes of a backup.
 const MAGIC: &[u8; 16] = b"chatty backup 4\n";
-/// Those of the earlier formats, which have fewer kinds of record.
+/// The first bytes in the earlier formats, which have fewer kinds of record.
 const OLDER_MAGIC: [&[u8; 16]; 3] =
     [b"chatty backup 1\n", b"chatty backup 2\n", b"chatty backup 3\n"];
-/// Bytes of events in a piece.
+/// About how many bytes of events one [`Record::Piece`] holds.
 const PIECE_BYTES: usize = 256 * 1024;
-/// Pieces to read ahead.
+/// How many chunks of a streamed backup may wait for their receiver.
 const READ_AHEAD: usize = 4;
 
 /// The server that a backup was taken from.
@@ -79,6 +79,7 @@ pub struct Source {
     pub server: ServerId,
 }
 
+/// One record of a backup file.
 #[derive(Serialize, Deserialize)]
 enum Record {
     Head {
@@ -86,7 +87,7 @@ enum Record {
         taken_ms: u64,
         holders: Vec<(ServerName, ServerId, Generation)>,
     },
-    /// Events `base..` of a log, and the chain at the last.
+    /// Consecutive events of a log from number `base` on, and the log's hash chain at the last one.
     Piece {
         log: Log,
         base: u64,
@@ -265,18 +266,27 @@ fn produce(
     let files = reader.files_within(&held.vector).map_err(|error| error.to_string());
 
     let mut to = RecordWriter::new(take, MAGIC);
-    let holders = held.holders.iter().map(|h| (h.slot.clone(), h.server, h.generation)).collect();
+    let holders = held
+        .holders
+        .iter()
+        .map(|holder| (holder.slot.clone(), holder.server, holder.generation))
+        .collect();
     to.put(&Record::Head { source, taken_ms: unix_ms(SystemTime::now()), holders });
-    to.put(
-        &serde_json::to_string(&setup)
-            .map_or_else(|error| Record::Failed(error.to_string()), Record::Setup),
-    );
-    if let Err(cause) = files.and_then(|files| contents(reader, folder, held, files, &mut to)) {
+    let setup_record = match serde_json::to_string(&setup) {
+        Ok(json) => Record::Setup(json),
+        Err(error) => Record::Failed(error.to_string()),
+    };
+    to.put(&setup_record);
+
+    let written = files.and_then(|files| contents(reader, folder, held, files, &mut to));
+    if let Err(cause) = written {
         tracing::error!("backup failed: {cause}");
         to.put(&Record::Failed(cause));
     }
 }
 
+/// Writes the logs, the attachments of the messages in `files`, and the last record. It stops early
+/// without an error if the consumer wants no more.
 fn contents<T: FnMut(Vec<u8>) -> bool>(
     reader: &FjallReader,
     folder: &FileFolder,
@@ -287,7 +297,8 @@ fn contents<T: FnMut(Vec<u8>) -> bool>(
     let redactor = reader
         .with_view(|view| Redactor::new(view, &held.vector))
         .map_err(|error| error.to_string())?;
-    let mut count = 0;
+
+    let mut event_count = 0;
     for (log, upto) in held.vector.iter() {
         let mut walk = ChainVerifier::START;
         while walk.next <= upto {
@@ -313,7 +324,7 @@ fn contents<T: FnMut(Vec<u8>) -> bool>(
             if !to.put(&Record::Piece { log, base, events, chain: walk.chain }) {
                 return Ok(());
             }
-            count += walk.next - base;
+            event_count += walk.next - base;
         }
     }
 
@@ -322,26 +333,28 @@ fn contents<T: FnMut(Vec<u8>) -> bool>(
             return Ok(());
         }
     }
-    to.end(count);
+    to.end(event_count);
     Ok(())
 }
 
-/// Writes a backup of a server, running or not, to a file or a stream. An existing file is replaced only by a
-/// complete backup.
+/// Writes a backup of a server, running or not, to a file or a stream. An existing file is replaced
+/// only by a complete backup.
 ///
 /// # Errors
 /// See [`BackupError`].
 pub fn backup(config: &Config, out: &Destination, with_keys: bool) -> Result<Summary, BackupError> {
     out.spare_files_of(config)?;
     match control::backup(config, with_keys) {
-        Ok(mut bytes) => {
-            out.save(|to| io::copy(&mut bytes, &mut ReserveGuard::new(config, out, to)).map(drop))
-        }
+        Ok(mut bytes) => out.save(|to| {
+            let mut to = ReserveGuard::new(config, out, to);
+            io::copy(&mut bytes, &mut to).map(drop)
+        }),
         Err(ControlError::NotRunning { .. }) => backup_stopped(config, out, with_keys),
         Err(error) => Err(error.into()),
     }
 }
 
+/// Backs up a server that is not running, by opening its database directly.
 fn backup_stopped(
     config: &Config,
     out: &Destination,
@@ -360,7 +373,6 @@ fn backup_stopped(
     let loaded = store.load().map_err(broken)?;
     let held = DiskSnapshot {
         vector: Arc::new(loaded.logs.iter().map(|log| (log.log, log.upto)).collect()),
-
         holders: loaded.slots,
     };
     let setup = Setup::of(config, with_keys)?;
@@ -373,13 +385,13 @@ fn backup_stopped(
 
     out.save(|to| {
         let mut to = ReserveGuard::new(config, out, to);
-        let mut failed = Ok(());
+        let mut written = Ok(());
         let folder = FileFolder::in_data_folder(&config.data);
         produce(&store.reader(), &folder, source, setup, &held, |bytes| {
-            failed = to.write_all(&bytes);
-            failed.is_ok()
+            written = to.write_all(&bytes);
+            written.is_ok()
         });
-        failed
+        written
     })
 }
 

@@ -16,7 +16,7 @@ use crate::config::Config;
 /// What `backup --out` names.
 #[derive(Debug)]
 pub struct Destination {
-    /// For messages; of a regular file, its path with symbolic links resolved.
+    /// The name to use in messages. For a regular file, this is its path with links resolved.
     path: PathBuf,
     kind: Kind,
 }
@@ -50,7 +50,7 @@ impl Destination {
             Ok(found) if found.file_type().is_block_device() => {
                 return refuse("it is a block device; mount it and name a file on it");
             }
-            // Also by another name, such as /dev/stdout.
+            // Standard output may also be given by another name, such as /dev/stdout.
             Ok(found) if inode(&found) == inode(&stdout.metadata()?) => {
                 Kind::StandardOutput(stdout)
             }
@@ -130,14 +130,8 @@ fn replace(
     let mut name = out.file_name().unwrap_or_default().to_owned();
     name.push(".part");
     let part = out.with_file_name(name);
-    let written = write_part(&part, write).map_err(FileError::new(&part, "writing"));
-    let created =
-        written.map_err(BackupError::from).and_then(|()| verify(&part)).and_then(|summary| {
-            let renamed = fs::rename(&part, out).and_then(|()| files::sync_parent(out));
-            renamed.map_err(FileError::new(out, "renaming"))?;
-            Ok(summary)
-        });
 
+    let created = write_and_rename(&part, out, write);
     if created.is_err() {
         // An incomplete backup is useless.
         let _ = fs::remove_file(&part);
@@ -145,8 +139,22 @@ fn replace(
     created
 }
 
+fn write_and_rename(
+    part: &Path,
+    out: &Path,
+    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> Result<Summary, BackupError> {
+    write_part(part, write).map_err(FileError::new(part, "writing"))?;
+    let summary = verify(part)?;
+
+    let renamed = fs::rename(part, out).and_then(|()| files::sync_parent(out));
+    renamed.map_err(FileError::new(out, "renaming"))?;
+    Ok(summary)
+}
+
 fn write_part(part: &Path, write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
-    // It holds everybody's messages, and a leftover file could have another mode or be a link.
+    // Create a new, private file, because a backup holds everybody's messages. A leftover file
+    // could have another mode or be a link.
     files::remove(part)?;
     let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(part)?;
     let mut file = BufWriter::new(file);
@@ -154,14 +162,15 @@ fn write_part(part: &Path, write: impl FnOnce(&mut dyn Write) -> io::Result<()>)
     file.into_inner()?.sync_all()
 }
 
-/// Writes to a stream. It can't be read back, so a second thread verifies a copy of the bytes as they pass.
+/// Writes to a stream. A stream can't be read back, so a second thread verifies a copy of the bytes
+/// as they pass.
 fn stream(
     name: &Path,
     to: &File,
     write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
 ) -> Result<Summary, BackupError> {
     let failed = |error| FileError::new(name, "writing")(error);
-    let (mut copy, verifier) = io::pipe().map_err(failed)?;
+    let (mut copy, to_verifier) = io::pipe().map_err(failed)?;
     std::thread::scope(|scope| {
         let verifying = scope.spawn(move || {
             let verified = verify_from(name, BufReader::new(&mut copy));
@@ -169,7 +178,7 @@ fn stream(
             let _ = io::copy(&mut copy, &mut io::sink());
             verified
         });
-        write(&mut Tee(to, verifier)).map_err(failed)?;
+        write(&mut Tee(to, to_verifier)).map_err(failed)?;
         if to.metadata().is_ok_and(|found| found.is_file()) {
             to.sync_all().map_err(failed)?;
         }

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{BufReader, ErrorKind, Read};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
-use chatty_core::event::{Body, Identity};
+use chatty_core::event::{Body, Event, Identity};
 use chatty_core::id::{Generation, Log, ServerId, ServerName};
 use chatty_core::store::{ChainVerifier, Entry};
 use chatty_core::types::file::{Attachment, Part, PieceHashes};
@@ -18,6 +19,7 @@ const RECORD_BYTES_MAX: u32 = 1024 * 1024;
 
 /// Encodes records and hashes the bytes written.
 pub(super) struct RecordWriter<T> {
+    /// The consumer, which takes bytes and returns whether it wants more.
     take: T,
     hasher: blake3::Hasher,
     /// The magic bytes, until they are written.
@@ -39,7 +41,7 @@ impl<T: FnMut(Vec<u8>) -> bool> RecordWriter<T> {
         self.put_raw(bytes)
     }
 
-    /// Like [`Self::put`], for bytes whose length the reader knows.
+    /// Like [`Self::put`], but writes the bytes without a length, because the reader knows it.
     pub(super) fn put_raw(&mut self, bytes: Vec<u8>) -> bool {
         self.hasher.update(&bytes);
         (self.take)(bytes)
@@ -55,7 +57,7 @@ impl<T: FnMut(Vec<u8>) -> bool> RecordWriter<T> {
 /// A summary of a complete backup.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Summary {
-    /// Backups before format 4 have none.
+    /// The server's setup. Backups before format 4 have none.
     #[doc(hidden)]
     pub setup: Option<Setup>,
     /// The server that was backed up.
@@ -122,7 +124,8 @@ impl FilePart<'_> {
 /// # Errors
 /// Describes the problem and its position.
 pub fn verify(file: &Path) -> Result<Summary, BackupError> {
-    scan(file, File::open(file).map_err(FileError::new(file, "opening"))?, |_| Ok(()))
+    let opened = File::open(file).map_err(FileError::new(file, "opening"))?;
+    scan(file, opened, |_| Ok(()))
 }
 
 /// Like [`verify`], for any reader. `file` is only used in errors.
@@ -143,9 +146,9 @@ pub(super) fn lost_files(new: &Path, earlier: &Path) -> Result<Vec<String>, Back
         }
         Ok(())
     })?;
-    let mut lost = Vec::new();
 
-    // A damaged backup still has what precedes the damage.
+    // Ignore an error, because a damaged backup still has what precedes the damage.
+    let mut lost = Vec::new();
     _ = scan(earlier, open(earlier)?, |content| {
         if let Content::FilePart(part) = content
             && part.is_last()
@@ -179,42 +182,34 @@ fn scan_records<R: Read>(
     let mut servers: BTreeSet<ServerId> = holders.iter().map(|(_, server, _)| *server).collect();
     servers.insert(source.server);
 
-    let mut heads: BTreeMap<Log, ChainVerifier> = BTreeMap::new();
+    let mut chains: BTreeMap<Log, ChainVerifier> = BTreeMap::new();
     let mut setup = None;
-    let mut count = 0_u64;
+    let mut event_count = 0_u64;
     let mut files = 0;
     let mut missing_files = 0;
     loop {
-        let before = *from.hasher.finalize().as_bytes();
+        // The hash in the last record covers everything before that record.
+        let hash_so_far = *from.hasher.finalize().as_bytes();
         match from.next()? {
             Some(Record::Piece { log, base, events, chain }) => {
-                let walk = heads.entry(log).or_insert(ChainVerifier::START);
-                let mut entries = Vec::with_capacity(events.len());
-                if events.is_empty() || base != walk.next {
-                    return Err(from.damaged("part of a log is missing"));
-                }
-
-                for event in events {
-                    let Some(entry) = walk.follow(log, event) else {
-                        return Err(from.damaged("an event is missing"));
-                    };
+                let walk = chains.entry(log).or_insert(ChainVerifier::START);
+                let entries = verify_piece(walk, log, base, events, chain)
+                    .map_err(|what| from.damaged(what))?;
+                for entry in &entries {
                     if let Some(Body::Boot(boot)) = entry.event.body() {
                         servers.insert(boot.server);
                     }
-                    entries.push(entry);
                 }
 
-                if walk.chain != chain {
-                    return Err(from.damaged("events do not match their hash chain"));
-                }
-
-                count += entries.len() as u64;
+                event_count += entries.len() as u64;
                 take(Content::Events(entries))?;
             }
             Some(Record::File { message, attachment }) => {
                 let is_whole = scan_file(&mut from, &message, &attachment, &mut take)?;
-                *(if is_whole { &mut files } else { &mut missing_files }) += 1;
-                if !is_whole {
+                if is_whole {
+                    files += 1;
+                } else {
+                    missing_files += 1;
                     take(Content::MissingFile(message, attachment))?;
                 }
             }
@@ -222,14 +217,14 @@ fn scan_records<R: Read>(
                 return Err(from.damaged("a part belongs to no attachment"));
             }
             Some(Record::End { events, hash }) => {
-                if hash != before || events != count {
+                if hash != hash_so_far || events != event_count {
                     return Err(from.damaged("checksum mismatch"));
                 }
                 if !from.is_at_end()? {
                     return Err(from.damaged("unexpected data after the end"));
                 }
 
-                let logs = heads.len();
+                let logs = chains.len();
                 let bytes = from.at;
                 return Ok(Summary {
                     setup,
@@ -245,16 +240,38 @@ fn scan_records<R: Read>(
                 });
             }
             Some(Record::Setup(json)) => {
-                setup = Some(
-                    serde_json::from_str(&json)
-                        .map_err(|_| from.damaged("the settings do not parse"))?,
-                )
+                let parsed = serde_json::from_str(&json);
+                setup = Some(parsed.map_err(|_| from.damaged("the settings do not parse"))?);
             }
             Some(Record::Failed(reason)) => return Err(BackupError::Unfinished(reason)),
             Some(Record::Head { .. }) => return Err(from.damaged("duplicate header")),
             None => return Err(from.truncated()),
         }
     }
+}
+
+/// Checks that the events of a [`Record::Piece`] continue their log and end at `chain`, and
+/// advances `walk` past them. An error names the damage.
+fn verify_piece(
+    walk: &mut ChainVerifier,
+    log: Log,
+    base: u64,
+    events: Vec<Arc<Event>>,
+    chain: u64,
+) -> Result<Vec<Entry>, &'static str> {
+    if events.is_empty() || base != walk.next {
+        return Err("part of a log is missing");
+    }
+
+    let mut entries = Vec::with_capacity(events.len());
+    for event in events {
+        entries.push(walk.follow(log, event).ok_or("an event is missing")?);
+    }
+
+    if walk.chain != chain {
+        return Err("events do not match their hash chain");
+    }
+    Ok(entries)
 }
 
 /// Reads the parts of an attachment, and returns whether all of them are there.
@@ -296,6 +313,7 @@ struct RecordReader<R> {
     file: PathBuf,
     from: R,
     hasher: blake3::Hasher,
+    /// How many bytes have been read.
     at: u64,
 }
 
@@ -304,9 +322,9 @@ impl<R: Read> RecordReader<R> {
         let mut records =
             Self { file: file.to_owned(), from, hasher: blake3::Hasher::new(), at: 0 };
         let mut magic = [0; MAGIC.len()];
-        if records.fill(&mut magic)? != magic.len()
-            || magic != *MAGIC && !OLDER_MAGIC.contains(&&magic)
-        {
+        let is_whole = records.fill(&mut magic)? == magic.len();
+        let is_known = magic == *MAGIC || OLDER_MAGIC.contains(&&magic);
+        if !is_whole || !is_known {
             return Err(BackupError::NotABackup { file: file.to_owned() });
         }
         Ok(records)
@@ -337,6 +355,7 @@ impl<R: Read> RecordReader<R> {
         }
     }
 
+    /// Reads and hashes bytes until `to` is full or the file ends. Returns how many it has read.
     fn fill(&mut self, to: &mut [u8]) -> Result<usize, BackupError> {
         let mut filled = 0;
         while let Some(rest) = to.get_mut(filled..).filter(|rest| !rest.is_empty()) {

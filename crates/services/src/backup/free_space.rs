@@ -1,4 +1,5 @@
-//! Keeps a backup from using the data volume's reserve, below which the server accepts no messages.
+//! Keeps a backup from filling the volume that holds the server's data. The server accepts no
+//! messages once the free space there falls below its reserve (`disk_reserve`).
 
 use std::fs;
 use std::io::{self, ErrorKind, Write};

@@ -24,7 +24,7 @@ use crate::data_dir::{self, DataDir};
 use crate::identity::credentials;
 use crate::init;
 
-/// The database while it is being written.
+/// The name of the database's folder while it is being written.
 const UNFINISHED: &str = "db.new";
 /// The data folder's identity file.
 const IDENTITY: &str = "identity.toml";
@@ -45,24 +45,14 @@ pub fn restore(
     if roster_file::paths(&config.data).iter().any(|file| file.exists()) {
         return Err(BackupError::HasRoster { name: config.name.clone() });
     }
+
     let summary = verify_file(from)?;
     data_dir::check_free(&config.data).map_err(CheckError::from)?;
     check_empty(&config.data)?;
     if let Some(dir) = cluster_dir {
-        let cluster = init::cluster_id(dir)?;
-        check_cluster(&summary, cluster)?;
-        check_folder(config, dir, cluster)?;
-
-        let issued = init::reissue(dir, config.name.as_str())?;
-        let held = credentials::load(config).map_err(CheckError::from)?;
-        if held.identity != issued {
-            let issued = init::Layout::of(dir).server(&config.name).cert();
-            return Err(BackupError::CertificateElsewhere {
-                issued,
-                wanted: config.certificate.clone(),
-            });
-        }
+        issue_identity(config, dir, &summary)?;
     }
+
     let identity = credentials::load(config).map_err(CheckError::from)?.identity;
     check_cluster(&summary, identity.cluster)?;
     if summary.servers.contains(&identity.server) {
@@ -79,16 +69,39 @@ pub fn restore(
     restored
 }
 
+/// Has the authority in the cluster's folder `dir` issue a new certificate for this server, and
+/// checks that the server's configuration points to that certificate.
+fn issue_identity(config: &Config, dir: &Path, summary: &Summary) -> Result<(), BackupError> {
+    let cluster = init::cluster_id(dir)?;
+    check_cluster(summary, cluster)?;
+    check_folder(config, dir, cluster)?;
+
+    let issued = init::reissue(dir, config.name.as_str())?;
+    let held = credentials::load(config).map_err(CheckError::from)?;
+    if held.identity != issued {
+        return Err(BackupError::CertificateElsewhere {
+            issued: init::Layout::of(dir).server(&config.name).cert(),
+            wanted: config.certificate.clone(),
+        });
+    }
+    Ok(())
+}
+
 /// Verifies a backup that is going to be restored, and therefore read again.
 fn verify_file(from: &Path) -> Result<Summary, BackupError> {
-    if fs::metadata(from).map_or(from == Path::new("-"), |found| !found.is_file()) {
+    let is_unsuitable = match fs::metadata(from) {
+        Ok(found) => !found.is_file(),
+        // `-` means standard input. For any other path, `verify` reports the error.
+        Err(_) => from == Path::new("-"),
+    };
+    if is_unsuitable {
         return Err(BackupError::NotAFile { file: from.to_owned() });
     }
     verify(from)
 }
 
-/// Creates the database and the attachments of a locked data folder from a verified backup. Files that it lacks are
-/// taken from `others`.
+/// Creates the database and the attachments of a locked data folder from a verified backup.
+/// Attachments that the backup lacks are taken from the backups in `others`.
 ///
 /// # Errors
 /// See [`BackupError`].
@@ -126,7 +139,7 @@ pub fn write_database(
     };
 
     let mut missing = BTreeMap::new();
-    let mut again = scan(from, opened, |content| match content {
+    let mut restored = scan(from, opened, |content| match content {
         Content::Events(entries) => {
             store.commit(&Batch { entries, ..Batch::default() }).map(drop).map_err(broken)
         }
@@ -141,9 +154,10 @@ pub fn write_database(
         if missing.is_empty() {
             break;
         }
-        let mut written = Ok(());
 
-        // Each part is verified by itself, so a damaged backup still gives what precedes the damage.
+        // Ignore the scan's own error. Each part is verified by itself, so a damaged backup still
+        // gives what precedes the damage.
+        let mut written = Ok(());
         _ = scan(from, other, |content| {
             if let Content::FilePart(part) = content
                 && written.is_ok()
@@ -152,8 +166,8 @@ pub fn write_database(
                 written = write(&part);
                 if part.is_last() {
                     missing.remove(part.message);
-                    again.files += 1;
-                    again.missing_files -= 1;
+                    restored.files += 1;
+                    restored.missing_files -= 1;
                 }
             }
             Ok(())
@@ -164,10 +178,11 @@ pub fn write_database(
     drop(store);
     fs::rename(&new, data_dir::database(data)).map_err(FileError::new(&new, "renaming"))?;
     files::sync_folder(data).map_err(FileError::new(data, "writing"))?;
-    Ok(again)
+    Ok(restored)
 }
 
-/// Reads everything that [`write_database`] wrote, as a backup would. Returns the number of messages too.
+/// Checks everything that [`write_database`] wrote, by taking a backup of it and discarding that.
+/// Returns that backup's summary, and the number of messages.
 ///
 /// # Errors
 /// See [`BackupError`].
@@ -210,16 +225,18 @@ fn check_cluster(summary: &Summary, certificate: ClusterId) -> Result<(), Backup
 /// Checks, as far as possible, that this server belongs to the folder's cluster, because one of
 /// that cluster's certificates is about to be replaced.
 fn check_folder(config: &Config, dir: &Path, cluster: ClusterId) -> Result<(), BackupError> {
-    let present = files::read(&config.certificate).ok();
-    let present = present.and_then(|pem| credentials::identity_of(&pem).ok());
-    match present.map(|(identity, _)| identity.cluster).filter(|of| *of != cluster) {
-        None => Ok(()),
-        Some(of) => {
-            let file = config.certificate.clone();
-            let dir = dir.to_owned();
-            Err(BackupError::OtherFolder { file, of, dir, cluster })
-        }
+    let Ok(pem) = files::read(&config.certificate) else { return Ok(()) };
+    let Ok((identity, _)) = credentials::identity_of(&pem) else { return Ok(()) };
+    if identity.cluster == cluster {
+        return Ok(());
     }
+
+    Err(BackupError::OtherFolder {
+        file: config.certificate.clone(),
+        of: identity.cluster,
+        dir: dir.to_owned(),
+        cluster,
+    })
 }
 
 /// Checks that the folder has no data. Leftovers of an interrupted restore or of a server that

@@ -1,4 +1,7 @@
 //! Scheduled backups. Each server saves its own in `backup.folder`, and keeps the last few.
+//!
+//! A backup is *partial* if it lacks attachments that it should have. A *successor* is a chat that
+//! was recovered from this one, and whose backups are in the same folder.
 
 use std::fs;
 use std::path::Path;
@@ -41,7 +44,8 @@ pub(super) const RETRY_INTERVAL: Duration = Duration::from_mins(5);
 /// How long a server that has just linked needs to learn which files its peers have.
 const FILE_LIST_DELAY: Duration = Duration::from_secs(2);
 
-/// Whenever this changes, the folder is checked at once.
+/// The settings and members that decide which backups to take. Whenever they change, the folder is
+/// checked at once.
 #[derive(Clone, PartialEq)]
 struct Schedule {
     series: Series,
@@ -49,11 +53,12 @@ struct Schedule {
     interval: Duration,
     keep: usize,
     with_keys: bool,
+    /// Whether the keys are left out because they were replaced after the operator asked for them.
     /// Whoever stole the old keys may still be able to read the folder.
     withholds_keys: bool,
 }
 
-/// Runs until the server stops.
+/// Takes backups whenever they are due, and publishes their `status`, until the server stops.
 pub(crate) async fn run(
     config: Config,
     source: Source,
@@ -81,7 +86,10 @@ pub(crate) async fn run(
         let read =
             inbox.request(|replica, _| (replica.state(), Schedule::of(replica, source, lineage)));
         let Some((state, schedule)) = read.await else { return };
-        if state == ServerState::CatchingUp || (schedule == followed && Instant::now() < check_at) {
+        if state == ServerState::CatchingUp {
+            continue;
+        }
+        if schedule == followed && Instant::now() < check_at {
             continue;
         }
 
@@ -98,6 +106,7 @@ pub(crate) async fn run(
 }
 
 impl Schedule {
+    /// Returns `None` if scheduled backups are off.
     fn of(replica: &Replica, source: Source, lineage: Lineage) -> Option<Self> {
         let folder = replica.settings().stored.get(BACKUP_FOLDER)?.into();
         let values = replica.settings().effective();
@@ -132,7 +141,7 @@ impl Schedule {
                 .inspect_err(|error| tracing::error!("the scheduled backup failed: {error}"))
         });
 
-        // A network drive can hang for ever.
+        // A network drive can hang for ever, so report the backup as overdue while still waiting.
         let done = match timeout(limit, &mut work).await {
             Ok(done) => done,
             Err(_) => {
@@ -143,6 +152,7 @@ impl Schedule {
         matches!(done, Ok(Ok(())))
     }
 
+    /// Saves a backup if one is due or the latest is damaged, and updates the status.
     fn follow(
         &self,
         config: &Config,
@@ -180,14 +190,19 @@ impl Schedule {
         saved
     }
 
+    /// This server's latest complete backup that has or lacks the keys as the schedule says.
     fn latest_complete(&self) -> Result<Option<Saved>, FileError> {
         let now_ms = unix_ms(SystemTime::now());
         let mut own = self.series.own()?;
         own.retain(|saved| !saved.is_partial && saved.has_keys == self.with_keys);
-        // The clock may have been ahead when an older one was saved.
-        Ok(own.into_iter().max_by_key(|saved| {
-            (Duration::from_millis(now_ms.abs_diff(saved.taken_ms)) < self.interval, saved.taken_ms)
-        }))
+
+        // Prefer a recent one, because the clock may have been ahead when an older one was saved.
+        Ok(own.into_iter().max_by_key(|saved| (self.is_recent(saved, now_ms), saved.taken_ms)))
+    }
+
+    /// Whether a backup's time is less than one interval before or after `now_ms`.
+    fn is_recent(&self, saved: &Saved, now_ms: u64) -> bool {
+        Duration::from_millis(now_ms.abs_diff(saved.taken_ms)) < self.interval
     }
 
     /// The recoveries by which other backups in the folder descend from this server's history.
@@ -200,19 +215,23 @@ impl Schedule {
             .collect()
     }
 
+    /// A backup is due if there is no recent one, or if the newest may lack files or messages and
+    /// the server has caught up.
     fn is_due(&self, inbox: &InboxSender, successors: &[Recovery]) -> Result<bool, FileError> {
         let now_ms = unix_ms(SystemTime::now());
-        // A copy that was restored for practice looks like this chat's successor, until this chat has a later backup.
+
+        // A copy that was restored for practice looks like this chat's successor, until this chat
+        // has a later backup. So only backups from after that restore count.
         let copied_ms =
             successors.iter().map(|recovery| recovery.at_ms).filter(|at_ms| *at_ms < now_ms).max();
         let mut recent = self.series.own()?;
-
         recent.retain(|saved| {
             saved.has_keys == self.with_keys
-                && Duration::from_millis(now_ms.abs_diff(saved.taken_ms)) < self.interval
+                && self.is_recent(saved, now_ms)
                 && Some(saved.taken_ms) > copied_ms
         });
         let Some(newest) = recent.first() else { return Ok(true) };
+
         let lacks_files = newest.is_partial && recent.len() < PARTIAL_MAX;
         let before = read_head(newest.file.clone()).and_then(|head| head.coverage);
         let can_do_better = move |replica: &mut Replica, now: Now| {
@@ -227,12 +246,17 @@ impl Schedule {
         Ok(Handle::current().block_on(inbox.request(can_do_better)) == Some(true))
     }
 
-    /// To the servers, a file that they have all lost looks like an unfinished upload. Only an earlier backup shows otherwise.
+    /// Whether the `new` backup lacks a file that the last complete one has. To the servers, a file
+    /// that they have all lost looks like an unfinished upload, so only a backup can reveal it.
     fn has_lost_files(&self, new: &Path) -> Result<bool, BackupError> {
         // A site drops files that it can fetch again.
         let is_at_site = read_head(new.to_owned()).is_some_and(|head| head.site.is_some());
         let earlier = self.series.own()?.into_iter().find(|saved| !saved.is_partial);
-        let Some(earlier) = earlier.filter(|_| !is_at_site) else { return Ok(false) };
+        let Some(earlier) = earlier else { return Ok(false) };
+        if is_at_site {
+            return Ok(false);
+        }
+
         let lost = lost_files(new, &earlier.file)?;
         for name in &lost {
             tracing::error!(
@@ -243,17 +267,32 @@ impl Schedule {
         Ok(!lost.is_empty())
     }
 
-    /// A backup is named as partial until it is known to be complete. Older ones are deleted only afterwards.
+    /// Whether the `new` backup, which lacks `missing_files` files, should have had some of them.
+    fn lacks_expected_files(
+        &self,
+        new: &Path,
+        missing_files: u64,
+        inbox: &InboxSender,
+    ) -> Result<bool, BackupError> {
+        if missing_files == 0 {
+            return Ok(false);
+        }
+
+        std::thread::sleep(FILE_LIST_DELAY);
+        let coverage = Handle::current().block_on(inbox.request(Coverage::of));
+        if coverage.is_none_or(|coverage| missing_files > coverage.unavailable_files) {
+            return Ok(true);
+        }
+        self.has_lost_files(new)
+    }
+
+    /// Takes a backup, which is named as partial until it is known to be complete. Older backups
+    /// are deleted only afterwards.
     fn save(&self, config: &Config, inbox: &InboxSender) -> Result<(), BackupError> {
         let now_ms = unix_ms(SystemTime::now());
         let partial = self.series.path(now_ms, true, self.with_keys);
         let summary = backup(config, &Destination::open(&partial)?, self.with_keys)?;
-        let is_partial = summary.missing_files > 0 && {
-            std::thread::sleep(FILE_LIST_DELAY);
-            let coverage = Handle::current().block_on(inbox.request(Coverage::of));
-            coverage.is_none_or(|coverage| summary.missing_files > coverage.unavailable_files)
-                || self.has_lost_files(&partial)?
-        };
+        let is_partial = self.lacks_expected_files(&partial, summary.missing_files, inbox)?;
 
         let new = self.series.path(now_ms, is_partial, self.with_keys);
         fs::rename(&partial, &new)
