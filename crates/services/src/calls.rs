@@ -1,4 +1,5 @@
-//! Starts the media thread, and keeps telling it at which addresses browsers can reach it.
+//! Starts the media thread, which carries the audio and video of calls, and keeps telling it at
+//! which addresses browsers can reach it.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs as _, UdpSocket};
@@ -17,8 +18,11 @@ use crate::config::Config;
 
 /// How often the address for clients is looked up again.
 const LOOKUP_PERIOD: Duration = Duration::from_mins(1);
-/// The same while no address is known that works from another machine.
+/// How often it is looked up while no address is known that works from another machine.
 const RETRY_PERIOD: Duration = Duration::from_secs(5);
+/// The port of the discard service (RFC 863), for a socket that never sends anything.
+const DISCARD_PORT: u16 = 9;
+const HTTPS_PORT: u16 = 443;
 
 pub(crate) fn start(
     config: &Config,
@@ -38,6 +42,8 @@ pub(crate) fn start(
     Ok((media, thread))
 }
 
+/// Resolves this server's address for clients, periodically and whenever the cluster changes, and
+/// passes the result to the media thread.
 async fn follow_address(
     config: Config,
     mut cluster: ClusterWatch,
@@ -61,7 +67,8 @@ async fn follow_address(
         }
         let mut offered = addresses(config.listen, &config.web.listen, found.iter().copied());
 
-        // Debian's hosts file gives a machine's own name a loopback address, which means nothing to other machines.
+        // Debian's hosts file gives a machine's own name a loopback address, which means nothing to
+        // other machines. In that case, add the addresses at which the peers see this server.
         if is_only_local(config.listen, &offered.udp) {
             let seen = seen_by_peers(&announcements, &config.name);
             let more = addresses(config.listen, &config.web.listen, seen.into_iter());
@@ -73,6 +80,7 @@ async fn follow_address(
         media.set_addresses(offered);
         let period = if is_incomplete { RETRY_PERIOD } else { LOOKUP_PERIOD };
         if let Ok(Err(_)) = tokio::time::timeout(period, cluster.changed()).await {
+            // Nothing publishes the state of the cluster any more.
             return;
         }
     }
@@ -90,7 +98,8 @@ fn seen_by_peers(announcements: &Announcements, me: &ServerName) -> Vec<SocketAd
     seen.filter(|address| !address.ip().is_loopback()).collect()
 }
 
-/// This machine's address on a client's network. Behind a proxy on this machine, it is the one that leads to the client.
+/// Returns this machine's address on a client's network. That is normally `local`, at which the
+/// connection arrived. Behind a proxy on this machine, it is the address that routes to the client.
 pub(crate) fn arrival(local: IpAddr, client: IpAddr) -> Option<IpAddr> {
     let local = local.to_canonical();
     if !local.is_loopback() {
@@ -104,11 +113,13 @@ pub(crate) fn arrival(local: IpAddr, client: IpAddr) -> Option<IpAddr> {
         if client.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
     // Connecting only chooses a route, and sends nothing.
     let socket = UdpSocket::bind((any, 0)).ok()?;
-    socket.connect((client, 9)).ok()?;
-    socket.local_addr().ok().map(|address| address.ip()).filter(|ip| !ip.is_loopback())
+    socket.connect((client, DISCARD_PORT)).ok()?;
+    let ip = socket.local_addr().ok()?.ip();
+    if ip.is_loopback() { None } else { Some(ip) }
 }
 
-/// The ports that are open on one of this machine's own addresses.
+/// The addresses to offer at `ip`, which is one of this machine's own. Only listeners that are
+/// bound to `ip` or to all addresses count.
 fn addresses_at(listen: SocketAddr, web: &[SocketAddr], ip: IpAddr) -> Addresses {
     let covers = |bound: &SocketAddr| bound.ip().is_unspecified() || bound.ip() == ip;
     let web: Vec<_> = web.iter().copied().filter(covers).collect();
@@ -116,7 +127,7 @@ fn addresses_at(listen: SocketAddr, web: &[SocketAddr], ip: IpAddr) -> Addresses
     addresses(listen, &web, own.into_iter())
 }
 
-/// A notice for `check`, if this machine takes the server's name for itself.
+/// Returns a notice for `check` if the server's host name resolves only to loopback addresses here.
 pub(crate) fn loopback_notice(config: &Config) -> Option<String> {
     let address = config.address();
     let is_meant = address.parse::<SocketAddr>().is_ok() || address.starts_with("localhost:");
@@ -125,16 +136,21 @@ pub(crate) fn loopback_notice(config: &Config) -> Option<String> {
     }
 
     let found: Vec<_> = address.to_socket_addrs().ok()?.map(canonical).collect();
-    is_only_local(config.listen, &found).then(|| {
-        format!(
-            "this machine resolves {address} to a loopback address, so calls use its own network addresses; if users reach it \
-             through a forwarded port, run `chatty-server set-address {} IP:PORT --clients`",
-            config.name
-        )
-    })
+    if !is_only_local(config.listen, &found) {
+        return None;
+    }
+
+    Some(format!(
+        "this machine resolves {address} to a loopback address, so calls use its own network \
+         addresses; if users reach it through a forwarded port, run `chatty-server set-address {} \
+         IP:PORT --clients`",
+        config.name
+    ))
 }
 
-/// One address of each family, because a packet doesn't say at which of them a forwarded port received it.
+/// Chooses the UDP and TCP addresses to offer to browsers. It takes only one of the `found`
+/// addresses for each IP version, because a packet doesn't say at which of them a forwarded port
+/// received it.
 fn addresses(
     listen: SocketAddr,
     web: &[SocketAddr],
@@ -148,19 +164,24 @@ fn addresses(
         }
 
         addresses.udp.push(address);
-        let is_public = |web: &&SocketAddr| {
-            address.ip().is_loopback() || !web.ip().is_loopback() || web.ip() == listen.ip()
-        };
-
-        // A port that has the same number as UDP's is forwarded like it.
-        let port = web
-            .iter()
-            .filter(is_public)
-            .map(|web| if web.port() == listen.port() { address.port() } else { web.port() });
-        let most_open = port.min_by_key(|port| (*port != 443, *port != address.port()));
-        addresses.tcp.extend(most_open.map(|port| SocketAddr::new(address.ip(), port)));
+        if let Some(port) = tcp_port(listen, web, address) {
+            addresses.tcp.push(SocketAddr::new(address.ip(), port));
+        }
     }
     addresses
+}
+
+/// Chooses the web listener's port to offer along with the UDP `address`. It prefers the HTTPS
+/// port, and then the port with the same number as the UDP one.
+fn tcp_port(listen: SocketAddr, web: &[SocketAddr], address: SocketAddr) -> Option<u16> {
+    let reachable = web.iter().filter(|web| {
+        address.ip().is_loopback() || !web.ip().is_loopback() || web.ip() == listen.ip()
+    });
+
+    // A port that has the same number as UDP's is forwarded like it.
+    let ports =
+        reachable.map(|web| if web.port() == listen.port() { address.port() } else { web.port() });
+    ports.min_by_key(|port| (*port != HTTPS_PORT, *port != address.port()))
 }
 
 #[cfg(test)]

@@ -50,15 +50,18 @@ pub fn check(file: &std::path::Path) -> Result<(Config, ServerCredentials), Chec
     let config = config::load(file)?;
     check_address(&config)?;
     let credentials = credentials::load(&config)?;
-    let running = match data_dir::check(&config.data, &credentials.identity) {
+
+    // Whether this server is already running, and holds the configured port itself.
+    let holds_own_port = match data_dir::check(&config.data, &credentials.identity) {
         Err(in_use @ DataDirError::InUse { .. }) => {
             let listens = control::listen_address(&config).map_err(|_| in_use)?;
             data_dir::check_owner(&config.data, &credentials.identity)?;
-            Some(listens)
+            // If the running server does not report its address, assume that it holds the port.
+            listens.is_none_or(|address| address.port() == config.listen.port())
         }
         checked => {
             checked?;
-            None
+            false
         }
     };
 
@@ -67,14 +70,8 @@ pub fn check(file: &std::path::Path) -> Result<(Config, ServerCredentials), Chec
         .build()
         .map_err(CheckError::Runtime)?;
 
-    // If the running server does not report its address, assume that it holds the port.
-    let is_own = |listens: Option<SocketAddr>| {
-        listens.is_none_or(|address| address.port() == config.listen.port())
-    };
     match runtime.block_on(async { bind(&config, &credentials).map(drop) }) {
-        Err(CheckError::Bind { source: BindError::AddressInUse { .. }, .. })
-            if running.is_some_and(is_own) =>
-        {
+        Err(CheckError::Bind { source: BindError::AddressInUse { .. }, .. }) if holds_own_port => {
             credentials.check_token_key(&config)?;
         }
         bound => bound?,
@@ -92,11 +89,18 @@ pub fn check(file: &std::path::Path) -> Result<(Config, ServerCredentials), Chec
 #[must_use]
 pub fn warnings(config: &Config) -> Vec<String> {
     let command = config::BackupCommand::read(&config.file).ok().flatten();
-    let backup = command.and_then(|command| command.problem());
-    let backup = backup.map(|problem| format!("the backup command can't run: {problem}"));
-    other_port(config).into_iter().chain(shared_ports(config)).chain(backup).collect()
+    let backup_problem = command.and_then(|command| command.problem());
+
+    let mut warnings = Vec::new();
+    warnings.extend(other_port(config));
+    warnings.extend(shared_ports(config));
+    if let Some(problem) = backup_problem {
+        warnings.push(format!("the backup command can't run: {problem}"));
+    }
+    warnings
 }
 
+/// Warns if the server's address names another port than the one that it listens on.
 fn other_port(config: &Config) -> Option<String> {
     let address = config.address();
     let announced: u16 = address.rsplit_once(':')?.1.parse().ok()?;
@@ -109,12 +113,14 @@ fn other_port(config: &Config) -> Option<String> {
     })
 }
 
-/// A running server occupies its own ports, so binding them would not reveal these.
+/// Warns about TCP ports that two sections of the configuration both use. A running server occupies
+/// its own ports, so binding them would not reveal such a conflict.
 fn shared_ports(config: &Config) -> Vec<String> {
     let web = config.web.listen.iter().map(|address| ("web", address));
     let irc = config.irc.iter().flat_map(|irc| &irc.listen).map(|address| ("irc", address));
     let monitoring = config.monitoring.listen.iter().map(|address| ("monitoring", address));
     let all: Vec<_> = web.chain(irc).chain(monitoring).collect();
+
     let mut shared = Vec::new();
     for (position, (section, address)) in all.iter().enumerate() {
         for (earlier_section, earlier) in &all[..position] {
@@ -134,10 +140,10 @@ fn shared_ports(config: &Config) -> Vec<String> {
 /// Describes what would keep people from using the web app. These problems do not prevent a start.
 #[must_use]
 pub fn web_problems(config: &Config) -> Vec<String> {
-    let lost = listen_problems(config, &config.web.listen).into_iter();
+    let unbound = listen_problems(config, &config.web.listen).into_iter();
     let notices = root_notice(config).into_iter().chain(guest_notice(config));
     let calls = crate::calls::loopback_notice(config);
-    lost.chain(web::trust_problem(&config.web)).chain(calls).chain(notices).collect()
+    unbound.chain(web::trust_problem(&config.web)).chain(calls).chain(notices).collect()
 }
 
 /// Like [`web_problems`], for the IRC gateway.
@@ -156,11 +162,16 @@ pub fn irc_problems(config: &Config) -> Vec<String> {
 fn listen_problems(config: &Config, addresses: &[SocketAddr]) -> Vec<String> {
     // A running server occupies its own ports.
     let is_running = matches!(data_dir::check_free(&config.data), Err(DataDirError::InUse { .. }));
-    let problem = |address: &SocketAddr| {
-        let error = web::bind(*address, addresses).err().filter(|_| !is_running)?;
-        Some(format!("cannot listen on {address} (TCP): {error}"))
-    };
-    addresses.iter().filter_map(problem).collect()
+
+    let mut problems = Vec::new();
+    for address in addresses {
+        if let Err(error) = web::bind(*address, addresses)
+            && !is_running
+        {
+            problems.push(format!("cannot listen on {address} (TCP): {error}"));
+        }
+    }
+    problems
 }
 
 /// Returns the fingerprint that users compare when they install the private root.
@@ -209,7 +220,7 @@ fn check_address(config: &Config) -> Result<(), ConfigError> {
 /// runtime.
 ///
 /// # Errors
-/// [`CheckError::Bind`], [`CheckError::ServerCredentials`].
+/// [`CheckError::Bind`], [`CheckError::Credentials`].
 pub(crate) fn bind(
     config: &Config,
     credentials: &ServerCredentials,
