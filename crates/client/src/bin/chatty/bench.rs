@@ -1,8 +1,15 @@
-//! `bench`: runs many clients in one process, reports their measurements and checks every delivery.
+//! `chatty bench`: runs many clients in one process and reports their measurements.
+//!
+//! This file has the options and runs the default benchmark, which measures throughput and latency.
+//! Options such as `--storm` and `--idle` select other benchmarks, each in a module of its own.
 //!
 //! Every message carries its room, sender, sequence number and send time. Each member of a room
 //! checks that it receives each sender's messages exactly once. A lost or duplicated message makes
-//! the program fail. In open loop, a late sender's latency counts from the scheduled send time.
+//! the program fail.
+//!
+//! In *open loop* (`--rate`), senders follow a fixed schedule, and a late sender's latency counts
+//! from the scheduled send time. In *closed loop* (`--window`), each acknowledgement triggers the
+//! sender's next message.
 
 mod accounts;
 mod resync;
@@ -127,21 +134,24 @@ pub struct Plan {
 impl Plan {
     fn check(&self) -> Result<(), Trouble> {
         let usage = |text: &str| Err(Trouble::Usage(text.into()));
-        let sends = self.rate.is_finite() && self.rate > 0.0 && self.window != Some(0);
-        match () {
-            () if self.clients == 0 || self.rooms == 0 || self.threads == Some(0) => {
-                usage("clients, rooms and threads must be above 0")
-            }
-            () if self.logins == Some(0) => usage("--logins must be above 0"),
-            () if !sends => usage("the rate or the window must be above 0"),
-            () if self.members() == 0 || self.members() > self.clients => {
-                usage("a room has from 1 member to as many as there are clients")
-            }
-            () if self.body > chatty_protocol::event::TEXT_BYTES_MAX => {
-                usage("a message has at most 16384 bytes")
-            }
-            () => Ok(()),
+        if self.clients == 0 || self.rooms == 0 || self.threads == Some(0) {
+            return usage("clients, rooms and threads must be above 0");
         }
+        if self.logins == Some(0) {
+            return usage("--logins must be above 0");
+        }
+
+        let can_send = self.rate.is_finite() && self.rate > 0.0 && self.window != Some(0);
+        if !can_send {
+            return usage("the rate or the window must be above 0");
+        }
+        if self.members() == 0 || self.members() > self.clients {
+            return usage("a room has from 1 member to as many as there are clients");
+        }
+        if self.body > chatty_protocol::event::TEXT_BYTES_MAX {
+            return usage("a message has at most 16384 bytes");
+        }
+        Ok(())
     }
 
     fn members(&self) -> usize {
@@ -157,36 +167,47 @@ impl Plan {
         self.senders.unwrap_or(self.clients).min(self.clients)
     }
 
+    /// A client's position among the senders, or `None` if it is quiet or doesn't send.
     fn sender_index(&self, client: usize) -> Option<usize> {
-        Some(self.rank(client)).filter(|index| *index < self.senders())
+        let rank = self.rank(client);
+        if rank < self.senders() { Some(rank) } else { None }
     }
 
+    /// Whether a client is one of `--quiet-senders`, which send one message a second.
     fn is_quiet_sender(&self, client: usize) -> bool {
         self.quiet_senders > 0 && (self.senders()..self.all_senders()).contains(&self.rank(client))
     }
 
+    /// How many clients send, including the quiet senders.
     fn all_senders(&self) -> usize {
         self.senders().saturating_add(self.quiet_senders).min(self.clients)
     }
 
-    /// A client's position in the order in which senders are chosen. The first member of each room is chosen
-    /// first, then the second, so that the senders are spread over all rooms.
+    /// A client's position in the order in which senders are chosen. The first member of each room
+    /// is chosen first, then the second, so that the senders are spread over all rooms.
     fn rank(&self, client: usize) -> usize {
         let members = self.members();
         let group = client / members;
         let member = client % members;
-        let before = member * (self.clients / members) + member.min(self.clients % members);
-        before + group
+
+        // Count the clients that come earlier in their group. The last group may be incomplete.
+        let full_groups = self.clients / members;
+        let remainder = self.clients % members;
+        let earlier_members = member * full_groups + member.min(remainder);
+        earlier_members + group
     }
 
-    /// The rooms of a client. Neighbours on a ring share rooms, so that every client has the same
-    /// number.
+    /// The rooms of a client. The clients form a ring, and each room takes the next `members` of
+    /// them, so that the rooms are spread evenly over the clients.
     fn rooms_of(&self, client: usize) -> Vec<usize> {
         let clients = self.clients;
         let members = self.members();
-        let first = |room: usize| room * members % clients;
-        let inside = |room: &usize| (client + clients - first(*room)) % clients < members;
-        (0..self.rooms).filter(inside).collect()
+        let has_client = |room: &usize| {
+            let first_member = room * members % clients;
+            let distance = (client + clients - first_member) % clients;
+            distance < members
+        };
+        (0..self.rooms).filter(has_client).collect()
     }
 }
 
@@ -198,6 +219,7 @@ struct Shared {
     started: Instant,
     /// Permits to attach.
     joining: Semaphore,
+    /// How many clients have attached and opened their rooms.
     ready: AtomicUsize,
     /// When sending starts.
     start: watch::Sender<Option<Instant>>,
@@ -205,7 +227,8 @@ struct Shared {
     finished: AtomicUsize,
     /// Messages sent to each room.
     sent: Vec<AtomicU64>,
-    /// When the latest message or acknowledgement arrived after sending had ended, in microseconds.
+    /// When the latest message or acknowledgement arrived after sending had ended, in microseconds
+    /// since `started`.
     progress_at: AtomicU64,
 }
 
@@ -218,11 +241,13 @@ impl Shared {
         format!("bench-{client}")
     }
 
+    /// The microseconds since the run started.
     fn micros(&self) -> u64 {
         u64::try_from(self.started.elapsed().as_micros()).unwrap_or(u64::MAX)
     }
 }
 
+/// Runs the benchmark that the plan selects. `server` is the value of `--server`.
 pub async fn run(
     cluster: &Cluster,
     out: Printer,
@@ -234,33 +259,42 @@ pub async fn run(
         printer::print_error(notice);
     }
 
-    let addrs: Vec<String> = cluster.servers.iter().map(|s| s.addr.clone()).collect();
+    let addrs: Vec<String> = cluster.servers.iter().map(|server| server.addr.clone()).collect();
     let addrs = if addrs.is_empty() { cluster.seeds.clone() } else { addrs };
     transport::raise_file_limit(plan.clients.max(plan.logins.unwrap_or(0)), plan.through)?;
     if plan.through == BenchTransport::Web || plan.guesses.is_some() {
         websocket::probe(&addrs).await?;
     }
 
-    let needed = |reason: &str| server.ok_or_else(|| Trouble::Usage(reason.into()));
+    let require_server = |reason: &str| server.ok_or_else(|| Trouble::Usage(reason.into()));
     if plan.storm {
-        let server = needed("--storm needs --server: whose end to wait for")?;
+        let server = require_server("--storm needs --server: whose end to wait for")?;
         return storm::run(cluster, out, plan, server).await;
     }
     if plan.crowd {
-        let server = needed("--crowd needs --server: whose end to wait for")?;
+        let server = require_server("--crowd needs --server: whose end to wait for")?;
         return resync::run(cluster, out, plan, server).await;
     }
-
     if plan.idle {
-        let server = needed("--idle needs --server: whose memory counts")?;
+        let server = require_server("--idle needs --server: whose memory counts")?;
         return idle::run(cluster, out, plan, server).await;
     }
     if plan.logins.is_some() || plan.guesses.is_some() {
         let reason =
             "--logins and --guesses need --server: where they are, and whose end is waited for";
-        return logins::run(cluster, out, plan, needed(reason)?).await;
+        return logins::run(cluster, out, plan, require_server(reason)?).await;
     }
 
+    measure_load(cluster, out, plan, &addrs).await
+}
+
+/// Runs the default benchmark, of throughput and latency, with the clients spread over `addrs`.
+async fn measure_load(
+    cluster: &Cluster,
+    out: Printer,
+    plan: &Plan,
+    addrs: &[String],
+) -> Result<(), Trouble> {
     let shared = Arc::new(Shared {
         plan: plan.clone(),
         run: u32::try_from(chatty_client::chat::seed()? & 0xffff_ffff).unwrap_or(0),
@@ -277,7 +311,7 @@ pub async fn run(
         .map(|thread| {
             let shared = shared.clone();
             let cluster = cluster.clone();
-            let addrs = addrs.clone();
+            let addrs = addrs.to_vec();
             std::thread::spawn(move || run_thread(thread, &shared, &cluster, &addrs))
         })
         .collect();
@@ -288,8 +322,8 @@ pub async fn run(
     tokio::time::sleep_until((start + plan.warmup).into()).await;
     let before = Usage::of(cluster);
     tokio::time::sleep_until((start + plan.warmup + plan.seconds).into()).await;
-
     let used = Usage::of(cluster).since(&before);
+
     let mut reports: Vec<ClientReport> = Vec::new();
     for thread in threads {
         match thread.join() {
@@ -300,6 +334,7 @@ pub async fn run(
     report::print(out, plan, &reports, &used)
 }
 
+/// Waits until every client has attached and opened its rooms.
 async fn wait_ready(shared: &Shared) -> Result<(), Trouble> {
     let began = Instant::now();
     loop {
@@ -315,7 +350,7 @@ async fn wait_ready(shared: &Shared) -> Result<(), Trouble> {
     }
 }
 
-/// Runs every `threads`-th client.
+/// Runs this thread's share of the clients, and returns their reports.
 fn run_thread(
     thread: usize,
     shared: &Arc<Shared>,
@@ -336,27 +371,37 @@ fn run_thread(
         let mut endpoints = endpoints.iter().cycle();
         let mut tasks = tokio::task::JoinSet::new();
 
-        // Looking for a missing file reads the folder, so do that before it is filled.
-        let file = |n| IdentityFile::of(cluster, &Shared::nick(n)).map(|file| (n, file));
-        let files = (thread..clients).step_by(shared.plan.threads()).map(file);
-        for (n, file) in files.collect::<Result<Vec<_>, _>>()? {
-            let sockets =
-                endpoints.next().map_or(Sockets::Own, |endpoint| Sockets::Shared(endpoint.clone()));
+        // Looking for a missing identity file reads its whole folder. Look for all of them now,
+        // before the clients fill that folder with their own.
+        let mut files = Vec::new();
+        for client in (thread..clients).step_by(shared.plan.threads()) {
+            files.push((client, IdentityFile::of(cluster, &Shared::nick(client))?));
+        }
+
+        for (client, file) in files {
+            let sockets = match endpoints.next() {
+                Some(endpoint) => Sockets::Shared(endpoint.clone()),
+                None => Sockets::Own,
+            };
             let connector = Connector {
                 sockets,
                 trust: trust.clone(),
                 custom_transport: through.custom_transport(),
             };
-            let member = LoadClient::new(n, file, shared.clone(), cluster, &connector, addrs);
-            tasks.spawn(member.await?.run());
+            let member =
+                LoadClient::new(client, file, shared.clone(), cluster, &connector, addrs).await?;
+            tasks.spawn(member.run());
         }
 
         let mut reports = Vec::new();
-        while let Some(report) = tasks.join_next().await {
-            reports.push(report?.map_err(|error| {
-                printer::print_error(&error);
-                Trouble::Silent
-            })?);
+        while let Some(joined) = tasks.join_next().await {
+            match joined? {
+                Ok(report) => reports.push(report),
+                Err(error) => {
+                    printer::print_error(&error);
+                    return Err(Trouble::Silent);
+                }
+            }
         }
         Ok(reports)
     })

@@ -24,7 +24,7 @@ use crate::output::printer::{self, Printer};
 
 /// The device name of all accounts. Logins with the same name count as the same device.
 const DEVICE: &str = "bench";
-/// The timeout for each further registration.
+/// How long to wait for the next registration to finish.
 const REGISTER_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Accounts that differ only in their number, counted from 0.
@@ -57,7 +57,8 @@ impl Accounts {
         count: usize,
     ) -> Result<Self, Trouble> {
         let authority = cluster.authority.to_string();
-        if let Some(stored) = plan.prepare.as_deref().map(read).transpose()?.flatten()
+        if let Some(file) = &plan.prepare
+            && let Some(stored) = read(file)?
             && stored.authority == authority
             && stored.count >= count
         {
@@ -90,11 +91,11 @@ impl Accounts {
     ) -> Result<(), Trouble> {
         let began = Instant::now();
         let accounts = self.clone();
-        let live = move |begin, arrived| register(accounts.clone(), begin, arrived);
+        let run_client = move |setup, arrived| register(accounts.clone(), setup, arrived);
         printer::note(&format!("registering {} accounts: a slow hash for each", self.count));
 
         let plan = Plan { clients: self.count, ..plan.clone() };
-        let mut arrivals = storm::spawn_clients(&plan, cluster, Roam::Anywhere, live);
+        let mut arrivals = storm::spawn_clients(&plan, cluster, Roam::Anywhere, run_client);
         for done in 0..self.count {
             match timeout(REGISTER_TIMEOUT, arrivals.recv()).await {
                 Ok(Some(Ok(_))) => {}
@@ -114,6 +115,7 @@ impl Accounts {
         })
     }
 
+    /// Saves the accounts in a file that only this user can read, because it has their passwords.
     fn write(&self, file: &Path) -> Result<(), Trouble> {
         let mut options = OpenOptions::new();
         let mut to = options.write(true).create(true).truncate(true).mode(0o600).open(file)?;
@@ -122,16 +124,17 @@ impl Accounts {
     }
 }
 
-/// `None` if there is no such file.
+/// Reads the accounts that an earlier run saved. Returns `None` if there is no such file.
 fn read(file: &Path) -> Result<Option<Accounts>, Trouble> {
     if !file.exists() {
         return Ok(None);
     }
-    let stored = serde_json::from_slice(&std::fs::read(file)?);
-    let describe = |error: serde_json::Error| {
-        Trouble::Say(format!("{} holds no accounts: {error}", file.display()))
-    };
-    stored.map(Some).map_err(describe)
+
+    let json = std::fs::read(file)?;
+    match serde_json::from_slice(&json) {
+        Ok(stored) => Ok(Some(stored)),
+        Err(error) => Err(Trouble::Say(format!("{} holds no accounts: {error}", file.display()))),
+    }
 }
 
 /// Registers a guest as the account with the client's number.
@@ -172,7 +175,7 @@ pub async fn log_in(
         match driver.next().await {
             ClientEvent::Attached(attached) => return Ok((driver, attached.server.to_string())),
             ClientEvent::Ended(reason) => return Err(describe_end(reason)),
-            // The next server is tried.
+            // If a server is unreachable, the driver tries again by itself.
             _ => {}
         }
     }

@@ -23,6 +23,11 @@ const PER_ROOM: usize = 20;
 const SETUP_TIMEOUT: Duration = Duration::from_secs(300);
 const KIB_PER_MIB: f64 = 1024.0;
 
+// The tickets of each client's three requests.
+const OPEN_TICKET: Ticket = Ticket(1);
+const MEMBERS_TICKET: Ticket = Ticket(2);
+const ROOM_LIST_TICKET: Ticket = Ticket(3);
+
 /// The memory cost of the clients.
 #[derive(Serialize)]
 struct IdleReport<'a> {
@@ -36,6 +41,7 @@ struct IdleReport<'a> {
     each_kib: f64,
 }
 
+/// Compares the server's resident memory before and after all clients have attached.
 pub async fn run(
     cluster: &Cluster,
     out: Printer,
@@ -51,7 +57,8 @@ pub async fn run(
     let mut arrivals = storm::spawn_clients(plan, cluster, Roam::Only(addr), run_client);
     let server = storm::wait_for_attach(plan, &mut arrivals, SETUP_TIMEOUT).await?;
 
-    // By then the server has freed the memory that it used to admit them.
+    // Wait for the server to free the memory that it used to admit the clients. The timeout is the
+    // expected outcome, because a client only reports again if something has gone wrong.
     match timeout(plan.seconds, arrivals.recv()).await {
         Err(_) => {}
         Ok(Some(Err(error))) => return Err(Trouble::Say(error)),
@@ -79,13 +86,14 @@ pub async fn run(
     })
 }
 
+/// Opens a room, subscribes to its member list and to the room list, and then stays idle.
 async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
     let ClientSetup { client, config, seed, way, attach_permit } = setup;
     let mut driver = way.drive(Client::new(config, seed));
     let room = format!("idle-{}", client / PER_ROOM);
     let mut attach_permit = Some(attach_permit);
     let request = ClientRequest::Open { room, last: 0, mode: Mode::Watch };
-    driver.command(Command::Ask { ticket: Ticket(1), ask: request });
+    driver.command(Command::Ask { ticket: OPEN_TICKET, ask: request });
 
     let mut server = String::new();
     loop {
@@ -95,11 +103,11 @@ async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
                 continue;
             }
             ClientEvent::Answered { answer: Answer::Opened(opened), .. } => {
-                driver.ask(Ticket(2), &WatchMembers { room: opened.room.id });
-                driver.ask(Ticket(3), &FollowAccount {});
+                driver.ask(MEMBERS_TICKET, &WatchMembers { room: opened.room.id });
+                driver.ask(ROOM_LIST_TICKET, &FollowAccount {});
                 continue;
             }
-            ClientEvent::Answered { ticket: Ticket(3), .. } => {
+            ClientEvent::Answered { ticket, .. } if ticket == ROOM_LIST_TICKET => {
                 attach_permit.take();
                 Ok(Arrival { client, server: server.clone(), at: Instant::now(), outage: None })
             }

@@ -21,6 +21,7 @@ const SETUP_TIMEOUT: Duration = Duration::from_secs(600);
 /// The timeout for all users to log in again.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(180);
 
+/// Runs `--guesses`, `--logins`, or both. With both, the guessing goes on during the logins.
 pub async fn run(
     cluster: &Cluster,
     out: Printer,
@@ -33,34 +34,36 @@ pub async fn run(
         0 => None,
         _ => Some(ServerProcess::find(cluster, server)?),
     };
-    // The last account is the target of the guesses.
+
+    // One more account than there are clients is needed, as the target of the guesses.
     let accounts = Accounts::prepare(cluster, out, plan, clients + 1).await?;
     let _guessing = match plan.guesses {
         Some(rate) => {
-            let whose = accounts.login(clients);
-            Some(
-                password_guessing::run(cluster, out, plan.seconds, addr.as_str(), whose, rate)
-                    .await?,
-            )
+            let target = accounts.login(clients);
+            let guesser =
+                password_guessing::run(cluster, out, plan.seconds, addr.as_str(), target, rate)
+                    .await?;
+            Some(guesser)
         }
         None => None,
     };
     let Some(process) = process else { return Ok(()) };
 
     let plan = Plan { clients, ..plan.clone() };
-    let live = move |begin, arrived| run_client(accounts.clone(), begin, arrived);
-    let mut arrivals = storm::spawn_clients(&plan, cluster, Roam::Only(addr), live);
-    let first = storm::gather(out, &plan, &mut arrivals, SETUP_TIMEOUT).await?;
-    let ended = failover::wait_for_exit(&process).await?;
-    let back = failover::wait_for_recovery(
+    let start_client = move |setup, arrived| run_client(accounts.clone(), setup, arrived);
+    let mut arrivals = storm::spawn_clients(&plan, cluster, Roam::Only(addr), start_client);
+    let first_server = storm::gather(out, &plan, &mut arrivals, SETUP_TIMEOUT).await?;
+
+    let exited_at = failover::wait_for_exit(&process).await?;
+    let recoveries = failover::wait_for_recovery(
         clients,
         &mut arrivals,
-        first.as_str(),
-        ended,
+        first_server.as_str(),
+        exited_at,
         RECOVERY_TIMEOUT,
     )
     .await?;
-    let moved = FailoverReport::of("logged_in", &back);
+    let moved = FailoverReport::of("logged_in", &recoveries);
     out.print(&moved, |_| moved.summary("have logged in"))
 }
 
@@ -69,9 +72,9 @@ async fn run_client(accounts: Accounts, setup: ClientSetup, arrived: ArrivalSend
     let ClientSetup { client, mut config, mut seed, way, attach_permit } = setup;
     let mut attach_permit = Some(attach_permit);
     loop {
-        let came = log_in(&way, config.clone(), seed, accounts.login(client)).await;
+        let logged_in = log_in(&way, config.clone(), seed, accounts.login(client)).await;
         attach_permit.take();
-        let (driver, arrival) = match came {
+        let (driver, arrival) = match logged_in {
             Ok((driver, server)) => {
                 (Some(driver), Ok(Arrival { client, server, at: Instant::now(), outage: None }))
             }
@@ -80,10 +83,11 @@ async fn run_client(accounts: Accounts, setup: ClientSetup, arrived: ArrivalSend
         if arrived.send(arrival).is_err() {
             return;
         }
+
         let Some(mut driver) = driver else { return };
         while !is_disconnect(&driver.next().await) {}
 
-        // The driver is dropped, because it would reconnect with its token.
+        // The next login uses a new driver, because this one would reconnect with its token.
         config.roam = Roam::Anywhere;
         seed = seed.wrapping_add(1);
     }

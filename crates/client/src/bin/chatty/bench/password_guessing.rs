@@ -65,7 +65,7 @@ struct OwnerLatencies {
     guesses_per_s: u32,
     wrong: u64,
     slowed: u64,
-    /// Until a message is replicated.
+    /// The time until a message is replicated.
     messages: Latency,
     logins: Latency,
 }
@@ -90,7 +90,7 @@ pub async fn run(
         trust: Trust::pinned(cluster.authority)?,
         custom_transport: None,
     };
-    let client = LoginClient { way: connector, config, login };
+    let client = LoginClient { connector, config, login };
     client.measure(out, span, None).await?;
 
     let guessing = Guesser::start(&client, rate);
@@ -98,10 +98,10 @@ pub async fn run(
     Ok(guessing)
 }
 
-/// The owner or the guesser.
+/// How the account's owner, or the guesser, connects and logs in.
 #[derive(Clone)]
 struct LoginClient {
-    way: Connector,
+    connector: Connector,
     config: Config,
     login: Login,
 }
@@ -111,11 +111,13 @@ impl LoginClient {
     fn at(&self, address: Ipv4Addr) -> Self {
         let connector = Connector {
             custom_transport: Some(websocket::custom_transport(Some(address))),
-            ..self.way.clone()
+            ..self.connector.clone()
         };
-        Self { way: connector, ..self.clone() }
+        Self { connector, ..self.clone() }
     }
 
+    /// Measures the owner's latencies for `span`, and prints them. `guessing` has the guesser, if
+    /// one is running, and its guesses per second.
     async fn measure(
         &self,
         out: Printer,
@@ -125,16 +127,20 @@ impl LoginClient {
         let until = Instant::now() + span;
         let measured = tokio::try_join!(self.measure_messages(until), self.measure_logins(until));
         let (messages, logins) = measured.map_err(Trouble::Say)?;
-        let answers = guessing.map(|(guessing, _)| &guessing.answers);
-        let count = |count: &AtomicU64| count.load(Ordering::Relaxed);
-        let owner = OwnerLatencies {
+
+        let mut owner = OwnerLatencies {
             kind: "owner",
-            guesses_per_s: guessing.map_or(0, |(_, rate)| rate),
-            wrong: answers.map_or(0, |answers| count(&answers.wrong)),
-            slowed: answers.map_or(0, |answers| count(&answers.slowed)),
+            guesses_per_s: 0,
+            wrong: 0,
+            slowed: 0,
             messages: Latency::of(&messages),
             logins: Latency::of(&logins),
         };
+        if let Some((guesser, rate)) = guessing {
+            owner.guesses_per_s = rate;
+            owner.wrong = guesser.answers.wrong.load(Ordering::Relaxed);
+            owner.slowed = guesser.answers.slowed.load(Ordering::Relaxed);
+        }
 
         out.print(&owner, |_| {
             let OwnerLatencies { guesses_per_s, wrong, slowed, messages, logins, .. } = &owner;
@@ -149,8 +155,8 @@ impl LoginClient {
 
     /// Sends messages repeatedly and measures how long each takes to be replicated.
     async fn measure_messages(&self, until: Instant) -> Result<Histogram, String> {
-        let Self { way, config, login } = self;
-        let (mut driver, _) = log_in(way, config.clone(), seed()?, login.clone()).await?;
+        let Self { connector, config, login } = self;
+        let (mut driver, _) = log_in(connector, config.clone(), seed()?, login.clone()).await?;
         let mut took = Histogram::default();
         while Instant::now() < until {
             let ticket = Ticket(took.total() + 1);
@@ -182,10 +188,10 @@ impl LoginClient {
         let mut address = OWNER_BASE_ADDRESS.to_bits();
         while Instant::now() < until {
             address += 1;
-            let Self { way, config, login } = self.at(Ipv4Addr::from_bits(address));
+            let Self { connector, config, login } = self.at(Ipv4Addr::from_bits(address));
             let began = Instant::now();
             let seed = seed()?;
-            let (driver, _) = log_in(&way, config, seed, login).await?;
+            let (driver, _) = log_in(&connector, config, seed, login).await?;
             took.add(micros(began.elapsed()));
             leave(driver).await;
             sleep(LOGIN_INTERVAL).await;
@@ -195,9 +201,9 @@ impl LoginClient {
 
     /// Tries one wrong password.
     async fn guess(self, nth: u64, answers: Arc<GuessCounts>) {
-        let Self { way, config, login } = self;
+        let Self { connector, config, login } = self;
         let login = Login { password: Secret::new(format!("wrong horse {nth}")), ..login };
-        let mut driver = way.drive(Client::new(config, nth));
+        let mut driver = connector.drive(Client::new(config, nth));
         if driver.log_in(login).is_err() {
             return;
         }
@@ -223,7 +229,7 @@ impl LoginClient {
 impl Guesser {
     /// Starts the guesser on its own thread.
     fn start(owner: &LoginClient, rate: u32) -> Self {
-        let (goes_on, over) = oneshot::channel();
+        let (stop_on_drop, stopped) = oneshot::channel();
         let guesser = owner.at(GUESSER);
         let answers = Arc::new(GuessCounts::default());
         let answered = answers.clone();
@@ -233,12 +239,12 @@ impl Guesser {
             let Ok(runtime) = runtime else { return };
             runtime.block_on(async {
                 tokio::select! {
-                    _ = over => {}
+                    _ = stopped => {}
                     () = guess_forever(&guesser, rate, &answered) => {}
                 }
             });
         });
-        Self { answers, _stop_on_drop: goes_on }
+        Self { answers, _stop_on_drop: stop_on_drop }
     }
 }
 
@@ -248,6 +254,8 @@ async fn guess_forever(guesser: &LoginClient, rate: u32, answers: &Arc<GuessCoun
     let mut unanswered = JoinSet::new();
     for nth in 0.. {
         ticks.tick().await;
+
+        // Remove the finished guesses, so that only unanswered ones count towards the limit.
         while unanswered.try_join_next().is_some() {}
         if unanswered.len() < UNANSWERED_MAX {
             unanswered.spawn(guesser.clone().guess(nth, answers.clone()));

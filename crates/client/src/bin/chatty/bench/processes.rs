@@ -28,13 +28,17 @@ pub struct Usage {
 }
 
 impl Usage {
+    /// Reads the current usage. Servers that don't run on this machine are left out.
     pub fn of(cluster: &Cluster) -> Self {
         let mut usage = Self { own_cpu_s: cpu("self").unwrap_or(0.0), ..Self::default() };
         let Some(folder) = &cluster.folder else { return usage };
         for server in &cluster.servers {
             let name = server.name.to_string();
             let pid = pid_of(&folder.join("servers").join(&name));
-            if let Some((cpu_s, rss_mib)) = pid.and_then(|pid| Some((cpu(&pid)?, rss(&pid)?))) {
+            if let Some(pid) = pid
+                && let Some(cpu_s) = cpu(&pid)
+                && let Some(rss_mib) = rss(&pid)
+            {
                 usage.servers.push(ProcessUsage { server: name, cpu_s, rss_mib });
             }
         }
@@ -46,10 +50,10 @@ impl Usage {
     pub fn since(mut self, before: &Self) -> Self {
         self.own_cpu_s -= before.own_cpu_s;
         for process in &mut self.servers {
-            let then = before.servers.iter().find(|then| then.server == process.server);
-            let then = then.map_or(0.0, |then| then.cpu_s);
-            if then <= process.cpu_s {
-                process.cpu_s -= then;
+            let earlier = before.servers.iter().find(|earlier| earlier.server == process.server);
+            let earlier_cpu_s = earlier.map_or(0.0, |earlier| earlier.cpu_s);
+            if earlier_cpu_s <= process.cpu_s {
+                process.cpu_s -= earlier_cpu_s;
             }
         }
         self
@@ -66,11 +70,13 @@ impl ServerProcess {
     pub fn find(cluster: &Cluster, server: &str) -> Result<Self, Trouble> {
         let addr = cluster.address_of(server)?;
         let known = cluster.servers.iter().find(|known| known.addr == addr);
-        let folder = cluster.folder.as_ref().zip(known);
-        let folder = folder.map(|(folder, known)| folder.join("servers").join(known.name.as_str()));
-        let pid = folder.and_then(|folder| pid_of(&folder));
-        let error = || Trouble::Say(format!("{server} does not run on this machine"));
-        Ok(Self { pid: pid.ok_or_else(error)? })
+        if let Some(folder) = &cluster.folder
+            && let Some(known) = known
+            && let Some(pid) = pid_of(&folder.join("servers").join(known.name.as_str()))
+        {
+            return Ok(Self { pid });
+        }
+        Err(Trouble::Say(format!("{server} does not run on this machine")))
     }
 
     /// The process with this ID.
@@ -123,7 +129,11 @@ fn cpu(pid: &str) -> Option<f64> {
     let (_, fields) = stat.rsplit_once(") ")?;
     let fields: Vec<&str> = fields.split(' ').collect();
     let ticks = |at: usize| fields.get(at)?.parse::<f64>().ok();
-    Some((ticks(11)? + ticks(12)?) / TICKS_PER_SECOND)
+
+    // These are `utime` and `stime`, which proc(5) numbers 14 and 15.
+    let user_ticks = ticks(11)?;
+    let system_ticks = ticks(12)?;
+    Some((user_ticks + system_ticks) / TICKS_PER_SECOND)
 }
 
 /// MiB of resident memory.

@@ -11,6 +11,7 @@ use super::processes::{ProcessUsage, Usage};
 use crate::Trouble;
 use crate::output::printer::{Paint, Printer};
 
+/// The percentiles of a set of latencies.
 #[derive(Serialize)]
 pub struct Latency {
     count: u64,
@@ -39,6 +40,7 @@ impl Latency {
     }
 }
 
+/// The measurements of all clients together. This is also the JSON output.
 #[derive(Serialize)]
 struct BenchReport {
     clients: usize,
@@ -46,6 +48,7 @@ struct BenchReport {
     members: usize,
     body: usize,
     seconds: f64,
+    /// How many messages were sent.
     said: u64,
     skipped: u64,
     acknowledged_per_s: f64,
@@ -66,12 +69,20 @@ struct BenchReport {
     servers: Vec<ProcessUsage>,
 }
 
+/// Prints the results. Fails if any message was lost, duplicated or not acknowledged.
 pub fn print(
     out: Printer,
     plan: &Plan,
     reports: &[ClientReport],
     used: &Usage,
 ) -> Result<(), Trouble> {
+    let results = summarize(plan, reports, used);
+    out.print(&results, |paint| format_report(paint, plan, &results))?;
+    check_deliveries(&results)
+}
+
+/// Adds up the reports of all clients.
+fn summarize(plan: &Plan, reports: &[ClientReport], used: &Usage) -> BenchReport {
     let merged = |part: fn(&ClientReport) -> &Histogram| {
         let mut sum = Histogram::default();
         reports.iter().for_each(|report| sum.merge(part(report)));
@@ -82,12 +93,13 @@ pub fn print(
         let count = f64::from(u32::try_from(count).unwrap_or(u32::MAX));
         count / plan.seconds.as_secs_f64()
     };
+
     let mut reasons: BTreeMap<String, u64> = BTreeMap::new();
     for (reason, count) in reports.iter().flat_map(|report| &report.lost_servers) {
         *reasons.entry(reason.clone()).or_insert(0) += count;
     }
 
-    let found = BenchReport {
+    BenchReport {
         clients: plan.clients,
         rooms: plan.rooms,
         members: plan.members(),
@@ -110,15 +122,17 @@ pub fn print(
         repeated: sum(|report| report.repeated),
         own_cpu_s: used.own_cpu_s,
         servers: used.servers.clone(),
-    };
-    out.print(&found, |paint| format_report(paint, plan, &found))?;
+    }
+}
 
-    let wrong = [
-        (found.lost, "deliveries were lost"),
-        (found.repeated, "deliveries were repeated"),
-        (u64::try_from(found.unanswered).unwrap_or(u64::MAX), "messages were not acknowledged"),
+/// Fails with the counts of lost, duplicated and unacknowledged messages, if there are any.
+fn check_deliveries(results: &BenchReport) -> Result<(), Trouble> {
+    let failures = [
+        (results.lost, "deliveries were lost"),
+        (results.repeated, "deliveries were repeated"),
+        (u64::try_from(results.unanswered).unwrap_or(u64::MAX), "messages were not acknowledged"),
     ];
-    let problems: Vec<_> = wrong
+    let problems: Vec<_> = failures
         .iter()
         .filter(|(count, _)| *count > 0)
         .map(|(count, what)| format!("{count} {what}"))
@@ -128,57 +142,65 @@ pub fn print(
 
 /// Counts the acknowledged messages that a member of their room did not receive.
 fn lost(plan: &Plan, reports: &[ClientReport]) -> u64 {
+    // For each room, its senders and how many messages each sent.
     let mut sent: BTreeMap<usize, Vec<(usize, u64)>> = BTreeMap::new();
-    let mut open: BTreeSet<(usize, usize, u64)> = BTreeSet::new();
+    // The room, sender and number of each unacknowledged message.
+    let mut unanswered: BTreeSet<(usize, usize, u64)> = BTreeSet::new();
     for report in reports {
         for (room, count) in &report.sent {
             sent.entry(*room).or_default().push((report.client, *count));
         }
-        open.extend(report.unanswered.iter().map(|(room, n)| (*room, report.client, *n)));
+        for (room, number) in &report.unanswered {
+            unanswered.insert((*room, report.client, *number));
+        }
     }
 
     let mut lost = 0;
     for report in reports {
         for room in plan.rooms_of(report.client) {
             for (sender, count) in sent.get(&room).into_iter().flatten() {
-                let got = report.received_numbers.get(&room).and_then(|got| got.get(sender));
-                let missing = |n: &u64| got.is_none_or(|got| !got.contains(*n));
-                let missing = (0..*count).filter(missing);
-                let acknowledged = missing.filter(|n| !open.contains(&(room, *sender, *n)));
-                lost += acknowledged.count() as u64;
+                let received =
+                    report.received_numbers.get(&room).and_then(|senders| senders.get(sender));
+                for number in 0..*count {
+                    let has_arrived = received.is_some_and(|numbers| numbers.contains(number));
+                    if !has_arrived && !unanswered.contains(&(room, *sender, number)) {
+                        lost += 1;
+                    }
+                }
             }
         }
     }
     lost
 }
 
-fn format_report(paint: Paint, plan: &Plan, found: &BenchReport) -> String {
-    let how = match plan.window {
+fn format_report(paint: Paint, plan: &Plan, results: &BenchReport) -> String {
+    let pace = match plan.window {
         Some(window) => format!("closed loop, {window} outstanding each"),
         None => format!("open loop, {} a second", plan.rate),
     };
     let mut text = format!(
-        "{} clients, {} senders, {} rooms of {}, {} bytes, {how}, {} s\n",
-        found.clients,
+        "{} clients, {} senders, {} rooms of {}, {} bytes, {pace}, {} s\n",
+        results.clients,
         plan.senders(),
-        found.rooms,
-        found.members,
-        found.body,
-        found.seconds
+        results.rooms,
+        results.members,
+        results.body,
+        results.seconds
     );
 
     text += &format!(
         "acknowledged {:>10.1} /s\ndelivered    {:>10.1} /s\n",
-        found.acknowledged_per_s, found.delivered_per_s
+        results.acknowledged_per_s, results.delivered_per_s
     );
     text += &paint.dim("latency, ms             p50      p90      p99      max      count\n");
 
-    let quiet = Some(("quiet senders", &found.quiet_senders)).filter(|_| plan.quiet_senders > 0);
+    let quiet =
+        if plan.quiet_senders > 0 { Some(("quiet senders", &results.quiet_senders)) } else { None };
     let rows = [
-        ("stored", &found.stored),
-        ("replicated", &found.replicated),
-        ("same server", &found.same_server),
-        ("other server", &found.other_server),
+        ("stored", &results.stored),
+        ("replicated", &results.replicated),
+        ("same server", &results.same_server),
+        ("other server", &results.other_server),
     ];
     for (name, latency) in rows.into_iter().chain(quiet) {
         let Latency { count, p50_ms, p90_ms, p99_ms, max_ms } = latency;
@@ -187,26 +209,26 @@ fn format_report(paint: Paint, plan: &Plan, found: &BenchReport) -> String {
         );
     }
 
-    for ProcessUsage { server, cpu_s, rss_mib } in &found.servers {
+    for ProcessUsage { server, cpu_s, rss_mib } in &results.servers {
         text += &format!("{server:<12} {cpu_s:>8.2} s CPU  {rss_mib:>8.1} MiB resident\n");
     }
 
-    text += &format!("clients      {:>8.2} s CPU\n", found.own_cpu_s);
+    text += &format!("clients      {:>8.2} s CPU\n", results.own_cpu_s);
     text += &format!(
         "{} said, {} unanswered, {} lost, {} repeated, {} fail-overs",
-        found.said, found.unanswered, found.lost, found.repeated, found.failovers
+        results.said, results.unanswered, results.lost, results.repeated, results.failovers
     );
-    if found.skipped > 0 {
+    if results.skipped > 0 {
         text += &format!(
             "\n{:>12} messages were skipped, because their senders were behind",
-            found.skipped
+            results.skipped
         );
     }
 
-    if found.late > 0 {
-        text += &format!("\n{:>12} deliveries were late", found.late);
+    if results.late > 0 {
+        text += &format!("\n{:>12} deliveries were late", results.late);
     }
-    for (reason, count) in &found.failovers_by_reason {
+    for (reason, count) in &results.failovers_by_reason {
         text += &format!("\n{count:>12} because: {reason}");
     }
     text

@@ -1,5 +1,8 @@
 //! `bench --storm`: a reconnection storm. All clients attach to one server and wait for it to exit.
 //! The report shows how long each was disconnected and where it reconnected.
+//!
+//! Other benchmarks also start their clients with [`spawn_clients`]. Each client reports an
+//! [`Arrival`] on a channel whenever it is ready, both at first and after a failover.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,7 +21,8 @@ use super::transport::{BenchTransport, Connector};
 use crate::Trouble;
 use crate::output::printer::Printer;
 
-/// Clients per socket: as few as the limit on open files allows with thousands of clients.
+/// How many clients share a socket. With a socket each, thousands of clients would exceed the limit
+/// on open files.
 const CLIENTS_PER_SOCKET: usize = 100;
 /// How many clients of a thread attach concurrently during setup.
 const ATTACHING: usize = 16;
@@ -34,7 +38,7 @@ pub(super) struct Arrival {
     pub(super) client: usize,
     pub(super) server: String,
     pub(super) at: Instant,
-    /// How long it was disconnected.
+    /// How long the client was disconnected, if it has reconnected and measured that.
     pub(super) outage: Option<Duration>,
 }
 
@@ -53,6 +57,7 @@ pub(super) struct ClientSetup {
     pub(super) attach_permit: OwnedSemaphorePermit,
 }
 
+/// The report that all clients are attached to one server.
 #[derive(Serialize)]
 struct Attached<'a> {
     #[serde(rename = "type")]
@@ -96,10 +101,11 @@ impl FailoverReport {
         }
     }
 
-    /// A human-readable summary of what the clients recovered, where, and how long it took.
+    /// A human-readable summary. `what` completes "the clients … again", as in "have logged in".
     pub(super) fn summary(&self, what: &str) -> String {
         let Self { clients, p50_ms, p99_ms, max_ms, .. } = self;
-        let counts: Vec<_> = self.servers.iter().map(|(s, n)| format!("{n} on {s}")).collect();
+        let counts: Vec<_> =
+            self.servers.iter().map(|(server, count)| format!("{count} on {server}")).collect();
         format!(
             "{clients} clients {what} again: {}; that took p50 {p50_ms:.0} ms, \
              p99 {p99_ms:.0} ms, max {max_ms:.0} ms",
@@ -108,6 +114,7 @@ impl FailoverReport {
     }
 }
 
+/// Attaches all clients to `server`, waits until each has reconnected, and prints the report.
 pub async fn run(
     cluster: &Cluster,
     out: Printer,
@@ -123,9 +130,11 @@ pub async fn run(
     while outages.len() < plan.clients {
         match timeout_at(until, arrivals.recv()).await {
             Ok(Some(Ok(Arrival { client, server, outage, .. }))) => {
+                // The first reconnection shows that the server has exited.
                 if outages.is_empty() {
                     until = (Instant::now() + ATTACH_TIMEOUT).into();
                 }
+
                 // A client that moves again is counted at its last server, with the sum of its
                 // outages.
                 let before = outages.remove(&client).map_or(Duration::ZERO, |(_, outage)| outage);
@@ -164,35 +173,36 @@ pub(super) async fn wait_for_attach(
     within: Duration,
 ) -> Result<String, Trouble> {
     let until = (Instant::now() + within).into();
-    let mut here: BTreeMap<usize, String> = BTreeMap::new();
-    while here.len() < plan.clients {
+    let mut servers: BTreeMap<usize, String> = BTreeMap::new();
+    while servers.len() < plan.clients {
         match timeout_at(until, arrivals.recv()).await {
-            Ok(Some(Ok(Arrival { client, server, .. }))) => here.insert(client, server),
+            Ok(Some(Ok(Arrival { client, server, .. }))) => servers.insert(client, server),
             Ok(Some(Err(error))) => return Err(Trouble::Say(error)),
-            Ok(None) | Err(_) => return Err(incomplete(here.len(), plan.clients)),
+            Ok(None) | Err(_) => return Err(incomplete(servers.len(), plan.clients)),
         };
     }
 
-    // That server's exit would not affect clients that are attached elsewhere.
-    let first = here.values().next().cloned().unwrap_or_default();
-    let settled = here.values().filter(|server| **server == first).count();
+    // All clients must be on the same server, or its exit would not affect some of them.
+    let first = servers.values().next().cloned().unwrap_or_default();
+    let settled = servers.values().filter(|server| **server == first).count();
     if settled < plan.clients {
         return Err(incomplete(settled, plan.clients));
     }
     Ok(first)
 }
 
+/// The error for when only `count` of the clients have arrived where they should.
 pub(super) fn incomplete(count: usize, of: usize) -> Trouble {
     Trouble::Say(format!("only {count} of {of} clients are attached as they should be"))
 }
 
 /// Runs all clients on worker threads, which stop when the receiver is dropped. `roam` selects
-/// their initial servers.
+/// their initial servers, and `run_client` is spawned once for each client.
 pub(super) fn spawn_clients<L, F>(
     plan: &Plan,
     cluster: &Cluster,
     roam: Roam,
-    live: L,
+    run_client: L,
 ) -> ArrivalReceiver
 where
     L: Fn(ClientSetup, ArrivalSender) -> F + Clone + Send + 'static,
@@ -204,20 +214,22 @@ where
         let cluster = cluster.clone();
         let roam = roam.clone();
         let arrived = arrived.clone();
-        let live = live.clone();
-        std::thread::spawn(move || run_thread(thread, &plan, &cluster, &roam, &arrived, &live));
+        let run_client = run_client.clone();
+        std::thread::spawn(move || {
+            run_thread(thread, &plan, &cluster, &roam, &arrived, &run_client)
+        });
     }
     arrivals
 }
 
-/// Runs every `threads`-th client until the receiver is dropped.
+/// Runs this thread's share of the clients until the receiver is dropped.
 fn run_thread<L, F>(
     thread: usize,
     plan: &Plan,
     cluster: &Cluster,
     roam: &Roam,
     arrived: &ArrivalSender,
-    live: &L,
+    run_client: &L,
 ) where
     L: Fn(ClientSetup, ArrivalSender) -> F,
     F: Future<Output = ()> + Send + 'static,
@@ -231,14 +243,15 @@ fn run_thread<L, F>(
             timing: plan.through.timing(ATTACH_TIMEOUT),
             ..Config::default()
         };
-        let mine: Vec<usize> = (thread..plan.clients).step_by(plan.threads()).collect();
+        let own_clients: Vec<usize> = (thread..plan.clients).step_by(plan.threads()).collect();
 
         // The initial connections are paced. Only the reconnections are a storm.
         let permits = Arc::new(Semaphore::new(ATTACHING));
-        for together in mine.chunks(CLIENTS_PER_SOCKET) {
-            let shared = || Endpoint::client().map(Sockets::Shared);
+        for socket_group in own_clients.chunks(CLIENTS_PER_SOCKET) {
             let sockets = match plan.through {
-                BenchTransport::Quic => shared().map_err(|error| error.to_string())?,
+                BenchTransport::Quic => {
+                    Sockets::Shared(Endpoint::client().map_err(|error| error.to_string())?)
+                }
                 BenchTransport::Web => Sockets::Own,
             };
             let connector = Connector {
@@ -247,9 +260,10 @@ fn run_thread<L, F>(
                 custom_transport: plan.through.custom_transport(),
             };
 
-            for client in together {
+            for client in socket_group {
                 let seed = chatty_client::chat::seed().map_err(|error| error.to_string())?;
-                let permit = permits.clone().acquire_owned().await.map_err(|e| e.to_string())?;
+                let permit =
+                    permits.clone().acquire_owned().await.map_err(|error| error.to_string())?;
                 let setup = ClientSetup {
                     client: *client,
                     config: config.clone(),
@@ -257,7 +271,7 @@ fn run_thread<L, F>(
                     way: connector.clone(),
                     attach_permit: permit,
                 };
-                tokio::spawn(live(setup, arrived.clone()));
+                tokio::spawn(run_client(setup, arrived.clone()));
             }
         }
         arrived.closed().await;
@@ -275,6 +289,7 @@ fn run_thread<L, F>(
     }
 }
 
+/// Opens a room, and reports an arrival then and after every reconnection.
 async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
     let ClientSetup { client, config, seed, way, attach_permit } = setup;
     let mut driver = way.drive(Client::new(config, seed));
@@ -284,12 +299,12 @@ async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
     driver.command(Command::Ask { ticket: Ticket(1), ask: request });
 
     let mut opened = false;
-    let mut location = String::new();
+    let mut current_server = String::new();
     loop {
         let arrival = match driver.next().await {
             ClientEvent::Attached(attached) => {
-                location = attached.server.to_string();
-                let server = location.clone();
+                current_server = attached.server.to_string();
+                let server = current_server.clone();
                 let at = Instant::now();
                 let outage = attached.outage;
                 let arrival = Arrival { client, server, at, outage };
@@ -303,7 +318,7 @@ async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
             ClientEvent::Answered { .. } => {
                 opened = true;
                 attach_permit.take();
-                let server = location.clone();
+                let server = current_server.clone();
                 let at = Instant::now();
                 Ok(Arrival { client, server, at, outage: None })
             }

@@ -48,16 +48,20 @@ pub async fn probe(addrs: &[String]) -> Result<(), Trouble> {
 }
 
 async fn connect(addr: String, from: Option<Ipv4Addr>) -> Result<Streams, String> {
-    let page = open(&addr, from).await.map_err(|error| error.to_string())?;
-    let (from, to) = tokio::io::split(page);
-    Ok(Streams { from: Box::new(from), to: Box::new(to) })
+    let socket = open(&addr, from).await.map_err(|error| error.to_string())?;
+    let (reader, writer) = tokio::io::split(socket);
+    Ok(Streams { from: Box::new(reader), to: Box::new(writer) })
 }
 
+/// Connects to a server on this machine, and performs the WebSocket handshake.
 async fn open(addr: &str, from: Option<Ipv4Addr>) -> io::Result<WebSocketIo> {
     let _permit = OPENING.acquire().await.map_err(io::Error::other)?;
-    let found = lookup_host(addr).await?.find(|found| found.ip().to_canonical().is_loopback());
-    let near = || io::Error::other("only servers on this machine accept unencrypted web clients");
-    let server = found.ok_or_else(near)?;
+    let loopback = lookup_host(addr).await?.find(|found| found.ip().to_canonical().is_loopback());
+    let Some(server) = loopback else {
+        let reason = "only servers on this machine accept unencrypted web clients";
+        return Err(io::Error::other(reason));
+    };
+
     let mut stream = match from {
         None => TcpStream::connect(server).await?,
         Some(from) => {
