@@ -24,19 +24,22 @@ struct DeviceObject<'a> {
     id: String,
     name: &'a str,
     since: String,
+    /// Whether this is the device that runs the command.
     this: bool,
     /// The resets of the account's password, on this device's object only.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     resets: Vec<ResetObject<'a>>,
 }
 
+/// A reset of the account's password.
 #[derive(Serialize)]
 struct ResetObject<'a> {
-    /// `null` if the link was made on a server.
+    /// Who created the reset link, or `null` if it was made on a server.
     by: Option<&'a str>,
     at: String,
 }
 
+/// The JSON of `approve` and `app-password`.
 #[derive(Serialize)]
 #[serde(tag = "type", rename_all = "kebab-case")]
 enum NewDeviceObject<'a> {
@@ -44,6 +47,7 @@ enum NewDeviceObject<'a> {
     AppPassword { name: &'a str, password: &'a str },
 }
 
+/// Gives the current account a password, under `name` or else its current nickname.
 pub async fn register(
     context: &CommandContext,
     name: Option<&str>,
@@ -55,6 +59,7 @@ pub async fn register(
     let name = name.unwrap_or(&nick);
     chat.register(name, password).await?;
     super::paging::warn_if_unreachable(chat).await;
+
     let object = DoneObject { kind: "registered", nick: Some(name), ..Default::default() };
     context.out.print(&object, |_| {
         let name = sanitize::one_line(name);
@@ -62,7 +67,8 @@ pub async fn register(
     })
 }
 
-/// Returns the account that is stored where these options and this nick point.
+/// Returns the identity file that the options and the nickname select, and the account in it.
+/// Returns `None` if the file is missing or unreadable.
 pub fn stored_account(
     cluster: &Cluster,
     options: &Options,
@@ -77,6 +83,7 @@ pub fn stored_account(
     Some((file, account))
 }
 
+/// Changes the account's password.
 pub async fn password(context: &CommandContext, file: Option<&Path>) -> Result<(), Trouble> {
     let mut passwords = PasswordSource::new(file)?;
     let old = passwords.next("current password")?;
@@ -93,6 +100,7 @@ pub async fn password(context: &CommandContext, file: Option<&Path>) -> Result<(
         .print(&object, |_| "password changed; your other devices must log in again".to_owned())
 }
 
+/// Lists the account's devices, after revoking one if `revoke` is given.
 pub async fn devices(context: &CommandContext, revoke: Option<DeviceId>) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     if let Some(device) = revoke {
@@ -105,14 +113,9 @@ pub async fn devices(context: &CommandContext, revoke: Option<DeviceId>) -> Resu
     }
 
     let resets = chat.password_resets().await?;
-    let notice = |reset: &PasswordReset| {
-        let at = format_time(reset.at_ms);
-        let maker = sanitize::one_line(reset.maker());
-        format!("\nYour password was reset at {at} with a link from {maker}.")
-    };
-
-    let notices: String = resets.iter().map(notice).collect();
+    let notices: String = resets.iter().map(reset_notice).collect();
     for (nth, device) in devices.iter().enumerate() {
+        // In plain text, the notices of password resets follow the last device.
         let below = if nth + 1 == devices.len() { notices.as_str() } else { "" };
         context.out.print(&object_of(device, &resets), |paint| {
             let name = sanitize::one_line(&device.name);
@@ -131,6 +134,14 @@ pub async fn devices(context: &CommandContext, revoke: Option<DeviceId>) -> Resu
     Ok(())
 }
 
+/// Describes a password reset, on a new line.
+fn reset_notice(reset: &PasswordReset) -> String {
+    let at = format_time(reset.at_ms);
+    let maker = sanitize::one_line(reset.maker());
+    format!("\nYour password was reset at {at} with a link from {maker}.")
+}
+
+/// Gives the device that is waiting with this code access to the account, after a confirmation.
 pub async fn approve(
     context: &CommandContext,
     code: &str,
@@ -159,6 +170,7 @@ pub async fn approve(
         .print(&NewDeviceObject::Approved { device: &device }, |_| format!("approved {name}"))
 }
 
+/// Creates and prints a password that can be used in place of the account's own.
 pub async fn app_password(context: &CommandContext, name: &str) -> Result<(), Trouble> {
     let created = context.connect(Answers::Anywhere).await?.create_app_password(name).await?;
     let name = created.name.as_str();
@@ -172,6 +184,7 @@ pub async fn app_password(context: &CommandContext, name: &str) -> Result<(), Tr
     Ok(())
 }
 
+/// Disconnects a user's account from single sign-on.
 pub async fn unlink(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
     context.connect(Answers::Anywhere).await?.unlink_provider(nick).await?;
     let object = DoneObject { kind: "unlinked", nick: Some(nick), ..Default::default() };

@@ -34,6 +34,7 @@ pub struct Options {
     mark_read: bool,
 }
 
+/// The JSON of one listed item.
 #[derive(Serialize)]
 struct ItemObject<'a> {
     kind: &'static str,
@@ -65,7 +66,7 @@ const fn kind_name(kind: ActivityKind) -> &'static str {
     }
 }
 
-/// `* mention 23:31:07 lobby ann: @bob tea?`, with the star only if it is unread.
+/// Formats an item as in `* mention 23:31:07 lobby ann: @bob tea?`. The star means unread.
 fn line(paint: Paint, entry: &ActivityEntry, external: &[AccountId]) -> String {
     let star = if entry.is_unread { '*' } else { ' ' };
     let kind = paint.dim(&format!("{:7}", kind_name(entry.kind)));
@@ -80,7 +81,7 @@ fn line(paint: Paint, entry: &ActivityEntry, external: &[AccountId]) -> String {
 }
 
 pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trouble> {
-    let (filter, nothing) = match options {
+    let (filter, note_if_empty) = match options {
         Options { saved: true, .. } => (ActivityFilter::Saved, "no saved messages"),
         Options { unread: true, .. } => (ActivityFilter::Unread, "no unread mentions or replies"),
         _ => (ActivityFilter::All, "no mentions or replies"),
@@ -99,7 +100,7 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
 
     match list.next {
         Some(next) => printer::note(&format!("there may be more; continue with --before {next}")),
-        None if list.entries.is_empty() => printer::note(nothing),
+        None if list.entries.is_empty() => printer::note(note_if_empty),
         None => {}
     }
 

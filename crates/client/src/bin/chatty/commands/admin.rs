@@ -14,7 +14,7 @@ use crate::commands::administrators;
 use crate::commands::run::CommandContext;
 use crate::output::clock::{format_time, in_days};
 use crate::output::json::DoneObject;
-use crate::output::printer::Printer;
+use crate::output::printer::{Printer, count};
 
 /// An account of the cluster.
 #[derive(Serialize)]
@@ -24,10 +24,11 @@ struct AccountObject<'a> {
     registered: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     external: bool,
-    /// `owner`, `administrator`, `inviter` or nothing.
+    /// The user's role in the cluster, if any: `owner`, `administrator` or `inviter`.
     #[serde(skip_serializing_if = "Option::is_none")]
     office: Option<&'static str>,
     rooms: u32,
+    /// Whether the user is connected now.
     here: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     seen: Option<String>,
@@ -35,6 +36,7 @@ struct AccountObject<'a> {
     suspended: Option<&'a str>,
 }
 
+/// The name of the role that a rank stands for in the cluster, as opposed to a room.
 const fn role_name(rank: Rank) -> Option<&'static str> {
     match rank {
         Rank::Founder => Some("owner"),
@@ -69,7 +71,7 @@ impl<'a> AccountObject<'a> {
             Seen::Until(ms) => format!("seen {}", format_time(ms)),
             Seen::Unknown => "away".to_owned(),
         };
-        let rooms = crate::output::printer::count(resident.rooms.into(), "room", "rooms");
+        let rooms = count(resident.rooms.into(), "room", "rooms");
         let role = role.map_or(String::new(), |role| format!(", {role}"));
         let suspended = if resident.suspended.is_some() { ", suspended" } else { "" };
         format!("{nick:<20} {kind:<10} {rooms:>9}  {seen}{role}{suspended}")
@@ -84,13 +86,13 @@ struct RoomSummaryObject<'a> {
     ops: u32,
 }
 
+/// Lists all accounts of the cluster.
 pub async fn people(context: &CommandContext) -> Result<(), Trouble> {
     let chat = context.connect(Answers::ThatServer).await?;
     let residents = chat.people_of_cluster().await?;
     let administrators = administrators::list_or_none(chat).await;
-    let external =
-        super::profile::external_among(chat, residents.iter().map(|resident| resident.account))
-            .await?;
+    let accounts = residents.iter().map(|resident| resident.account);
+    let external = super::profile::external_among(chat, accounts).await?;
 
     for resident in residents {
         let is_external = external.contains(&resident.account);
@@ -104,16 +106,13 @@ pub async fn people(context: &CommandContext) -> Result<(), Trouble> {
     Ok(())
 }
 
+/// Lists all rooms of the cluster, for `people --rooms`.
 pub async fn rooms(context: &CommandContext) -> Result<(), Trouble> {
     let chat = context.connect(Answers::ThatServer).await?;
     for Place { name, members, ops, .. } in chat.rooms_of_cluster().await? {
         context.out.print(&RoomSummaryObject { room: &name, members, ops }, |_| {
-            let members = crate::output::printer::count(members.into(), "member", "members");
-            let ops = if ops == 0 {
-                "no op".into()
-            } else {
-                crate::output::printer::count(ops.into(), "op", "ops")
-            };
+            let members = count(members.into(), "member", "members");
+            let ops = if ops == 0 { "no op".into() } else { count(ops.into(), "op", "ops") };
             format!("{:<20} {members:>13}, {ops}", sanitize::one_line(&name))
         })?;
     }
@@ -134,17 +133,18 @@ pub async fn suspend(
     };
     super::paging::warn_before_removing(chat, nick, None).await;
     chat.suspend(nick, term, reason.unwrap_or_default()).await?;
-    confirm(context.out, "suspended", nick, reason)
+    print_done(context.out, "suspended", nick, reason)
 }
 
 /// Lifts a suspension.
 pub async fn readmit(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     chat.suspend(nick, Term::Over, "").await?;
-    confirm(context.out, "readmitted", nick, None)
+    print_done(context.out, "readmitted", nick, None)
 }
 
-fn confirm(
+/// Prints that a user is now "suspended" or "readmitted", as given by `kind`.
+fn print_done(
     out: Printer,
     kind: &'static str,
     nick: &str,
@@ -154,6 +154,7 @@ fn confirm(
     out.print(&object, |_| format!("{} is {kind}", sanitize::one_line(nick)))
 }
 
+/// Makes a nickname available again.
 pub async fn free(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     chat.free_name(nick).await?;
@@ -163,6 +164,7 @@ pub async fn free(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
         .print(&object, |_| format!("the name {} is available again", sanitize::one_line(nick)))
 }
 
+/// Runs `appoint ROOM NICK` or `appoint NICK --as ROLE`, so `first` is a room or a nickname.
 pub async fn appoint(
     context: &CommandContext,
     first: &str,
@@ -180,6 +182,7 @@ pub async fn appoint(
     }
 }
 
+/// Gives a user a rank in a room, or in the cluster if `room` is `None`.
 async fn assign_role(
     chat: &Chat,
     out: Printer,
@@ -192,15 +195,15 @@ async fn assign_role(
         administrators::warn_if_administrator(chat, nick).await?;
     }
 
-    let what = match (room, role_name(rank)) {
+    let role = match (room, role_name(rank)) {
         (Some(_), _) => "op",
         (None, Some(role)) => role,
         (None, None) => "member",
     };
-    let rank = Some(what.to_owned());
+    let rank = Some(role.to_owned());
     let object = DoneObject { kind: "role", room, nick: Some(nick), rank, ..Default::default() };
     out.print(&object, |_| {
         let scope = room.map_or("the cluster".into(), sanitize::one_line);
-        format!("{} is now {what} of {scope}", sanitize::one_line(nick))
+        format!("{} is now {role} of {scope}", sanitize::one_line(nick))
     })
 }

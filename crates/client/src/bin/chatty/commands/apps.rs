@@ -1,11 +1,12 @@
-//! `app` and its subcommands.
+//! `app` and its subcommands, which create and manage apps. An app is an account that a program
+//! uses through a Slack-compatible API.
 
 mod manifest;
 
 use std::path::PathBuf;
 
 use chatty_client::sanitize::{one_line, rfc3339};
-use chatty_client::{AppCredentials, AppInfo, AppSetup};
+use chatty_client::{AppCredentials, AppInfo, AppSetup, Chat};
 use chatty_protocol::features::apps::posting_only;
 use clap::{Subcommand, ValueEnum};
 use serde_json::json;
@@ -81,21 +82,24 @@ pub enum Language {
     Node,
 }
 
-/// The commands of a manifest are added to those that were typed.
+/// Builds an app's settings from the command line and the manifest, if there is one. The manifest's
+/// commands are added to those that were typed, and its unsupported parts are reported.
 fn setup(commands: &[String], url: &str, manifest: Option<&PathBuf>) -> Result<AppSetup, Trouble> {
     let Some(path) = manifest else { return Ok(AppSetup::parse(&commands.join(" "), url)) };
     let manifest = manifest::read(path)
         .map_err(|error| Trouble::Say(format!("{}: {error}", path.display())))?;
-    manifest
-        .unsupported
-        .iter()
-        .for_each(|part| printer::note(&format!("Not supported: {}.", one_line(part))));
-    let mut setup = AppSetup::parse(&[commands, &manifest.commands].concat().join(" "), url);
+    for part in &manifest.unsupported {
+        printer::note(&format!("Not supported: {}.", one_line(part)));
+    }
+
+    let all_commands = [commands, &manifest.commands].concat();
+    let mut setup = AppSetup::parse(&all_commands.join(" "), url);
     setup.surfaces = Some(manifest.surfaces);
     Ok(setup)
 }
 
-/// It needs no cluster, because an app's machine may have none.
+/// Prints the file that makes Slack's libraries use `SLACK_API_URL`. This works without a cluster,
+/// because an app's machine may have none.
 pub fn print_preload(out: printer::Printer, language: Language) -> Result<(), Trouble> {
     let text = match language {
         Language::Python => include_str!("apps/sitecustomize.py"),
@@ -106,26 +110,15 @@ pub fn print_preload(out: printer::Printer, language: Language) -> Result<(), Tr
 
 pub async fn run(context: &CommandContext, command: &AppCommand) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
-    let find = async |name: &str| {
-        let found = chat
-            .apps()
-            .await?
-            .into_iter()
-            .find(|app| app.name.to_lowercase() == name.to_lowercase());
-        found.ok_or_else(|| {
-            Trouble::Say(format!("there is no app {name:?}; `chatty app list` shows them"))
-        })
-    };
     let done = |kind: &str, name: &str, text: &str| {
         context.out.print(&json!({ "type": kind, "name": name }), |_| text.to_owned())
     };
 
     match command {
         AppCommand::Create { name, command, url, manifest } => {
-            print_credentials(
-                context,
-                &chat.create_app(name, setup(command, url, manifest.as_ref())?).await?,
-            )?;
+            let settings = setup(command, url, manifest.as_ref())?;
+            let credentials = chat.create_app(name, settings).await?;
+            print_credentials(context, &credentials)?;
             printer::note(
                 "A program that ignores SLACK_API_URL sends these tokens to Slack. `chatty app preload --help` says how to prevent that.",
             );
@@ -133,7 +126,9 @@ pub async fn run(context: &CommandContext, command: &AppCommand) -> Result<(), T
         }
         AppCommand::Preload { language } => print_preload(context.out, *language),
         AppCommand::ReplaceTokens { name } => {
-            print_credentials(context, &chat.replace_app_tokens(find(name).await?.app).await?)?;
+            let app = find_app(chat, name).await?.app;
+            let credentials = chat.replace_app_tokens(app).await?;
+            print_credentials(context, &credentials)?;
             printer::note(
                 "Any messages that the app had scheduled with the old tokens will not be sent.",
             );
@@ -147,28 +142,37 @@ pub async fn run(context: &CommandContext, command: &AppCommand) -> Result<(), T
             apps.iter().try_for_each(|app| print_app(context, app))
         }
         AppCommand::Add { name, rooms } => {
-            let app = find(name).await?.app;
+            let app = find_app(chat, name).await?.app;
             for room in rooms {
                 chat.add_app(app, room).await?;
             }
             done("added", name, "The app was added.")
         }
         AppCommand::Change { name, command, url, manifest } => {
-            let AppInfo { app, commands, details, .. } = find(name).await?;
+            let AppInfo { app, commands, details, .. } = find_app(chat, name).await?;
             let url = url.clone().or(details.map(|details| details.url)).unwrap_or_default();
-            let kept = if manifest.is_some() { Vec::new() } else { commands };
-            chat.change_app(
-                app,
-                setup(command.as_ref().unwrap_or(&kept), &url, manifest.as_ref())?,
-            )
-            .await?;
+
+            // Without `--command`, the app keeps its commands unless a manifest replaces them.
+            let retained = if manifest.is_some() { Vec::new() } else { commands };
+            let commands = command.as_ref().unwrap_or(&retained);
+            let settings = setup(commands, &url, manifest.as_ref())?;
+            chat.change_app(app, settings).await?;
             done("changed", name, "The app was changed.")
         }
         AppCommand::Remove { name } => {
-            chat.remove_app(find(name).await?.app).await?;
+            chat.remove_app(find_app(chat, name).await?.app).await?;
             done("removed", name, "The app was removed.")
         }
     }
+}
+
+/// Finds an app by its name, ignoring case.
+async fn find_app(chat: &Chat, name: &str) -> Result<AppInfo, Trouble> {
+    let apps = chat.apps().await?;
+    let found = apps.into_iter().find(|app| app.name.to_lowercase() == name.to_lowercase());
+    found.ok_or_else(|| {
+        Trouble::Say(format!("there is no app {name:?}; `chatty app list` shows them"))
+    })
 }
 
 fn print_credentials(
@@ -176,36 +180,47 @@ fn print_credentials(
     credentials: &AppCredentials,
 ) -> Result<(), Trouble> {
     let object = json!({
-        "account": credentials.app.to_string(), "api_url": credentials.api_url, "bot_token": credentials.bot_token.reveal(),
-        "app_token": credentials.app_token.reveal(), "signing_secret": credentials.signing_secret.reveal(),
+        "account": credentials.app.to_string(),
+        "api_url": credentials.api_url,
+        "bot_token": credentials.bot_token.reveal(),
+        "app_token": credentials.app_token.reveal(),
+        "signing_secret": credentials.signing_secret.reveal(),
     });
     context.out.print(&object, |_| credentials.environment())?;
     printer::note("Keep these secret. They are not shown again.");
     Ok(())
 }
 
+/// Prints one entry of `app list`. Only administrators get the details.
 fn print_app(context: &CommandContext, app: &AppInfo) -> Result<(), Trouble> {
     let commands: Vec<_> = app.commands.iter().map(|command| format!("/{command}")).collect();
     let mut object =
         json!({ "name": app.name, "account": app.app.to_string(), "commands": commands });
 
-    let mut parts = vec![[std::slice::from_ref(&app.name), &commands].concat().join(" ")];
+    let name_and_commands = [std::slice::from_ref(&app.name), &commands].concat().join(" ");
+    let mut parts = vec![name_and_commands];
     if let Some(details) = &app.details {
-        let state = match (details.is_paused, details.is_connected) {
-            (true, _) => "paused",
-            (false, true) => "connected",
-            (false, false) => "not connected",
+        let state = if details.is_paused {
+            "paused"
+        } else if details.is_connected {
+            "connected"
+        } else {
+            "not connected"
         };
         object["responsible"] = details.responsible.as_str().into();
         object["state"] = state.into();
         object["missed"] = details.missed.into();
         parts.extend([state.to_owned(), format!("created by {}", details.responsible)]);
-        parts.extend((details.missed > 0).then(|| format!("missed {} events", details.missed)));
+        if details.missed > 0 {
+            parts.push(format!("missed {} events", details.missed));
+        }
 
         let limitation = String::from(posting_only());
         if details.refusal.as_ref().is_some_and(|(_, text)| *text == limitation) {
             object["can_only_post"] = true.into();
-            parts.extend((!details.is_paused).then_some(limitation));
+            if !details.is_paused {
+                parts.push(limitation);
+            }
         } else if let Some((ms, text)) = &details.refusal {
             object["refused"] = json!({ "time": rfc3339(*ms), "error": text });
             parts.push(format!("last refused {} ({text})", format_time(*ms)));

@@ -24,6 +24,7 @@ pub struct Arguments {
     last: Option<usize>,
 }
 
+/// The JSON of one entry.
 #[derive(Serialize)]
 struct EntryObject<'a> {
     id: &'a str,
@@ -42,19 +43,17 @@ struct EntryObject<'a> {
 
 impl<'a> EntryObject<'a> {
     fn of(entry: &'a AuditEntry) -> Self {
-        let [(actor, actor_account), (target, target_account)] =
-            [&entry.actor, &entry.target].map(|user| {
-                user.as_ref().map(|user| (user.nick.as_str(), user.account.to_string())).unzip()
-            });
+        let actor = entry.actor.as_ref();
+        let target = entry.target.as_ref();
         Self {
             id: &entry.id,
             time: rfc3339(entry.at_ms),
             action: &entry.action,
             category: entry.category().map(AuditCategory::code),
-            actor,
-            actor_account,
-            target,
-            target_account,
+            actor: actor.map(|user| user.nick.as_str()),
+            actor_account: actor.map(|user| user.account.to_string()),
+            target: target.map(|user| user.nick.as_str()),
+            target_account: target.map(|user| user.account.to_string()),
             room: entry.room.as_deref(),
             detail: &entry.detail,
             until: entry.until_ms.map(rfc3339),
@@ -77,9 +76,11 @@ fn line(entry: &AuditEntry) -> String {
 
 pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
     let chat = context.connect(Answers::ThatServer).await?;
-    let user = match arguments.user.as_deref().map(|user| (user, user.parse::<AccountId>())) {
-        Some((_, Ok(account))) => Some(account),
-        Some((nick, Err(_))) => Some(chat.account_of(nick).await?),
+    let user = match arguments.user.as_deref() {
+        Some(typed) => match typed.parse::<AccountId>() {
+            Ok(account) => Some(account),
+            Err(_) => Some(chat.account_of(typed).await?),
+        },
         None => None,
     };
 

@@ -41,7 +41,8 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
         return Err(Trouble::Usage(reason.into()));
     }
 
-    // Connecting would create an account, and deleting that one would look like success.
+    // Without a stored account, connecting would create a new one. Deleting that one would look
+    // like success.
     let options = context.args.options(Answers::Anywhere, TIMEOUT)?;
     let stored_as = options.nick.clone().unwrap_or_else(|| nick_in(&context.cluster));
     if stored_account(&context.cluster, &options, &stored_as).is_none() {
@@ -65,7 +66,8 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
     context.out.print(&object, |_| deletion.result())
 }
 
-/// Asks on the terminal, in another thread so that the session stays alive.
+/// Shows a warning and asks a yes-or-no question on the terminal. It waits for the answer in
+/// another thread, so that the session stays alive.
 pub async fn confirm(warning: String, question: &'static str) -> Result<bool, Trouble> {
     let confirm = move || -> io::Result<bool> {
         write!(io::stderr(), "{warning}\n{question} [y/N] ")?;

@@ -62,18 +62,18 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
     };
 
     let download = Download { chat, message: &message, file };
+    if is_stdout {
+        // Write to the descriptor directly, because `Stdout` would buffer by lines.
+        let stdout = File::from(io::stdout().as_fd().try_clone_to_owned()?);
+        return download.write_to(stdout).await;
+    }
+
     let path = match output {
-        _ if is_stdout => {
-            // `Stdout` would buffer by lines.
-            let stdout = File::from(io::stdout().as_fd().try_clone_to_owned()?);
-            return download.write_to(stdout).await;
-        }
         // A device or a named pipe is written to, never replaced.
-        Some(path)
-            if path.metadata().is_ok_and(|metadata| !metadata.is_file() && !metadata.is_dir()) =>
-        {
+        Some(path) if is_special_file(path) => {
             let failed = |error| Trouble::Say(format!("can't write {}: {error}", path.display()));
-            download.write_to(File::options().write(true).open(path).map_err(failed)?).await?;
+            let sink = File::options().write(true).open(path).map_err(failed)?;
+            download.write_to(sink).await?;
             path.to_owned()
         }
         _ => {
@@ -93,6 +93,12 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
     context.out.print(&object, |_| one_line(&format!("saved {path} ({})", format_size(file.size))))
 }
 
+/// Whether the path exists, and is neither a regular file nor a folder.
+fn is_special_file(path: &Path) -> bool {
+    path.metadata().is_ok_and(|metadata| !metadata.is_file() && !metadata.is_dir())
+}
+
+/// A message's file, and the session to download it through.
 struct Download<'a> {
     chat: &'a Chat,
     message: &'a DetailedMessage,
@@ -100,6 +106,7 @@ struct Download<'a> {
 }
 
 impl Download<'_> {
+    /// Saves the file at `wanted`, or else under its own name, and returns the path that it got.
     async fn save(&self, wanted: Option<&Path>, overwrite: Overwrite) -> Result<PathBuf, Trouble> {
         let mut stop = StopSignals::listen()?;
         let destination = match Destination::create(wanted, &self.file.name, overwrite) {
@@ -108,12 +115,16 @@ impl Download<'_> {
             }
             created => created?,
         };
-        let cancelled = || Trouble::Say("the download was cancelled".into());
+
         let written = stop.unless_stopped(self.write_to(destination.writer()?)).await;
-        written.ok_or_else(cancelled)??;
+        let Some(result) = written else {
+            return Err(Trouble::Say("the download was cancelled".into()));
+        };
+        result?;
         Ok(destination.finish().await?)
     }
 
+    /// Downloads the file into `sink`, with a progress bar.
     async fn write_to(&self, sink: File) -> Result<(), Trouble> {
         let bar = TransferBar::new(&self.file.name, self.file.size);
         match self.chat.download(self.message, sink, |progress| bar.update(progress)).await {

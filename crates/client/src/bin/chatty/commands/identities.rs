@@ -1,4 +1,8 @@
 //! `identity`: lists the users of imported chats, and assigns them to accounts.
+//!
+//! An *imported identity* is a placeholder account for a user of another chat, and the author of
+//! their imported messages. The account that it is assigned to is its *holder*, and takes over its
+//! rooms and messages.
 
 use std::io::{self, IsTerminal as _};
 
@@ -122,8 +126,8 @@ async fn list(context: &CommandContext) -> Result<(), Trouble> {
             let bot = if identity.profile.is_bot { "bot, " } else { "" };
             one_line(&format!(
                 "{name:<20} {id:<12} {}{bot}{}, {holder}",
-                person_of(identity),
-                rooms_of(identity)
+                person_prefix(identity),
+                describe_rooms(identity)
             ))
         })?;
     }
@@ -154,7 +158,7 @@ async fn assign(
 
     chat.assign_identity(identity.id, Some(user.account)).await?;
     let name = &identity.profile.name;
-    let rooms = rooms_of(&identity);
+    let rooms = describe_rooms(&identity);
     let done = format!("assigned the imported {name} to {}, with {rooms}", user.nick);
     identity.holder = Some((user.account, user.nick));
     context
@@ -172,7 +176,7 @@ async fn unassign(context: &CommandContext, imported: &str) -> Result<(), Troubl
     })
 }
 
-/// The only identity with this name, email address or ID.
+/// Finds the identity with this name, email address or ID. Fails unless exactly one matches.
 pub fn find(mut all: Vec<ImportedIdentity>, typed: &str) -> Result<ImportedIdentity, String> {
     let id = typed.parse().ok();
     let name = fold(typed.trim_start_matches('@'));
@@ -187,16 +191,8 @@ pub fn find(mut all: Vec<ImportedIdentity>, typed: &str) -> Result<ImportedIdent
     }
 
     if all.len() > 1 {
-        let describe = |identity: &ImportedIdentity| {
-            format!(
-                "{} ({}{} in {})",
-                identity.id,
-                person_of(identity),
-                identity.profile.source_id,
-                identity.profile.source
-            )
-        };
-        let choices = one_line(&all.iter().map(describe).collect::<Vec<_>>().join(", "));
+        let choices: Vec<_> = all.iter().map(describe_choice).collect();
+        let choices = one_line(&choices.join(", "));
         return Err(format!("several imported identities match {typed:?}; use one of {choices}"));
     }
 
@@ -204,8 +200,16 @@ pub fn find(mut all: Vec<ImportedIdentity>, typed: &str) -> Result<ImportedIdent
     all.pop().ok_or_else(none)
 }
 
-/// `Sam Lee, sam@example.org, `, as far as they are known.
-fn person_of(identity: &ImportedIdentity) -> String {
+/// Describes an identity well enough to tell it from others with the same name.
+fn describe_choice(identity: &ImportedIdentity) -> String {
+    let person = person_prefix(identity);
+    let profile = &identity.profile;
+    format!("{} ({person}{} in {})", identity.id, profile.source_id, profile.source)
+}
+
+/// The full name and email address, each followed by a comma, as in `Sam Lee, sam@example.org, `.
+/// An unknown one is left out.
+fn person_prefix(identity: &ImportedIdentity) -> String {
     let parts = [&identity.details.full_name, &identity.details.contact.email];
     parts
         .into_iter()
@@ -214,7 +218,7 @@ fn person_of(identity: &ImportedIdentity) -> String {
         .collect()
 }
 
-fn rooms_of(identity: &ImportedIdentity) -> String {
+fn describe_rooms(identity: &ImportedIdentity) -> String {
     let private = count(identity.private_rooms.into(), "private room", "private rooms");
     format!("{} public and {private}", identity.public_rooms)
 }
@@ -227,12 +231,12 @@ fn warning(identity: &ImportedIdentity, user: &Resident) -> String {
     let mut text = format!(
         "{nick} will take the place of the imported {name} ({}{id}) in {}, including direct \
          conversations, and can read them and edit or delete {name}'s messages.",
-        person_of(identity),
-        rooms_of(identity)
+        person_prefix(identity),
+        describe_rooms(identity)
     );
 
-    if let Some((_, holder)) =
-        identity.holder.as_ref().filter(|(holder, _)| *holder != user.account)
+    if let Some((account, holder)) = &identity.holder
+        && *account != user.account
     {
         text += &format!(" {holder} will lose that access.");
     }

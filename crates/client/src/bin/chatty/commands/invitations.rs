@@ -1,4 +1,5 @@
-//! The commands `invite`, `invitations` and `chat-name`.
+//! `invite` creates invitation links, and `invitations` lists and revokes them. `chat-name` shows
+//! or sets the name of the chat.
 
 use chatty_client::cluster::unbroken;
 use chatty_client::sanitize::{self, rfc3339};
@@ -27,6 +28,8 @@ struct CreatedObject<'a> {
     admits_newcomers: Option<bool>,
 }
 
+/// Creates an invitation to the chat or a room, for this many days and people, and prints its
+/// links.
 pub async fn invite(
     context: &CommandContext,
     room: Option<&str>,
@@ -41,21 +44,26 @@ pub async fn invite(
     };
     let room = room.as_deref();
     let until_ms = in_days(chat, days).await?;
-    let created = match room.filter(|_| is_external) {
-        Some(room) => chat.invite_external(room, until_ms, people).await?,
-        None => chat.create_invitation(room, until_ms, people).await?,
+    let created = match room {
+        Some(room) if is_external => chat.invite_external(room, until_ms, people).await?,
+        _ => chat.create_invitation(room, until_ms, people).await?,
     };
+
     let mut links = created.links;
     if links.is_empty() {
         links.push(link(&context.cluster.url(), LinkPurpose::Join, &created.secret));
     }
+    // The local link leads to the web app of the server that answered.
+    if context.args.server.is_some() {
+        links.extend(created.local_link);
+    }
 
-    links.extend(created.local_link.filter(|_| context.args.server.is_some()));
     let links = links.iter().map(Secret::reveal).collect();
     let id = created.info.as_ref().map(|info| info.id);
     let admits_newcomers = created.info.map(|info| info.admits_newcomers);
     let object = CreatedObject { room, people, days, links, id, admits_newcomers };
     context.out.print(&object, |_| object.links.join("\n"))?;
+
     printer::note(&format!(
         "valid for {} and {}; in a terminal, run `chatty accept` and paste it",
         printer::count(people.into(), "person", "people"),
@@ -100,6 +108,7 @@ pub struct Options {
     revoke_all: bool,
 }
 
+/// Runs `invitations`, which lists the invitations unless an option says to revoke some.
 pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trouble> {
     let which = match options.revoke.as_deref() {
         None if options.revoke_all => return revoke(context, RevokeInvitations::All).await,

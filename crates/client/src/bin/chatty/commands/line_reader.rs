@@ -28,11 +28,13 @@ pub async fn read(max: usize, to: mpsc::Sender<std::io::Result<InputLine>>) {
         let read = match stdin.read(&mut chunk).await {
             Ok(count) => chunk.get(..count).unwrap_or_default(),
             Err(error) => {
-                // An error means that the receiver is gone.
+                // Sending fails only if the receiver is gone.
                 let _ = to.send(Err(error)).await;
                 return;
             }
         };
+
+        // An empty read is the end of the input.
         let found = if read.is_empty() { lines.finish() } else { lines.push(read) };
         for line in found {
             if to.send(Ok(line)).await.is_err() {
@@ -88,8 +90,8 @@ async fn read_all_from<R: AsyncRead + Unpin>(mut from: R, max: usize) -> Result<
     }
 
     String::from_utf8(text).map_err(|error| {
-        let good = error.as_bytes().iter().take(error.utf8_error().valid_up_to());
-        let line = good.filter(|byte| **byte == b'\n').count() + 1;
+        let valid_bytes = error.as_bytes().iter().take(error.utf8_error().valid_up_to());
+        let line = valid_bytes.filter(|byte| **byte == b'\n').count() + 1;
         Trouble::Say(format!("line {line} of standard input: {NOT_UTF8}. Nothing was sent"))
     })
 }
@@ -110,7 +112,7 @@ pub fn decode_text(bytes: &[u8]) -> Result<String, &'static str> {
 pub struct LineSplitter {
     max: usize,
     decoder: Decoder,
-    /// The retained part of the current line.
+    /// The current line so far. It stops growing once the line is too long.
     line: Vec<u8>,
     /// The full length of the current line.
     length: usize,
@@ -126,21 +128,22 @@ impl LineSplitter {
     pub fn push(&mut self, bytes: &[u8]) -> Vec<InputLine> {
         let mut text = Vec::with_capacity(bytes.len());
         self.decoder.push(bytes, &mut text);
-        self.cut(&text)
+        self.split_lines(&text)
     }
 
     /// Returns the last line, if it has no terminator.
     fn finish(&mut self) -> Vec<InputLine> {
         let mut text = Vec::new();
         self.decoder.finish(&mut text);
-        let mut lines = self.cut(&text);
+        let mut lines = self.split_lines(&text);
         if self.length > 0 {
             lines.push(self.take());
         }
         lines
     }
 
-    fn cut(&mut self, text: &[u8]) -> Vec<InputLine> {
+    /// Returns the lines that this decoded text completes, and retains the unfinished rest.
+    fn split_lines(&mut self, text: &[u8]) -> Vec<InputLine> {
         let mut lines = Vec::new();
         for part in text.split_inclusive(|byte| *byte == b'\n') {
             match part.strip_suffix(b"\n") {
@@ -154,7 +157,7 @@ impl LineSplitter {
         lines
     }
 
-    /// A line that is too long is read to its end and discarded.
+    /// Appends to the current line. Bytes of a line that is too long are counted, but not stored.
     fn add(&mut self, part: &[u8]) {
         self.length += part.len();
         // Allow one more byte for a carriage return.
@@ -163,6 +166,7 @@ impl LineSplitter {
         }
     }
 
+    /// Ends the current line, and returns it or why it is invalid.
     fn take(&mut self) -> InputLine {
         let mut line = std::mem::take(&mut self.line);
         let length = std::mem::take(&mut self.length);

@@ -55,24 +55,24 @@ pub fn from_args(args: &Args) -> Result<Option<(Cluster, Secret)>, Trouble> {
         }
     };
 
-    let named = args.cluster();
+    let configured = args.cluster();
     if !url.starts_with("chatty://") {
         // A web link doesn't say where native clients connect.
-        return Ok(Some((named?, secret)));
+        return Ok(Some((configured?, secret)));
     }
 
     let linked = Cluster::parse_url(url)?;
-    // If it is the same cluster, its folder has more details than the link.
-    let named = named.ok().filter(|named| named.authority == linked.authority);
-    Ok(Some((named.unwrap_or(linked), secret)))
+    // If the link is for the configured cluster, use that one, whose folder has more details.
+    let same_cluster = configured.ok().filter(|cluster| cluster.authority == linked.authority);
+    Ok(Some((same_cluster.unwrap_or(linked), secret)))
 }
 
 /// Reads a link from standard input.
 pub fn read_pasted() -> Result<String, Trouble> {
     let input = io::stdin();
-    let has_person = input.is_terminal();
+    let is_interactive = input.is_terminal();
     let prompt = |what| {
-        if has_person {
+        if is_interactive {
             printer::note(what);
         }
     };
@@ -82,53 +82,58 @@ pub fn read_pasted() -> Result<String, Trouble> {
 }
 
 /// Reads a whole link, even if email wrapped it across lines. Otherwise the shell would run the
-/// rest as a command and store the secret in its history. `goes_on` is called when more input is
-/// needed. An empty line ends the input regardless.
-fn read(mut from: impl BufRead, goes_on: impl Fn()) -> io::Result<String> {
+/// rest as a command and store the secret in its history. `ask_for_more` is called when more input
+/// is needed. An empty line ends the input regardless.
+fn read(mut from: impl BufRead, ask_for_more: impl Fn()) -> io::Result<String> {
     let mut pasted = String::new();
     loop {
         let mut line = String::new();
-        let is_end = from.read_line(&mut line)? == 0;
+        let is_eof = from.read_line(&mut line)? == 0;
         pasted.push_str(&line);
         let link = unbroken(&pasted);
-        let is_over = line.trim().is_empty() && !link.is_empty();
-        if is_end || is_over || is_complete(&link) {
+        let is_ended_by_empty_line = line.trim().is_empty() && !link.is_empty();
+        if is_eof || is_ended_by_empty_line || is_complete(&link) {
             return Ok(link);
         }
 
         if !link.is_empty() {
-            goes_on();
+            ask_for_more();
         }
     }
 }
 
 /// Whether the link needs no more input. Text that doesn't start like a link counts as complete.
 fn is_complete(text: &str) -> bool {
-    let is_whole = |(_, purpose, secret): (&str, LinkPurpose, Secret)| {
+    let has_whole_secret = |(_, purpose, secret): (&str, LinkPurpose, Secret)| {
         let wanted = match purpose {
             LinkPurpose::Own => OWNER_BYTES,
             LinkPurpose::Join => INVITATION_BYTES,
         };
         secret.bytes().is_some_and(|bytes| bytes.len() >= wanted)
     };
-    let is_begun = text.is_empty() || text.contains("://");
+    let could_be_link = text.is_empty() || text.contains("://");
     let is_reset = split_link(text).is_some_and(|(_, secret)| ResetTarget::of(&secret).is_some());
-    !is_begun || is_reset || parts(text).is_some_and(is_whole)
+    !could_be_link || is_reset || parts(text).is_some_and(has_whole_secret)
 }
 
 /// Makes this the default cluster and tells the user. If another cluster takes precedence, explains
 /// how to select this one.
 pub fn remember(cluster: &Cluster) {
-    let is_usual = || Cluster::usual().is_ok_and(|usual| usual.authority == cluster.authority);
-    let was_usual = is_usual();
+    let was_default = is_default(cluster);
     cluster.remember();
-    if !is_usual() {
+    if !is_default(cluster) {
         printer::note(&format!("to start chatting: chatty --cluster '{}'", cluster.url()));
-    } else if !was_usual {
+    } else if !was_default {
         printer::note("saved as your default cluster: `chatty` no longer needs --cluster");
     }
 }
 
+/// Whether `chatty` uses this cluster when it is run without `--cluster`.
+fn is_default(cluster: &Cluster) -> bool {
+    Cluster::usual().is_ok_and(|usual| usual.authority == cluster.authority)
+}
+
+/// Redeems an ownership link, which makes the user the owner of the cluster.
 pub async fn own(context: &CommandContext, secret: Secret) -> Result<(), Trouble> {
     let chat = context.connect_with(Answers::Anywhere, Some(secret.clone())).await?;
     chat.own(secret).await?;
@@ -158,6 +163,8 @@ struct ClaimedObject<'a> {
     identity: &'a str,
 }
 
+/// Redeems an invitation. A personal one also gives the user an imported identity, after a
+/// confirmation that `yes` skips.
 pub async fn accept(context: &CommandContext, secret: Secret, yes: bool) -> Result<(), Trouble> {
     let chat = context.connect_with(Answers::Anywhere, Some(secret.clone())).await?;
     if let Some(offer) = super::personal_invitations::claim(chat, secret.clone(), yes).await? {

@@ -1,4 +1,9 @@
-//! `paging` and its subcommands, and the warnings of other commands that would leave nobody on call.
+//! `paging` and its subcommands, and the warnings that other commands print if they would leave
+//! nobody on call.
+//!
+//! A *paging webhook* posts alerts in a room, and notifies ("pages") a user group until someone
+//! acknowledges them. After a delay it can also page a *fallback* group. Pages can reach a phone
+//! through ntfy, a push notification service.
 
 use std::path::PathBuf;
 
@@ -58,17 +63,10 @@ pub async fn run(context: &CommandContext, command: &PagingCommand) -> Result<()
         PagingCommand::Acknowledge { room } => {
             let chat = context.connect(Answers::Anywhere).await?;
             let room = require_room(chat, room).await?;
-            let known = webhooks_in(chat, Some(&room)).await;
+            let visible = webhooks_in(chat, Some(&room)).await;
             chat.acknowledge_alerts(&room).await?;
 
-            let open = known.iter().map(|webhook| u64::from(webhook.open_alerts)).sum();
-            let text = match open {
-                _ if known.is_empty() => {
-                    "No paging webhook of that room concerns you. Any open alerts there are now acknowledged.".into()
-                }
-                0 => "That room had no open alerts.".into(),
-                _ => format!("Acknowledged {}.", printer::count(open, "alert", "alerts")),
-            };
+            let text = describe_acknowledged(&visible);
             done("acknowledged", &text)
         }
         PagingCommand::Ntfy { url: None, .. } => {
@@ -99,6 +97,22 @@ pub async fn run(context: &CommandContext, command: &PagingCommand) -> Result<()
     }
 }
 
+/// Says how many alerts were acknowledged, given the room's webhooks from just before that.
+fn describe_acknowledged(webhooks: &[PagingWebhook]) -> String {
+    if webhooks.is_empty() {
+        return "No paging webhook of that room concerns you. Any open alerts there are now \
+                acknowledged."
+            .into();
+    }
+
+    let open: u64 = webhooks.iter().map(|webhook| u64::from(webhook.open_alerts)).sum();
+    match open {
+        0 => "That room had no open alerts.".into(),
+        _ => format!("Acknowledged {}.", printer::count(open, "alert", "alerts")),
+    }
+}
+
+/// Prints each webhook that the user can see, and then their ntfy setting if they have one.
 async fn status(context: &CommandContext) -> Result<(), Trouble> {
     let status = context.connect(Answers::ThatServer).await?.paging().await?;
     if status.webhooks.is_empty() {
@@ -117,12 +131,15 @@ async fn status(context: &CommandContext) -> Result<(), Trouble> {
 
     let object = json!({ "type": "ntfy", "host": host, "text": shows_text, "ended": has_ended });
     context.out.print(&object, |_| {
-        one_line(&match has_ended {
-            true => format!(
-                "Your pages no longer go to {host}: the login that set that up has ended, or the operator has removed it from push.extra_hosts. Run `chatty paging ntfy` again."
-            ),
-            false => format!("Your pages go to {host}."),
-        })
+        let text = if *has_ended {
+            format!(
+                "Your pages no longer go to {host}: the login that set that up has ended, or the \
+                 operator has removed it from push.extra_hosts. Run `chatty paging ntfy` again."
+            )
+        } else {
+            format!("Your pages go to {host}.")
+        };
+        one_line(&text)
     })
 }
 
@@ -142,30 +159,34 @@ const fn explain(problem: PagingProblem) -> &'static str {
     }
 }
 
-fn members(all: &[OnCall]) -> String {
-    let describe = |member: &OnCall| {
-        let reach = match member.reach {
-            Reach::Ntfy => "by ntfy",
-            Reach::Push => "by a browser's notification",
-            Reach::Session => "only while connected",
-            Reach::Failing => "unreachable: sending to their phone fails",
-            Reach::Silenced => "unreachable: has silenced it",
-            Reach::NotInRoom => "unreachable: not in the room, not active, or not a person",
-            Reach::NtfyEnded => {
-                "unreachable: their ntfy topic has ended with its login, or is no longer allowed"
-            }
-            _ => "unreachable: no ntfy topic, notifications, web app or terminal",
-        };
-        format!("{} ({reach})", member.nick)
-    };
-    if all.is_empty() {
+/// Lists the members of a group, each with how a page would reach them.
+fn describe_members(members: &[OnCall]) -> String {
+    if members.is_empty() {
         // An external member is shown only their own reach.
-        "no members that you can see".into()
-    } else {
-        all.iter().map(describe).collect::<Vec<_>>().join(", ")
+        return "no members that you can see".into();
     }
+
+    let texts: Vec<_> = members.iter().map(describe_member).collect();
+    texts.join(", ")
 }
 
+fn describe_member(member: &OnCall) -> String {
+    let reach = match member.reach {
+        Reach::Ntfy => "by ntfy",
+        Reach::Push => "by a browser's notification",
+        Reach::Session => "only while connected",
+        Reach::Failing => "unreachable: sending to their phone fails",
+        Reach::Silenced => "unreachable: has silenced it",
+        Reach::NotInRoom => "unreachable: not in the room, not active, or not a person",
+        Reach::NtfyEnded => {
+            "unreachable: their ntfy topic has ended with its login, or is no longer allowed"
+        }
+        _ => "unreachable: no ntfy topic, notifications, web app or terminal",
+    };
+    format!("{} ({reach})", member.nick)
+}
+
+/// Describes a webhook in several lines: its open alerts, whom it pages, and any problem.
 fn describe(webhook: &PagingWebhook) -> String {
     let PagingWebhook { id, name, group, open_alerts, .. } = webhook;
     let open = printer::count((*open_alerts).into(), "open alert", "open alerts");
@@ -174,14 +195,18 @@ fn describe(webhook: &PagingWebhook) -> String {
         None => lines.push(format!("{id}  in a room that you can't read: pages @{group}, {open}")),
         Some(room) => {
             lines.push(format!("{id}  {name} in {room}: {open}"));
-            lines.push(format!("pages @{group}: {}", members(&webhook.members)));
-            lines.extend(webhook.fallback.iter().map(|fallback| {
-                let members = members(&webhook.fallback_members);
-                format!("after {} min @{}: {members}", fallback.after_minutes, fallback.group)
-            }));
+            lines.push(format!("pages @{group}: {}", describe_members(&webhook.members)));
+            if let Some(fallback) = &webhook.fallback {
+                let members = describe_members(&webhook.fallback_members);
+                let minutes = &fallback.after_minutes;
+                lines.push(format!("after {minutes} min @{}: {members}", fallback.group));
+            }
         }
     }
-    lines.extend(webhook.problem.map(|problem| format!("Problem: {}.", explain(problem))));
+    if let Some(problem) = webhook.problem {
+        lines.push(format!("Problem: {}.", explain(problem)));
+    }
+
     lines.iter().map(|line| one_line(line)).collect::<Vec<_>>().join("\n    ")
 }
 
@@ -192,15 +217,18 @@ pub async fn webhooks(chat: &Chat) -> Vec<PagingWebhook> {
 
 /// Warns of each webhook that pages this group and doesn't reach its members.
 pub async fn warn_about_group(chat: &Chat, group: &str) {
-    let is_it = |name: &str| name.to_lowercase() == group.to_lowercase();
+    let is_that_group = |name: &str| name.to_lowercase() == group.to_lowercase();
     for webhook in webhooks(chat).await {
-        let fallback = webhook.fallback.as_ref().filter(|fallback| is_it(&fallback.group));
-        let all = match fallback {
+        let fallback = webhook.fallback.as_ref().filter(|fallback| is_that_group(&fallback.group));
+        let members = match fallback {
             Some(_) => &webhook.fallback_members,
-            None if is_it(&webhook.group) => &webhook.members,
+            None if is_that_group(&webhook.group) => &webhook.members,
             None => continue,
         };
-        let reaches_all = !all.is_empty() && all.iter().all(|member| member.reach.is_reachable());
+
+        // The members are listed only if the user can read the room, which `room` then names.
+        let reaches_all =
+            !members.is_empty() && members.iter().all(|member| member.reach.is_reachable());
         let is_broken = webhook.problem.is_some_and(|problem| problem != PagingProblem::Revoked);
         if is_broken || (webhook.room.is_some() && !reaches_all) {
             printer::note("Warning: not everyone in that group would be paged.");
@@ -213,12 +241,13 @@ fn is_named(nick: &str, typed: &str) -> bool {
     nick.to_lowercase() == typed.trim_start_matches('@').to_lowercase()
 }
 
+/// Finds a user in the group that a webhook pages, or in its fallback group.
 fn member<'a>(webhook: &'a PagingWebhook, nick: &str) -> Option<&'a OnCall> {
     let mut everyone = webhook.members.iter().chain(&webhook.fallback_members);
     everyone.find(|member| is_named(&member.nick, nick))
 }
 
-/// Those of a room, or without one all.
+/// The paging webhooks that the user can see in a room, or in all rooms if `room` is `None`.
 async fn webhooks_in(chat: &Chat, room: Option<&str>) -> Vec<PagingWebhook> {
     let mut all = webhooks(chat).await;
     all.retain(|webhook| room.is_none() || webhook.room.as_deref() == room);
@@ -229,7 +258,8 @@ fn warn(text: &str) {
     printer::note(&one_line(&format!("Warning: {text}")));
 }
 
-/// Warns before a user loses the right to post in a room, or without one in the chat, if that pauses a paging webhook.
+/// Warns if a user who is about to lose the right to post has created a paging webhook, because
+/// that pauses it. A `room` of `None` means the whole chat.
 pub async fn warn_before_pausing(chat: &Chat, nick: &str, room: Option<&str>) {
     for PagingWebhook { id, group, creator, .. } in webhooks_in(chat, room).await {
         if is_named(&creator, nick) {
@@ -240,7 +270,8 @@ pub async fn warn_before_pausing(chat: &Chat, nick: &str, room: Option<&str>) {
     }
 }
 
-/// Warns before a user leaves a room, or without one the chat, if they are on call there.
+/// Warns if a user who is about to leave a room is on call there. A `room` of `None` means the
+/// whole chat.
 pub async fn warn_before_leaving(chat: &Chat, nick: &str, room: Option<&str>) {
     for webhook in webhooks_in(chat, room).await {
         if member(&webhook, nick).is_some() {
@@ -252,7 +283,8 @@ pub async fn warn_before_leaving(chat: &Chat, nick: &str, room: Option<&str>) {
     }
 }
 
-/// Warns before a user is removed from a room, or without one from the chat, if paging depends on them.
+/// Warns if paging depends on a user who is about to be removed from a room. A `room` of `None`
+/// means the whole chat.
 pub async fn warn_before_removing(chat: &Chat, nick: &str, room: Option<&str>) {
     warn_before_pausing(chat, nick, room).await;
     warn_before_leaving(chat, nick, room).await;

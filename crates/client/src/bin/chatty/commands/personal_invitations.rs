@@ -1,4 +1,8 @@
-//! `identity invite`, and what `accept` does with its links.
+//! Personal invitations: links that let a user of an imported chat take over their old rooms and
+//! messages, which belong to an *imported identity* (see `identities.rs`).
+//!
+//! `identity invite` creates or revokes the links with [`run`]. `accept` redeems one with
+//! [`prepare`] before it connects, and with [`claim`] afterwards.
 
 use std::collections::HashMap;
 use std::io::{self, IsTerminal as _, Write as _};
@@ -22,6 +26,7 @@ use crate::output::clock::in_days;
 use crate::output::csv;
 use crate::output::printer::{count, note, print};
 
+/// The header of the CSV output.
 const COLUMNS: [&str; 6] = ["name", "email", "link", "nickname", "expires", "terminal_link"];
 
 /// The options of `identity invite`.
@@ -60,6 +65,7 @@ struct RevokedObject {
     count: u64,
 }
 
+/// Invites the named identities, or all that can be invited. With `--revoke`, revokes their links.
 pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     let mut identities = chat.imported_identities().await?;
@@ -74,21 +80,22 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
         return revoke(context, chat, &identities).await;
     }
 
-    if !options.imported.is_empty()
-        && let Some((identity, reason)) =
-            identities.iter().find_map(|identity| Some((identity, obstacle(identity)?)))
-    {
-        let name = one_line(&identity.profile.name);
-        return Err(Trouble::Say(format!("{name} is {reason}; use `chatty identity assign`")));
+    // An identity that can't be invited is an error if it was named, and is left out otherwise.
+    if !options.imported.is_empty() {
+        for identity in &identities {
+            if let Some(reason) = obstacle(identity) {
+                let name = one_line(&identity.profile.name);
+                let error = format!("{name} is {reason}; use `chatty identity assign`");
+                return Err(Trouble::Say(error));
+            }
+        }
     }
 
     let left_out = identities.extract_if(.., |identity| obstacle(identity).is_some()).count();
     invite(context, chat, &identities, options).await?;
-    let external =
-        super::profile::external_among(chat, identities.iter().map(|identity| identity.id))
-            .await
-            .unwrap_or_default()
-            .len();
+
+    let accounts = identities.iter().map(|identity| identity.id);
+    let external = super::profile::external_among(chat, accounts).await.unwrap_or_default().len();
     if external > 0 {
         note(&format!(
             "External members among them: {external}. Check that \"Anyone can join\" is off before you send their links, or they become full members."
@@ -101,6 +108,7 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
     Ok(())
 }
 
+/// The full name if it is known, and otherwise the name in the other chat.
 fn name_of(identity: &ImportedIdentity) -> &str {
     match &*identity.details.full_name {
         "" => &identity.profile.name,
@@ -108,7 +116,7 @@ fn name_of(identity: &ImportedIdentity) -> &str {
     }
 }
 
-/// Why an identity gets no invitation.
+/// Why an identity can't be invited, or `None` if it can.
 const fn obstacle(identity: &ImportedIdentity) -> Option<&'static str> {
     if identity.holder.is_some() {
         Some("already assigned")
@@ -121,6 +129,7 @@ const fn obstacle(identity: &ImportedIdentity) -> Option<&'static str> {
     }
 }
 
+/// Creates the invitations, and prints each as a CSV row or as JSON.
 async fn invite(
     context: &CommandContext,
     chat: &Chat,
@@ -128,15 +137,18 @@ async fn invite(
     options: &Options,
 ) -> Result<(), Trouble> {
     let ids: Vec<_> = identities.iter().map(|identity| identity.id).collect();
-    let created = chat.invite_identities(&ids, in_days(chat, options.days).await?).await?;
+    let until_ms = in_days(chat, options.days).await?;
+    let created = chat.invite_identities(&ids, until_ms).await?;
+
     let base_url = |scheme| created.base_urls.iter().find(|url| url.starts_with(scheme)).cloned();
     let terminal_url = base_url("chatty://").unwrap_or_else(|| context.cluster.url());
     let web_url = base_url("http").unwrap_or_else(|| terminal_url.clone());
     let by_identity: HashMap<_, _> =
         created.invitations.iter().map(|invitation| (invitation.identity, invitation)).collect();
+
     if !context.args.json {
-        let mark = if options.excel { "\u{feff}" } else { "" };
-        print(&format!("{mark}{}", csv::row(&COLUMNS)))?;
+        let byte_order_mark = if options.excel { "\u{feff}" } else { "" };
+        print(&format!("{byte_order_mark}{}", csv::row(&COLUMNS)))?;
     }
 
     for identity in identities {
@@ -149,9 +161,10 @@ async fn invite(
             continue;
         };
 
-        let links =
-            [&web_url, &terminal_url].map(|url| link(url, LinkPurpose::Join, &invitation.secret));
-        let [link, terminal_link] = links.each_ref().map(Secret::reveal);
+        let for_web = link(&web_url, LinkPurpose::Join, &invitation.secret);
+        let for_terminal = link(&terminal_url, LinkPurpose::Join, &invitation.secret);
+        let link = for_web.reveal();
+        let terminal_link = for_terminal.reveal();
         let email = &*identity.details.contact.email;
         let expires = &*rfc3339(invitation.expires_ms);
         let identity = identity.id.to_string();
@@ -171,10 +184,10 @@ async fn invite(
         "{}. Send each person only their own link: it gives access to their private messages.",
         count(by_identity.len() as u64, "invitation", "invitations")
     ));
-    let unreachable =
+    let without_email =
         identities.iter().filter(|identity| identity.details.contact.email.is_empty()).count();
-    if unreachable > 0 {
-        note(&format!("The export has no email address for {unreachable} of them."));
+    if without_email > 0 {
+        note(&format!("The export has no email address for {without_email} of them."));
     }
     Ok(())
 }
@@ -194,6 +207,7 @@ async fn revoke(
     })
 }
 
+/// Fails if the user can't confirm the offer, because there is neither `--yes` nor a terminal.
 fn require_confirmable(offer: &IdentityOffer, yes: bool) -> Result<(), Trouble> {
     if yes || io::stdin().is_terminal() {
         return Ok(());
@@ -204,7 +218,8 @@ fn require_confirmable(offer: &IdentityOffer, yes: bool) -> Result<(), Trouble> 
     ))))
 }
 
-/// Runs before a link creates an account. If it is a personal one, suggests the old nickname to a newcomer.
+/// Runs before `accept` connects, and so before it creates an account. If the link is a personal
+/// invitation, suggests the old nickname to a newcomer, and records their choice in `args`.
 pub async fn prepare(
     args: &mut Args,
     cluster: &Cluster,
@@ -213,6 +228,8 @@ pub async fn prepare(
 ) -> Result<(), Trouble> {
     let Some(offer) = query::identity_offer(cluster, secret).await else { return Ok(()) };
     require_confirmable(&offer, yes)?;
+
+    // Leave alone a user who already has an account here, or has chosen a nickname.
     let stored_as = |nick: &str| IdentityFile::of(cluster, nick).ok();
     let file =
         args.identity.clone().map(IdentityFile::new).or_else(|| stored_as(&nick_in(cluster)));
@@ -231,14 +248,15 @@ pub async fn prepare(
 
     let nick = if typed.trim().is_empty() { offer.nick } else { typed.trim().to_owned() };
     if !stored_as(&nick).is_some_and(|file| file.exists()) {
-        // That is where `chatty` looks without `--nick`.
+        // Store the new account in the file that `chatty` uses without `--nick`.
         args.identity = Some(file.path().to_owned());
     }
     args.nick = Some(nick);
     Ok(())
 }
 
-/// Claims the identity of a personal link after a confirmation, and returns whose it was. Other links have none.
+/// Claims the identity that a personal invitation offers, after a confirmation, and returns the
+/// offer. Returns `None` for any other link.
 pub async fn claim(
     chat: &Chat,
     secret: Secret,

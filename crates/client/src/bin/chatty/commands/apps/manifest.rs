@@ -1,4 +1,5 @@
-//! Reads the manifest that an app has for Slack.
+//! Reads a Slack app manifest, in JSON or YAML, for `app create` and `app change`. It extracts the
+//! app's commands, shortcuts and App Home, and lists what chatty doesn't support.
 
 use std::path::Path;
 
@@ -21,7 +22,8 @@ const EVENTS: [&str; 10] = [
     "reaction_added",
     "reaction_removed",
 ];
-/// The other things that a manifest can ask for, and that chatty lacks.
+/// The parts of a manifest that chatty doesn't support: the path of keys to each, and how to
+/// describe it to the user.
 const MISSING: [(&[&str], &str); 8] = [
     (
         &["features", "assistant_view"],
@@ -39,39 +41,53 @@ const MISSING: [(&[&str], &str); 8] = [
     ),
 ];
 
+/// What chatty takes from a manifest.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Manifest {
+    /// The slash commands, without their slashes.
     pub(super) commands: Vec<String>,
+    /// The shortcuts, and whether the app has an App Home.
     pub(super) surfaces: AppSurfaces,
+    /// A description of each thing that the manifest asks for and won't get.
     pub(super) unsupported: Vec<String>,
 }
 
 pub(super) fn read(path: &Path) -> Result<Manifest, String> {
-    parse(&decode_text(std::fs::read(path).map_err(|error| error.to_string())?)?)
+    let bytes = std::fs::read(path).map_err(|error| error.to_string())?;
+    let text = decode_text(bytes)?;
+    parse(&text)
 }
 
+/// The items of a list. A missing value, or one of another type, has none.
 fn items(list: &Yaml) -> &[Yaml] {
     list.as_vec().map_or(&[], Vec::as_slice)
 }
 
 fn parse(text: &str) -> Result<Manifest, String> {
-    // JSON is YAML, except that it may be indented with tabs.
+    // JSON is valid YAML unless it is indented with tabs, so reformat it with spaces first.
     let json = serde_json::from_str::<serde_json::Value>(text).map(|json| format!("{json:#}"));
     let documents = YamlLoader::load_from_str(json.as_deref().unwrap_or(text))
         .map_err(|error| format!("this is neither JSON nor YAML: {error}"))?;
     let manifest = documents.first().filter(|manifest| manifest["display_information"].is_hash());
     let manifest =
         manifest.ok_or("this is not a Slack app's manifest, which has `display_information`")?;
-    let features = &manifest["features"];
-    let settings = &manifest["settings"];
-    let mut unsupported = Vec::new();
 
+    let features = &manifest["features"];
+    let mut unsupported = Vec::new();
+    let commands = parse_commands(features, &mut unsupported)?;
+    let shortcuts = parse_shortcuts(features, &mut unsupported)?;
+    list_missing_features(manifest, &mut unsupported);
+
+    let has_home = features["app_home"]["home_tab_enabled"].as_bool() == Some(true);
+    Ok(Manifest { commands, surfaces: AppSurfaces::new(has_home, shortcuts), unsupported })
+}
+
+/// Returns the slash commands with valid names, and adds the others to `unsupported`.
+fn parse_commands(features: &Yaml, unsupported: &mut Vec<String>) -> Result<Vec<String>, String> {
     let mut commands = Vec::new();
     for command in items(&features["slash_commands"]) {
-        let name = command["command"]
-            .as_str()
-            .ok_or("a slash command lacks its `command`")?
-            .trim_start_matches('/');
+        let name = command["command"].as_str().ok_or("a slash command lacks its `command`")?;
+        let name = name.trim_start_matches('/');
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
         if name.len() <= COMMAND_BYTES_MAX && name.bytes().all(is_allowed) {
             commands.push(name.to_owned());
@@ -81,42 +97,58 @@ fn parse(text: &str) -> Result<Manifest, String> {
             ));
         }
     }
+    Ok(commands)
+}
+
+/// Returns as many shortcuts as an app can have, and adds the others to `unsupported`.
+fn parse_shortcuts(
+    features: &Yaml,
+    unsupported: &mut Vec<String>,
+) -> Result<Vec<Shortcut>, String> {
     let mut shortcuts = Vec::new();
     for shortcut in items(&features["shortcuts"]) {
-        let field = |key: &str| {
-            shortcut[key]
-                .as_str()
-                .map(str::to_owned)
-                .ok_or_else(|| format!("a shortcut lacks its `{key}`"))
-        };
-        shortcuts.push(Shortcut::new(
-            field("name")?,
-            field("callback_id")?,
-            field("type")? == "message",
-        ));
+        let name = shortcut_field(shortcut, "name")?;
+        let callback_id = shortcut_field(shortcut, "callback_id")?;
+        let is_for_message = shortcut_field(shortcut, "type")? == "message";
+        if shortcuts.len() < SHORTCUTS_MAX {
+            shortcuts.push(Shortcut::new(name, callback_id, is_for_message));
+        } else {
+            unsupported
+                .push(format!("the shortcut {name}, because an app can have {SHORTCUTS_MAX}"));
+        }
     }
-    let extra = shortcuts.drain(SHORTCUTS_MAX.min(shortcuts.len())..);
-    unsupported.extend(extra.map(|shortcut| {
-        format!("the shortcut {}, because an app can have {SHORTCUTS_MAX}", shortcut.name)
-    }));
+    Ok(shortcuts)
+}
 
-    for (path, what) in MISSING {
+fn shortcut_field(shortcut: &Yaml, key: &str) -> Result<String, String> {
+    let value = shortcut[key].as_str().map(str::to_owned);
+    value.ok_or_else(|| format!("a shortcut lacks its `{key}`"))
+}
+
+/// Adds the features and events that the manifest uses and chatty lacks to `unsupported`.
+fn list_missing_features(manifest: &Yaml, unsupported: &mut Vec<String>) {
+    for (path, description) in MISSING {
         let value = path.iter().fold(manifest, |value, key| &value[*key]);
+        // Indexing with a missing key gives a "bad value".
         let is_empty =
             value.is_badvalue() || value.is_null() || value.as_vec().is_some_and(Vec::is_empty);
-        unsupported.extend((!is_empty).then(|| what.to_owned()));
+        if !is_empty {
+            unsupported.push(description.to_owned());
+        }
     }
-    let events =
-        items(&settings["event_subscriptions"]["bot_events"]).iter().filter_map(Yaml::as_str);
-    unsupported.extend(
-        events.filter(|event| !EVENTS.contains(event)).map(|event| format!("the event {event}")),
-    );
+
+    let settings = &manifest["settings"];
+    let events = items(&settings["event_subscriptions"]["bot_events"]);
+    for event in events.iter().filter_map(Yaml::as_str) {
+        if !EVENTS.contains(&event) {
+            unsupported.push(format!("the event {event}"));
+        }
+    }
+
     if settings["socket_mode_enabled"].as_bool() != Some(true) {
         unsupported
             .push("events without Socket Mode; give --url for commands, clicks and forms".into());
     }
-    let has_home = features["app_home"]["home_tab_enabled"].as_bool() == Some(true);
-    Ok(Manifest { commands, surfaces: AppSurfaces::new(has_home, shortcuts), unsupported })
 }
 
 #[cfg(test)]
