@@ -1,4 +1,8 @@
-//! The media thread's loop: passes each packet to those whom the plan names.
+//! The media thread's loop, which forwards the audio and video packets of calls.
+//!
+//! A *stream* is one track of one participant, such as their voice. Its packets come from a browser
+//! or from a *link*, which is a connection to another server. The core's [`MediaPlan`] lists the
+//! source and the receivers of each stream, and all other packets are dropped.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::{IpAddr, SocketAddr};
@@ -24,11 +28,13 @@ const CHECK_PERIOD: Duration = Duration::from_millis(100);
 const BATCH_MAX: usize = 32;
 /// A connection is closed if it isn't established in this time.
 const CONNECT_LIMIT: Duration = Duration::from_secs(30);
-/// After this long without being established, the others are told. Even a failover takes far less.
+/// A connection that isn't established in this time is reported as delayed, so that the other
+/// participants know. Even a failover takes far less.
 const DELAYED_AFTER: Duration = Duration::from_secs(2);
-/// One that has tried for this long counts as a failure, even if its user gives up.
+/// A connection that has tried for this long counts as a failure, even if its user gives up.
 const FAILURE_AFTER: Duration = Duration::from_secs(5);
-/// How long failures count without another, and how long a success excuses them.
+/// The count of failures in a row is reset this long after the last failure. Nor does the count
+/// grow for this long after a connection has worked.
 const FAILURES_LAST: Duration = Duration::from_hours(1);
 /// How long a TCP connection has to prove that it belongs to a call.
 const TCP_LIMIT: Duration = Duration::from_secs(10);
@@ -39,13 +45,17 @@ const FLOW_GAP: Duration = Duration::from_secs(1);
 /// The most addresses that are remembered for each connection.
 const PATHS_MAX: usize = 16;
 
+/// Where a stream's packets come from and where they go.
 #[derive(Default)]
 struct Stream {
     source: Option<Source>,
+    /// The browsers that may receive the stream.
     browsers: Vec<ConnectionId>,
+    /// The links that may receive the stream, each with the room of the call.
     links: Vec<(LinkId, RoomId)>,
-    /// Its recent peak, which falls by a decibel with each packet.
+    /// The recent peak of loudness, which falls by a decibel with each packet.
     loudness: u8,
+    /// When the last packet arrived.
     arrived_at: Option<Instant>,
     keyframe_requested_at: Option<Instant>,
 }
@@ -67,10 +77,13 @@ pub(crate) struct Router {
     streams: BTreeMap<StreamId, Stream>,
     /// The connection at each address, and the local address at which its packets arrive.
     paths: HashMap<SocketAddr, (ConnectionId, Option<IpAddr>)>,
-    /// With when each was opened.
+    /// The TCP connection from each address, and when it was opened.
     tcp: HashMap<SocketAddr, (tcp::Writer, Instant)>,
+    /// When the next periodic check is due.
     check_at: Instant,
+    /// When a check last found a connected browser.
     worked_at: Option<Instant>,
+    /// When the count of failures in a row last grew.
     failed_at: Option<Instant>,
 }
 
@@ -80,41 +93,27 @@ impl Router {
         statistics: Statistics,
         report: Box<dyn Fn(MediaEvent) + Send>,
     ) -> Self {
-        let (addresses, browsers, links, streams, paths, tcp) = Default::default();
-        let check_at = Instant::now();
         Self {
             socket,
             statistics,
             report,
-            addresses,
+            addresses: Addresses::default(),
             addresses_at: Box::new(|_| Addresses::default()),
-            browsers,
-            links,
-            streams,
-            paths,
-            tcp,
-            check_at,
+            browsers: BTreeMap::new(),
+            links: BTreeMap::new(),
+            streams: BTreeMap::new(),
+            paths: HashMap::new(),
+            tcp: HashMap::new(),
+            check_at: Instant::now(),
             worked_at: None,
             failed_at: None,
         }
     }
 
+    /// Handles inputs until the thread is stopped. `waiting` counts the packets among the inputs.
     pub(crate) fn run(mut self, inputs: &Receiver<Input>, waiting: &AtomicUsize) {
         loop {
-            let deadline = self
-                .browsers
-                .values()
-                .map(|browser| browser.deadline)
-                .fold(self.check_at, Instant::min);
-
-            let is_idle =
-                self.browsers.is_empty() && self.streams.is_empty() && self.tcp.is_empty();
-            let wait = if is_idle {
-                FAILURES_LAST / 4
-            } else {
-                deadline.saturating_duration_since(Instant::now())
-            };
-            let first = match inputs.recv_timeout(wait) {
+            let first = match inputs.recv_timeout(self.time_to_wait()) {
                 Err(RecvTimeoutError::Disconnected) => return,
                 first => first.ok(),
             };
@@ -140,60 +139,99 @@ impl Router {
             if now >= self.check_at {
                 self.check(now);
             }
-
-            for id in self
-                .browsers
-                .iter()
-                .filter(|(_, browser)| browser.deadline <= now)
-                .map(|(id, _)| *id)
-                .collect::<Vec<_>>()
-            {
-                let mut outcomes = Vec::new();
-                self.browsers
-                    .entry(id)
-                    .and_modify(|browser| browser.handle_timeout(now, &mut outcomes));
-                self.execute(now, id, outcomes);
-            }
+            self.handle_timeouts(now);
         }
     }
 
-    fn set_plan(&mut self, now: Instant, plan: MediaPlan, offers: Vec<(ConnectionId, String)>) {
-        for id in self
+    /// How long the loop may wait for an input before it has other work to do.
+    fn time_to_wait(&self) -> Duration {
+        let is_idle = self.browsers.is_empty() && self.streams.is_empty() && self.tcp.is_empty();
+        if is_idle {
+            // An idle thread still has to reset the count of failures in a row.
+            return FAILURES_LAST / 4;
+        }
+
+        let deadlines = self.browsers.values().map(|browser| browser.deadline);
+        let earliest = deadlines.fold(self.check_at, Instant::min);
+        earliest.saturating_duration_since(Instant::now())
+    }
+
+    fn handle_timeouts(&mut self, now: Instant) {
+        let due: Vec<ConnectionId> = self
             .browsers
-            .keys()
-            .copied()
-            .filter(|id| !plan.connections.contains_key(id))
-            .collect::<Vec<_>>()
-        {
+            .iter()
+            .filter(|(_, browser)| browser.deadline <= now)
+            .map(|(id, _)| *id)
+            .collect();
+
+        for id in due {
+            let mut outcomes = Vec::new();
+            if let Some(browser) = self.browsers.get_mut(&id) {
+                browser.handle_timeout(now, &mut outcomes);
+            }
+            self.execute(now, id, outcomes);
+        }
+    }
+
+    /// Applies a new plan. `offers` are the SDP offers of its new connections.
+    fn set_plan(&mut self, now: Instant, plan: MediaPlan, offers: Vec<(ConnectionId, String)>) {
+        let unlisted: Vec<ConnectionId> =
+            self.browsers.keys().copied().filter(|id| !plan.connections.contains_key(id)).collect();
+        for id in unlisted {
             self.close(now, id);
         }
 
         for (id, offer) in offers {
             let arrived_at = plan.connections.get(&id).and_then(|own| own.arrived_at);
-            let nearest = arrived_at.map(&self.addresses_at).unwrap_or_default();
-            let addresses = self.addresses.clone().with(nearest);
-            let accepted = Browser::accept(now, &addresses, &offer).map(|(browser, answer)| {
+            self.answer_offer(now, id, &offer, arrived_at);
+        }
+
+        self.route_streams(plan);
+        self.check(now);
+    }
+
+    /// Accepts a browser's offer, and reports the answer or the error. `arrived_at` is the local
+    /// address at which the browser's session has reached this server.
+    fn answer_offer(
+        &mut self,
+        now: Instant,
+        id: ConnectionId,
+        offer: &str,
+        arrived_at: Option<IpAddr>,
+    ) {
+        let nearest = arrived_at.map(&self.addresses_at).unwrap_or_default();
+        let addresses = self.addresses.clone().with(nearest);
+        let answer = match Browser::accept(now, &addresses, offer) {
+            Ok((browser, answer)) => {
                 self.browsers.insert(id, browser);
-                answer
-            });
-            if accepted == Err(CallEnd::NoAddress) {
-                self.count_failure(now);
+                Ok(answer)
             }
-            (self.report)(MediaEvent::Connection(id, accepted));
-        }
+            Err(error) => Err(error),
+        };
 
+        if answer == Err(CallEnd::NoAddress) {
+            self.count_failure(now);
+        }
+        (self.report)(MediaEvent::Connection(id, answer));
+    }
+
+    /// Replaces the source and the receivers of every stream with those in the plan.
+    fn route_streams(&mut self, plan: MediaPlan) {
         for stream in self.streams.values_mut() {
-            (stream.source, stream.browsers, stream.links) = Default::default();
+            stream.source = None;
+            stream.browsers = Vec::new();
+            stream.links = Vec::new();
         }
 
-        for (id, own) in plan.connections {
+        for (id, connection_plan) in plan.connections {
             let Some(browser) = self.browsers.get_mut(&id) else { continue };
-            own.sends.iter().for_each(|stream| {
-                self.streams.entry(*stream).or_default().source = Some(Source::Browser(id))
-            });
-            own.receives()
-                .for_each(|stream| self.streams.entry(stream).or_default().browsers.push(id));
-            browser.plan = own;
+            for stream in &connection_plan.sends {
+                self.streams.entry(*stream).or_default().source = Some(Source::Browser(id));
+            }
+            for stream in connection_plan.receives() {
+                self.streams.entry(stream).or_default().browsers.push(id);
+            }
+            browser.plan = connection_plan;
         }
 
         for (stream, link) in plan.incoming {
@@ -201,26 +239,33 @@ impl Router {
         }
 
         for (link, streams) in plan.outgoing {
-            streams.into_iter().for_each(|(stream, room)| {
-                self.streams.entry(stream).or_default().links.push((link, room))
-            });
+            for (stream, room) in streams {
+                self.streams.entry(stream).or_default().links.push((link, room));
+            }
         }
+
         self.streams.retain(|_, stream| stream.source.is_some());
-        self.check(now);
     }
 
     fn close(&mut self, now: Instant, id: ConnectionId) {
-        self.paths.retain(|_, (of, _)| *of != id);
-        if self.browsers.remove(&id).is_some_and(|browser| {
+        self.forget_paths(id);
+
+        let has_failed = self.browsers.remove(&id).is_some_and(|browser| {
             !browser.is_connected && now >= browser.created_at + FAILURE_AFTER
-        }) {
+        });
+        if has_failed {
             self.count_failure(now);
         }
     }
 
+    fn forget_paths(&mut self, id: ConnectionId) {
+        self.paths.retain(|_, (owner, _)| *owner != id);
+    }
+
     fn count_failure(&mut self, now: Instant) {
         self.statistics.failures.inc();
-        // Otherwise the fault is probably at the user's end.
+
+        // If a connection has worked recently, the fault is probably at the user's end.
         if self.worked_at.is_none_or(|at| now >= at + FAILURES_LAST) {
             self.statistics.failures_in_a_row.inc();
             self.failed_at = Some(now);
@@ -243,30 +288,42 @@ impl Router {
     fn receive_from_browser(&mut self, now: Instant, protocol: Protocol, datagram: &Datagram) {
         let Datagram { from, to, bytes } = datagram;
         let mut outcomes = Vec::new();
-        let mut takes =
-            |browser: &mut Browser| browser.receive(now, protocol, datagram, &mut outcomes);
-        let known = self
-            .paths
-            .get(from)
-            .map(|(id, _)| *id)
-            .filter(|id| self.browsers.get_mut(id).is_some_and(&mut takes));
 
-        // Only STUN, which has the connection's credentials, can come from a new address.
-        let is_stun = bytes.first().is_some_and(|first| *first < 2);
-        let mut others = self.browsers.iter_mut().filter(|_| is_stun);
-        let Some(id) =
-            known.or_else(|| others.find_map(|(id, browser)| takes(browser).then_some(*id)))
-        else {
+        if let Some(&(id, _)) = self.paths.get(from)
+            && let Some(browser) = self.browsers.get_mut(&id)
+            && browser.receive(now, protocol, datagram, &mut outcomes)
+        {
+            self.paths.insert(*from, (id, *to));
+            self.execute(now, id, outcomes);
             return;
-        };
+        }
 
-        if known.is_none() && self.paths.values().filter(|(of, _)| *of == id).count() >= PATHS_MAX {
-            self.paths.retain(|_, (of, _)| *of != id);
+        // Only STUN, which has the connection's credentials, can come from a new address. Its first
+        // byte is 0 or 1.
+        let is_stun = bytes.first().is_some_and(|first| *first < 2);
+        if !is_stun {
+            return;
+        }
+
+        let mut receiver = None;
+        for (id, browser) in &mut self.browsers {
+            if browser.receive(now, protocol, datagram, &mut outcomes) {
+                receiver = Some(*id);
+                break;
+            }
+        }
+        let Some(id) = receiver else { return };
+
+        let path_count = self.paths.values().filter(|(owner, _)| *owner == id).count();
+        if path_count >= PATHS_MAX {
+            self.forget_paths(id);
         }
         self.paths.insert(*from, (id, *to));
         self.execute(now, id, outcomes);
     }
 
+    /// Acts on what a browser's connection has produced, and closes the connection if it has
+    /// failed.
     fn execute(&mut self, now: Instant, id: ConnectionId, outcomes: Vec<Outcome>) {
         for outcome in outcomes {
             match outcome {
@@ -275,128 +332,152 @@ impl Router {
                 Outcome::KeyframeRequest(stream) => self.request_keyframe(now, stream),
             }
         }
-        if self.browsers.get(&id).is_some_and(|browser| {
-            browser.has_failed || !browser.is_connected && now >= browser.created_at + CONNECT_LIMIT
-        }) {
+
+        let Some(browser) = self.browsers.get(&id) else { return };
+        let has_timed_out = !browser.is_connected && now >= browser.created_at + CONNECT_LIMIT;
+        if browser.has_failed || has_timed_out {
             self.close(now, id);
             (self.report)(MediaEvent::Connection(id, Err(CallEnd::Failed)));
         }
     }
 
-    fn transmit(
-        &mut self,
-        now: Instant,
-        id: ConnectionId,
-        Transmit { proto, destination, contents, .. }: Transmit,
-    ) {
+    fn transmit(&mut self, now: Instant, id: ConnectionId, transmit: Transmit) {
+        let Transmit { proto, destination, contents, .. } = transmit;
         if proto == Protocol::Udp {
-            self.socket.send(
-                destination,
-                self.paths.get(&destination).and_then(|(_, local)| *local),
-                &contents,
-            );
-        } else if self
-            .tcp
-            .get(&destination)
-            .is_some_and(|(writer, _)| writer.try_send(contents.into()).is_err())
-        {
-            self.browsers.entry(id).and_modify(|browser| browser.pace.on_late_video(now));
+            let local = self.paths.get(&destination).and_then(|(_, local)| *local);
+            self.socket.send(destination, local, &contents);
+            return;
+        }
+
+        let Some((writer, _)) = self.tcp.get(&destination) else { return };
+        let is_dropped = writer.try_send(contents.into()).is_err();
+        if is_dropped && let Some(browser) = self.browsers.get_mut(&id) {
+            browser.pace.on_late_video(now);
         }
     }
 
+    /// Sends a packet to its stream's receivers, if it comes from the source that the plan names.
     fn forward(&mut self, now: Instant, source: Source, packet: &Packet) {
-        let Some(stream) =
-            self.streams.get_mut(&packet.stream).filter(|stream| stream.source == Some(source))
-        else {
+        let Some(stream) = self.streams.get_mut(&packet.stream) else { return };
+        if stream.source != Some(source) {
             return;
-        };
+        }
 
         stream.loudness = stream.loudness.saturating_sub(1).max(packet.loudness);
         stream.arrived_at = Some(now);
-        let to_browser = |id: &&ConnectionId| {
-            self.browsers
-                .get_mut(id)
-                .is_some_and(|browser| browser.forward(now, packet, stream.loudness))
-        };
 
-        let to_link = |(id, room): &&(LinkId, RoomId)| {
-            self.links
-                .get_mut(id)
-                .is_some_and(|link| link.forward(now, *room, packet, stream.loudness))
-        };
-        let sent = stream.browsers.iter().filter(to_browser).count()
-            + stream.links.iter().filter(to_link).count();
-        self.statistics.forwarded.inc_by(sent as u64);
+        let mut sent: u64 = 0;
+        for id in &stream.browsers {
+            if let Some(browser) = self.browsers.get_mut(id)
+                && browser.forward(now, packet, stream.loudness)
+            {
+                sent += 1;
+            }
+        }
+        for (id, room) in &stream.links {
+            if let Some(link) = self.links.get_mut(id)
+                && link.forward(now, *room, packet, stream.loudness)
+            {
+                sent += 1;
+            }
+        }
+        self.statistics.forwarded.inc_by(sent);
     }
 
+    /// Asks a stream's source for a keyframe, unless it was asked very recently.
     fn request_keyframe(&mut self, now: Instant, id: StreamId) {
-        let is_due = |stream: &&mut Stream| {
-            stream.keyframe_requested_at.is_none_or(|at| now >= at + KEYFRAME_PERIOD)
-        };
-        let Some(stream) = self.streams.get_mut(&id).filter(is_due) else { return };
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        if stream.keyframe_requested_at.is_some_and(|at| now < at + KEYFRAME_PERIOD) {
+            return;
+        }
         stream.keyframe_requested_at = Some(now);
 
         match stream.source {
-            Some(Source::Browser(from)) => drop(
-                self.browsers
-                    .entry(from)
-                    .and_modify(|browser| browser.request_keyframe(now, id.track())),
-            ),
-            Some(Source::Link(link)) => {
-                _ = self
-                    .links
-                    .get(&link)
-                    .map(|link| link.send_datagram(&LinkMessage::KeyframeRequest(id)))
+            Some(Source::Browser(from)) => {
+                if let Some(browser) = self.browsers.get_mut(&from) {
+                    browser.request_keyframe(now, id.track());
+                }
+            }
+            Some(Source::Link(from)) => {
+                if let Some(link) = self.links.get(&from) {
+                    link.send_datagram(&LinkMessage::KeyframeRequest(id));
+                }
             }
             None => {}
         }
     }
 
+    /// Does the work that is due every [`CHECK_PERIOD`] and after each new plan.
     fn check(&mut self, now: Instant) {
         self.check_at = now + CHECK_PERIOD;
-        let is_flowing = |id| {
-            self.streams
-                .get(&id)
-                .and_then(|stream| stream.arrived_at)
-                .is_some_and(|at| now < at + FLOW_GAP)
+        self.check_browsers(now);
+        self.check_links(now);
+
+        // A TCP connection gets a path once a browser's connection has accepted one of its packets.
+        self.tcp.retain(|from, (writer, since)| {
+            !writer.is_closed() && (self.paths.contains_key(from) || now < *since + TCP_LIMIT)
+        });
+
+        self.update_statistics(now);
+    }
+
+    /// Reports changes in each browser's throttle and delay, and chooses the videos that it gets.
+    fn check_browsers(&mut self, now: Instant) {
+        let is_flowing = |id: StreamId| {
+            let arrived_at = self.streams.get(&id).and_then(|stream| stream.arrived_at);
+            arrived_at.is_some_and(|at| now < at + FLOW_GAP)
         };
-        let mut waiting = Vec::new();
+
+        let mut awaiting_keyframe = Vec::new();
         for (id, browser) in &mut self.browsers {
             browser.pace.recover(now);
             let throttle = browser.pace.throttle();
-            if std::mem::replace(&mut browser.reported_throttle, throttle) != throttle {
+            if browser.reported_throttle != throttle {
+                browser.reported_throttle = throttle;
                 (self.report)(MediaEvent::BrowserThrottled(*id, throttle));
             }
 
             let is_known = browser.is_connected || now >= browser.created_at + DELAYED_AFTER;
             let is_delayed = !browser.is_connected;
-            if is_known && browser.reported_delay.replace(is_delayed) != Some(is_delayed) {
+            if is_known && browser.reported_delay != Some(is_delayed) {
+                browser.reported_delay = Some(is_delayed);
                 (self.report)(MediaEvent::Delayed(*id, is_delayed));
             }
-            waiting.extend(browser.choose_videos(is_flowing));
+
+            awaiting_keyframe.extend(browser.choose_videos(is_flowing));
         }
-        waiting.into_iter().for_each(|stream| self.request_keyframe(now, stream));
+
+        for stream in awaiting_keyframe {
+            self.request_keyframe(now, stream);
+        }
+    }
+
+    /// Lets each link adjust what it leaves out, and reports the changes.
+    fn check_links(&mut self, now: Instant) {
         for (id, link) in &mut self.links {
-            let carried =
-                self.streams.values().flat_map(|stream| &stream.links).filter(|(of, _)| of == id);
+            let routes = self.streams.values().flat_map(|stream| &stream.links);
+            let rooms: Vec<RoomId> =
+                routes.filter(|(to, _)| to == id).map(|(_, room)| *room).collect();
+
             let before = link.throttle();
-            link.check(now, &carried.map(|(_, room)| *room).collect::<Vec<_>>());
+            link.check(now, &rooms);
             if link.throttle() != before {
                 (self.report)(MediaEvent::Throttled(*id, link.throttle()));
             }
         }
-        self.tcp.retain(|from, (writer, since)| {
-            !writer.is_closed() && (self.paths.contains_key(from) || now < *since + TCP_LIMIT)
-        });
+    }
 
+    fn update_statistics(&mut self, now: Instant) {
         let connected = self.browsers.values().filter(|browser| browser.is_connected).count();
-        self.worked_at = if connected > 0 { Some(now) } else { self.worked_at };
+        if connected > 0 {
+            self.worked_at = Some(now);
+        }
         if connected > 0 || self.failed_at.is_some_and(|at| now >= at + FAILURES_LAST) {
             self.statistics.failures_in_a_row.set(0);
         }
         self.statistics.connections.set(connected as i64);
-        self.statistics.slow_links.set(
-            self.links.values().filter(|link| link.throttle() != Throttle::None).count() as i64,
-        );
+
+        let slow_links = self.links.values().filter(|link| link.throttle() != Throttle::None);
+        self.statistics.slow_links.set(slow_links.count() as i64);
     }
 }

@@ -1,4 +1,9 @@
-//! A receiver has a fixed set of slots, so that nobody renegotiates when someone joins. Streams take turns in them.
+//! Shares a receiver's slots among the streams of a call.
+//!
+//! A *slot* is one RTP stream towards a receiver. Each receiver has a fixed set of them, so that
+//! nobody renegotiates when someone joins, and the participants' streams take turns in them.
+//! [`Voices`] decides which voices get a slot. [`Numbering`] renumbers a slot's packets, so that
+//! the receiver sees one continuous stream.
 
 use std::time::{Duration, Instant};
 
@@ -6,19 +11,37 @@ use chatty_protocol::types::call::{StreamId, Track, VOICE_SLOTS};
 
 use crate::packet::Packet;
 
-/// A voice gives up its slot after this long without a packet. A silent browser sends one every 400 ms.
+/// A voice gives up its slot after this long without a packet. A silent browser sends one every 400
+/// ms.
 const VOICE_IDLE: Duration = Duration::from_millis(600);
 /// By how many decibels a voice must be louder than another to take its slot.
 const LOUDER_BY: u8 = 6;
 /// A larger jump of the sequence number means that the sender has started over.
 const JUMP_MAX: u32 = 2000;
 
+/// The voice that holds a slot, as of its last packet.
+#[derive(Clone, Copy, Debug)]
+struct Holder {
+    stream: StreamId,
+    loudness: u8,
+    heard_at: Instant,
+}
+
+/// How loud a voice must be to take a slot. A free or idle slot goes to any voice.
+fn loudness_to_take(slot: Option<Holder>, now: Instant) -> u8 {
+    match slot {
+        Some(holder) if now < holder.heard_at + VOICE_IDLE => holder.loudness + LOUDER_BY,
+        _ => 0,
+    }
+}
+
 /// Chooses the loudest voices.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Voices([Option<(StreamId, u8, Instant)>; VOICE_SLOTS]);
+pub(crate) struct Voices([Option<Holder>; VOICE_SLOTS]);
 
 impl Voices {
-    /// The slot among the first `count` for a packet of this voice, unless louder ones have them all.
+    /// Assigns one of the first `count` slots to a packet of this voice. Returns `None` if the
+    /// voice has no slot and isn't loud enough to take one.
     pub(crate) fn slot(
         &mut self,
         now: Instant,
@@ -26,17 +49,24 @@ impl Voices {
         loudness: u8,
         count: usize,
     ) -> Option<usize> {
-        let slots = self.0.iter().take(count).enumerate();
-        let own = slots.clone().find(|(_, slot)| slot.is_some_and(|(holder, ..)| holder == stream));
-        let price = |slot: &Option<(StreamId, u8, Instant)>| match slot {
-            Some((_, loudness, at)) if now < *at + VOICE_IDLE => loudness + LOUDER_BY,
-            _ => 0,
+        let slots = &self.0[..count.min(VOICE_SLOTS)];
+        let own = slots.iter().position(|slot| slot.is_some_and(|holder| holder.stream == stream));
+
+        let index = match own {
+            Some(index) => index,
+            None => {
+                let thresholds = slots.iter().map(|slot| loudness_to_take(*slot, now));
+                let (quietest, threshold) =
+                    thresholds.enumerate().min_by_key(|(_, threshold)| *threshold)?;
+                if loudness < threshold {
+                    return None;
+                }
+                quietest
+            }
         };
-        let (at, _) = own.or_else(|| {
-            slots.min_by_key(|(_, slot)| price(slot)).filter(|(_, slot)| price(slot) <= loudness)
-        })?;
-        self.0[at] = Some((stream, loudness, now));
-        Some(at)
+
+        self.0[index] = Some(Holder { stream, loudness, heard_at: now });
+        Some(index)
     }
 }
 
@@ -48,6 +78,7 @@ pub(crate) struct Numbering {
     last: Option<(u64, u32, Instant)>,
 }
 
+/// The stream that is in a slot now.
 #[derive(Clone, Copy, Debug)]
 struct Current {
     stream: StreamId,
@@ -55,6 +86,7 @@ struct Current {
     sequence: u32,
     /// The slot's number of the stream's first packet.
     first: u64,
+    /// What is added to the stream's timestamps to get the slot's.
     time_offset: u32,
     /// Bit N is set if the Nth packet before the newest was left out.
     skipped: u128,
@@ -84,19 +116,22 @@ impl Numbering {
         self.current = None;
     }
 
+    /// Whether a packet belongs to the stream in this slot, and its sender has not started over.
     pub(crate) fn continues(&self, packet: &Packet) -> bool {
-        let is_near = |current: Current| {
-            (packet.sequence.wrapping_sub(current.sequence).cast_signed()).unsigned_abs() < JUMP_MAX
-        };
-        self.current.is_some_and(|current| current.stream == packet.stream && is_near(current))
+        let Some(current) = &self.current else { return false };
+        let ahead = packet.sequence.wrapping_sub(current.sequence).cast_signed();
+        current.stream == packet.stream && ahead.unsigned_abs() < JUMP_MAX
     }
 
-    /// Makes this packet follow the slot's last one.
+    /// Puts a packet's stream into this slot, so that the packet follows the slot's last one.
     pub(crate) fn switch(&mut self, now: Instant, packet: &Packet) {
         let (sequence, time, at) = self.last.unwrap_or((0, 0, now));
+
+        // The RTP clock runs at 48 kHz for Opus and at 90 kHz for video.
         let ticks_per_ms = if packet.stream.track() == Track::Voice { 48 } else { 90 };
         let elapsed = ((now - at).as_millis().max(20) as u32).wrapping_mul(ticks_per_ms);
         let time_offset = time.wrapping_add(elapsed).wrapping_sub(packet.time);
+
         self.current = Some(Current {
             stream: packet.stream,
             sequence: packet.sequence.wrapping_sub(1),
@@ -111,15 +146,17 @@ impl Numbering {
         self.current.is_some_and(|current| current.is_thinned)
     }
 
-    /// Starts or stops thinning video if this packet allows that. The upper layers need a keyframe to come back.
+    /// Starts or stops thinning, which leaves out all video layers above the base layer. Thinning
+    /// can start with any frame, but the upper layers need a keyframe to come back.
     pub(crate) fn thin(&mut self, packet: &Packet, is_wanted: bool) {
         let can_change = if is_wanted { packet.starts_frame() } else { packet.starts_keyframe() };
-        if let Some(current) = self.current.as_mut().filter(|_| can_change) {
+        if can_change && let Some(current) = &mut self.current {
             current.is_thinned = is_wanted;
         }
     }
 
-    /// The sequence number and timestamp of a packet that continues the stream, unless it precedes the switch or is left out.
+    /// Returns the slot's sequence number and timestamp for a packet that continues the stream, or
+    /// `None` if the packet precedes the switch or is left out.
     pub(crate) fn number(&mut self, now: Instant, packet: &Packet) -> Option<(u64, u32)> {
         let newest = self.count();
         let current = self.current.as_mut()?;
@@ -128,19 +165,30 @@ impl Numbering {
 
         let distance = ahead.unsigned_abs();
         let sequence = if ahead > 0 {
-            // A packet that is left out takes no number, but the missing ones before it keep theirs.
+            // A packet that is left out takes no number, but the missing ones before it keep
+            // theirs.
             let is_skipped = current.is_thinned && packet.is_above_base_layer();
             let sequence = newest + u64::from(distance) - u64::from(is_skipped);
             current.advance(distance, is_skipped);
             self.last = Some((sequence, time, now));
-            (!is_skipped).then_some(sequence)?
+            if is_skipped {
+                return None;
+            }
+            sequence
         } else if current.skipped == 0 {
+            // The packet is late or a duplicate, and no recent packet was left out.
             newest.checked_sub(distance.into())?
         } else {
-            let from_here = current.skipped.checked_shr(distance).filter(|bits| bits & 1 == 0)?;
+            // The packets that were left out after this late one took no numbers.
+            let from_here = current.skipped.checked_shr(distance)?;
+            let was_skipped = from_here & 1 == 1;
+            if was_skipped {
+                return None;
+            }
             let skipped_since = current.skipped.count_ones() - from_here.count_ones();
             newest.checked_sub((distance - skipped_since).into())?
         };
+
         (sequence >= current.first).then_some((sequence, time))
     }
 }
