@@ -3,7 +3,7 @@
 //! A cluster has one authority, which is kept on every server or offline. It issues each server a
 //! certificate with two names: a DNS name shared by all servers of the cluster, which TLS
 //! verifies, and a URI `chatty://<cluster>/<slot>/<generation>/<server>`, which identifies the
-//! server. The authority's own certificate has the URI `chatty://<cluster>`.
+//! server (see [`Identity`]). The authority's own certificate has the URI `chatty://<cluster>`.
 //!
 //! Clients identify a cluster only by the [`Fingerprint`] of its authority.
 
@@ -138,14 +138,10 @@ impl Validity {
     }
 
     fn in_certificate(certificate: &X509Certificate<'_>) -> Self {
-        // Dates before 1970 are clamped to 1970.
-        let at = |seconds: i64| {
-            SystemTime::UNIX_EPOCH + Duration::from_secs(u64::try_from(seconds).unwrap_or(0))
-        };
         let validity = certificate.validity();
         Self {
-            not_before: at(validity.not_before.timestamp()),
-            not_after: at(validity.not_after.timestamp()),
+            not_before: from_unix_seconds(validity.not_before.timestamp()),
+            not_after: from_unix_seconds(validity.not_after.timestamp()),
         }
     }
 
@@ -163,6 +159,11 @@ impl Validity {
     pub fn remaining(self, now: SystemTime) -> Duration {
         self.not_after.duration_since(now).unwrap_or_default()
     }
+}
+
+/// Converts a certificate's date. Dates before 1970 are clamped to 1970.
+fn from_unix_seconds(seconds: i64) -> SystemTime {
+    SystemTime::UNIX_EPOCH + Duration::from_secs(u64::try_from(seconds).unwrap_or(0))
 }
 
 impl Identity {
@@ -184,6 +185,7 @@ impl Identity {
         format!("{SCHEME}{cluster}/{server_name}/{generation}/{server}")
     }
 
+    /// Parses the part of [`Self::uri`] that follows the scheme.
     fn from_path(path: &str) -> Option<Self> {
         let mut parts = path.split('/');
         let identity = Self {
@@ -203,9 +205,10 @@ pub(crate) fn dns_name(cluster: ClusterId) -> String {
     format!("{:032x}.chatty", cluster.bits())
 }
 
-/// What follows `chatty://` in the only such name of a certificate.
+/// Returns what follows `chatty://` in a certificate's URI, if it has exactly one such URI.
 fn chatty_name<'a>(certificate: &X509Certificate<'a>) -> Option<&'a str> {
-    let names = &certificate.subject_alternative_name().ok()??.value.general_names;
+    let extension = certificate.subject_alternative_name().ok()??;
+    let names = &extension.value.general_names;
     let mut ours = names.iter().filter_map(|name| match name {
         GeneralName::URI(uri) => uri.strip_prefix(SCHEME),
         _ => None,
@@ -276,6 +279,7 @@ impl Authority {
             .map_err(|_| PkiError::NotACertificate)?;
         let cluster = authority_cluster(&cert)?;
         let key = KeyPair::from_pem(key_pem)?;
+
         let (_, parsed) =
             X509Certificate::from_der(&cert).map_err(|_| PkiError::NotACertificate)?;
         if parsed.public_key().raw != key.subject_public_key_info() {
@@ -363,9 +367,10 @@ impl Authority {
         validity: Duration,
     ) -> Result<String, PkiError> {
         if identity.cluster != self.cluster {
-            let authority = self.cluster;
-            let requested = identity.cluster;
-            return Err(PkiError::OtherCluster { authority, asked: requested });
+            return Err(PkiError::OtherCluster {
+                authority: self.cluster,
+                asked: identity.cluster,
+            });
         }
 
         let mut params = params(&format!("chatty server {}", identity.slot), validity);
@@ -378,19 +383,24 @@ impl Authority {
         // A server is the TLS client when it dials other servers.
         params.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
-        let cert = params.signed_by(key, &Issuer::from_ca_cert_der(&self.cert, &self.key)?)?;
+
+        let issuer = Issuer::from_ca_cert_der(&self.cert, &self.key)?;
+        let cert = params.signed_by(key, &issuer)?;
         Ok(cert.pem())
     }
 }
 
+/// The parameters that all certificates have: a common name and a validity period.
 fn params(name: &str, validity: Duration) -> CertificateParams {
     let now = SystemTime::now();
     let mut params = CertificateParams::default();
     params.distinguished_name = DistinguishedName::new();
     params.distinguished_name.push(DnType::CommonName, name);
+
+    let latest = SystemTime::UNIX_EPOCH + LAST_DATE;
+    let end = now.checked_add(validity).unwrap_or(latest);
     params.not_before = (now - BACKDATE).into();
-    let last = SystemTime::UNIX_EPOCH + LAST_DATE;
-    params.not_after = now.checked_add(validity).map_or(last, |end| end.min(last)).into();
+    params.not_after = end.min(latest).into();
     params
 }
 

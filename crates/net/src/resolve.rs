@@ -15,15 +15,17 @@ const ADDRESSES_MAX: usize = 8;
 
 /// Whether this has the form host:port. The host is not resolved.
 pub fn is_address(addr: &str) -> bool {
-    addr.parse::<SocketAddr>().is_ok_and(|addr| addr.port() != 0)
-        || addr.rsplit_once(':').is_some_and(|(host, port)| {
-            let is_host = |c: char| c.is_alphanumeric() || matches!(c, '.' | '-' | '_');
-            // `parse` accepts a sign, which a port must not have.
-            port.bytes().all(|c| c.is_ascii_digit())
-                && port.parse::<u16>().is_ok_and(|port| port != 0)
-                && !host.is_empty()
-                && host.chars().all(is_host)
-        })
+    if addr.parse::<SocketAddr>().is_ok_and(|addr| addr.port() != 0) {
+        return true;
+    }
+
+    let Some((host, port)) = addr.rsplit_once(':') else { return false };
+    let is_host = !host.is_empty()
+        && host.chars().all(|c| c.is_alphanumeric() || matches!(c, '.' | '-' | '_'));
+    // `parse` accepts a sign, which a port must not have.
+    let is_port =
+        port.bytes().all(|c| c.is_ascii_digit()) && port.parse::<u16>().is_ok_and(|port| port != 0);
+    is_host && is_port
 }
 
 /// Resolves host:port.
@@ -45,26 +47,28 @@ where
     T: Send + 'static,
     F: Future<Output = Result<T, DialError>> + Send + 'static,
 {
-    let mut left = addresses.into_iter();
+    let mut untried = addresses.into_iter();
     let mut dials = JoinSet::new();
-    let mut failed = unresolved(name, &"it has no address");
+    let mut last_error = unresolved(name, &"it has no address");
+
     loop {
-        if let Some(address) = left.next() {
-            let dial = dial(address);
-            dials.spawn(async move { dial.await.map(|reached| (address, reached)) });
+        if let Some(address) = untried.next() {
+            let attempt = dial(address);
+            dials.spawn(async move { attempt.await.map(|reached| (address, reached)) });
         }
 
-        let answered = async {
-            let answered = dials.join_next().await?;
-            answered.ok()
+        // This yields `None` if no dial is running, or if a dial's task has panicked.
+        let next_result = async {
+            let joined = dials.join_next().await?;
+            joined.ok()
         };
         tokio::select! {
-            answered = answered => match answered {
-                Some(Err(error)) => failed = error,
+            result = next_result => match result {
+                Some(Err(error)) => last_error = error,
                 Some(Ok(reached)) => return Ok(reached),
-                None => return Err(failed),
+                None => return Err(last_error),
             },
-            () = tokio::time::sleep(ATTEMPT_DELAY), if left.len() > 0 => {}
+            () = tokio::time::sleep(ATTEMPT_DELAY), if untried.len() > 0 => {}
         }
     }
 }

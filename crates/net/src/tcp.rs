@@ -23,7 +23,7 @@ use crate::tls::{ANY_SERVER, Trust};
 use crate::transfer::Requester;
 
 /// The socket's send buffer. It is small, so that a long request shows progress (see
-/// [`FlushingSink::chunks_flushed`]): 1 Mbit/s at 100 ms.
+/// [`FlushingSink::chunks_flushed`]). It allows about 1 Mbit/s at a round trip of 100 ms.
 const SEND_BYTES: usize = 16 << 10;
 /// The HTTPS port, which restrictive networks are most likely to allow.
 const HTTPS: u16 = 443;
@@ -44,14 +44,17 @@ pub enum Port {
 }
 
 impl Port {
+    /// Turns a server's addresses into those to dial at this port.
     fn select(self, addresses: Vec<SocketAddr>) -> Vec<SocketAddr> {
-        let at_https = |address: SocketAddr| SocketAddr::new(address.ip(), HTTPS);
-        let is_other = |address: &SocketAddr| {
-            address.port() != HTTPS && !address.ip().to_canonical().is_loopback()
-        };
         match self {
             Self::Named => addresses,
-            Self::Https => addresses.into_iter().filter(is_other).map(at_https).collect(),
+            // An address that already has the HTTPS port is covered by `Named`.
+            Self::Https => addresses
+                .into_iter()
+                .filter(|address| address.port() != HTTPS)
+                .filter(|address| !address.ip().to_canonical().is_loopback())
+                .map(|address| SocketAddr::new(address.ip(), HTTPS))
+                .collect(),
         }
     }
 }
@@ -68,8 +71,9 @@ pub async fn dial_name(
     trust: &Trust,
     limit: Duration,
 ) -> Result<(Incoming, Outgoing), DialError> {
-    let (from, to) = tokio::io::split(dial_stream(name, port, others, trust, limit).await?);
-    Ok((from, FlushingSink::new(to)))
+    let stream = dial_stream(name, port, others, trust, limit).await?;
+    let (reader, writer) = tokio::io::split(stream);
+    Ok((reader, FlushingSink::new(writer)))
 }
 
 /// Like [`dial_name`], for one file transfer. `trust` must be [`Trust::for_transfers`].
@@ -83,8 +87,9 @@ pub async fn dial_transfer(
     trust: &Trust,
     limit: Duration,
 ) -> Result<Requester, DialError> {
-    let (from, to) = tokio::io::split(dial_stream(name, port, others, trust, limit).await?);
-    Ok(Requester::new(from, to))
+    let stream = dial_stream(name, port, others, trust, limit).await?;
+    let (reader, writer) = tokio::io::split(stream);
+    Ok(Requester::new(reader, writer))
 }
 
 async fn dial_stream(
@@ -103,35 +108,40 @@ async fn dial_stream(
     let dial = |address| {
         let trust = trust.clone();
         async move {
-            let late = |_| {
-                let reason = format!("no answer in {limit:?}");
-                Err(DialError::Tcp { address, reason })
-            };
-            tokio::time::timeout(limit, connect(address, &trust)).await.unwrap_or_else(late)
+            match tokio::time::timeout(limit, connect(address, &trust)).await {
+                Ok(result) => result,
+                Err(_) => {
+                    Err(DialError::Tcp { address, reason: format!("no answer in {limit:?}") })
+                }
+            }
         }
     };
     let (_, stream) = resolve::dial_any(name, addresses, dial).await?;
     Ok(stream)
 }
 
+/// Connects to one address and completes the TLS handshake.
 async fn connect(address: SocketAddr, trust: &Trust) -> Result<TlsStream<TcpStream>, DialError> {
-    let no_way = |error: io::Error| match error.kind() {
+    let dial_error = |error: io::Error| match error.kind() {
         io::ErrorKind::ConnectionRefused => DialError::Unreachable { address },
         _ => DialError::Tcp { address, reason: error.to_string() },
     };
-    let stream = TcpStream::connect(address).await.map_err(no_way)?;
+    let stream = TcpStream::connect(address).await.map_err(dial_error)?;
 
     // Disable Nagle's algorithm, since frames are already batched.
-    stream.set_nodelay(true).map_err(no_way)?;
+    stream.set_nodelay(true).map_err(dial_error)?;
     if !trust.is_for_transfers() {
-        SockRef::from(&stream).set_send_buffer_size(SEND_BYTES).map_err(no_way)?;
+        SockRef::from(&stream).set_send_buffer_size(SEND_BYTES).map_err(dial_error)?;
     }
 
     let name = ServerName::try_from(ANY_SERVER)
         .map_err(|error| DialError::Tcp { address, reason: error.to_string() })?;
     let connecting = TlsConnector::from(trust.tcp.clone()).connect(name, stream);
     let stream = connecting.await.map_err(|error| from_tls(address, &error))?;
-    if stream.get_ref().1.alpn_protocol() != trust.tcp.alpn_protocols.first().map(Vec::as_slice) {
+
+    let (_, tls) = stream.get_ref();
+    let expected_protocol = trust.tcp.alpn_protocols.first().map(Vec::as_slice);
+    if tls.alpn_protocol() != expected_protocol {
         return Err(DialError::Unintelligible { address });
     }
     Ok(stream)

@@ -1,5 +1,8 @@
-//! Hints that a server died. When nothing listens on a port, that machine's kernel answers a
-//! datagram with ICMP "port unreachable", which takes one round trip instead of an idle timeout.
+//! The UDP socket under a QUIC endpoint. It reports hints that a server has died, and separates the
+//! media of calls from QUIC's packets.
+//!
+//! When nothing listens on a port, that machine's kernel answers a datagram with ICMP "port
+//! unreachable". This *hint* takes one round trip instead of an idle timeout.
 //!
 //! A hint is not proof. Anyone who guesses two ports can forge one, a dead machine sends none, and
 //! a restarted server may already be back. Check with the peer before acting on it.
@@ -28,8 +31,9 @@ use linux::ErrorQueue;
 const HINTS_MAX: usize = 64;
 /// The maximum number of socket errors read before yielding to other tasks.
 const ERRORS_MAX: usize = 64;
-/// The most attempts to send a datagram. The kernel may report an error about an earlier one instead; once that is
-/// read, the second attempt succeeds. The third is for an error that came in between.
+/// The most attempts to send a datagram. The kernel may report an error about an earlier one
+/// instead; once that is read, the second attempt succeeds. The third is for an error that came in
+/// between.
 const SENDS_MAX: usize = 3;
 /// The error number for a datagram that exceeds the path MTU (`EMSGSIZE`).
 #[cfg(target_os = "linux")]
@@ -68,6 +72,7 @@ pub struct Datagram {
     pub bytes: Vec<u8>,
 }
 
+/// The callback for datagrams that are not QUIC, once it is set.
 #[derive(Default)]
 struct MediaReceiver(std::sync::OnceLock<Box<dyn Fn(Datagram) + Send + Sync>>);
 
@@ -125,27 +130,34 @@ impl HintSocket {
         self.send_to(to, None, PROBE)
     }
 
+    /// Passes all further datagrams that are not QUIC to `receive`. Only the first call counts.
     pub(crate) fn divert_media(&self, receive: Box<dyn Fn(Datagram) + Send + Sync>) {
         self.media.0.get_or_init(|| receive);
     }
 
-    /// Passes on the datagrams that are not QUIC, and leaves them empty.
+    /// Passes the datagrams that are not QUIC to the media receiver, and sets their length to zero
+    /// so that QUIC skips them.
     fn take_media(&self, bufs: &[IoSliceMut<'_>], meta: &mut [RecvMeta]) {
+        // The "fixed bit" in the first byte of a QUIC packet.
         const QUIC_BIT: u8 = 0x40;
         let Some(receive) = self.media.0.get() else { return };
-        for (buffer, meta) in bufs
-            .iter()
-            .zip(meta)
-            .filter(|(buffer, meta)| meta.len > PROBE.len() && buffer[0] & QUIC_BIT == 0)
-        {
+
+        for (buffer, meta) in bufs.iter().zip(meta) {
+            let is_media = meta.len > PROBE.len() && buffer[0] & QUIC_BIT == 0;
+            if !is_media {
+                continue;
+            }
+
             let from = SocketAddr::new(meta.addr.ip().to_canonical(), meta.addr.port());
-            // The kernel joins the datagrams of one sender.
-            for bytes in buffer[..std::mem::take(&mut meta.len)].chunks(meta.stride.max(1)) {
+            let len = std::mem::take(&mut meta.len);
+            // The kernel may join several datagrams of one sender, each `stride` bytes long.
+            for bytes in buffer[..len].chunks(meta.stride.max(1)) {
                 receive(Datagram { from, to: meta.dst_ip, bytes: bytes.to_vec() });
             }
         }
     }
 
+    /// Sends one datagram outside of QUIC, from the local address `from` if that is given.
     pub(crate) fn send_to(
         &self,
         to: SocketAddr,
@@ -184,7 +196,7 @@ impl AsyncUdpSocket for HintSocket {
             match sent {
                 Ok(()) => return Ok(()),
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Err(error),
-                // A path MTU probe.
+                // A path MTU probe may be too long, and then counts as lost.
                 Err(error) if error.raw_os_error() == Some(TOO_LONG) => return Ok(()),
                 Err(error) => {
                     tracing::debug!(%error, to = %transmit.destination, "an error instead of sending");
@@ -193,7 +205,7 @@ impl AsyncUdpSocket for HintSocket {
             }
         }
 
-        // The error is about this datagram, so treat it as lost.
+        // Every attempt has failed, so the error is about this datagram. Treat it as lost.
         Ok(())
     }
 
@@ -215,16 +227,15 @@ impl AsyncUdpSocket for HintSocket {
                 if count < bufs.len() { Err(io::ErrorKind::WouldBlock.into()) } else { Ok(()) }
             });
 
-            match result {
-                _ if count > 0 => {
-                    self.take_media(bufs, &mut meta[..count]);
-                    return Poll::Ready(Ok(count));
-                }
-                Err(error) if error.kind() != io::ErrorKind::WouldBlock => {
-                    tracing::debug!(%error, "an error instead of a datagram");
-                    self.errors.drain(&self.hints);
-                }
-                _ => {}
+            if count > 0 {
+                self.take_media(bufs, &mut meta[..count]);
+                return Poll::Ready(Ok(count));
+            }
+            if let Err(error) = result
+                && error.kind() != io::ErrorKind::WouldBlock
+            {
+                tracing::debug!(%error, "an error instead of a datagram");
+                self.errors.drain(&self.hints);
             }
         }
 

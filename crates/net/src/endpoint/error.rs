@@ -198,10 +198,19 @@ pub enum DialError {
     },
 }
 
-/// TLS alerts (RFC 8446, section 6) that QUIC carries as 0x100 + alert: bad, unsupported, revoked,
-/// expired, unknown certificate; unknown authority; access denied; a signature that does not fit
-/// (another authority for the same cluster id); certificate required.
-const CERTIFICATE_ALERTS: [u8; 9] = [42, 43, 44, 45, 46, 48, 49, 51, 116];
+/// The TLS alerts (RFC 8446, section 6) that reject a certificate. QUIC carries each as the error
+/// code 0x100 + alert.
+const CERTIFICATE_ALERTS: [u8; 9] = [
+    42,  // bad_certificate
+    43,  // unsupported_certificate
+    44,  // certificate_revoked
+    45,  // certificate_expired
+    46,  // certificate_unknown
+    48,  // unknown_ca
+    49,  // access_denied
+    51,  // decrypt_error: the signature is that of another authority for the same cluster ID
+    116, // certificate_required
+];
 /// The `certificate_expired` alert.
 pub(super) const EXPIRED_ALERT: u8 = 45;
 /// The `no_application_protocol` alert.
