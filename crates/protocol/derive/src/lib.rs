@@ -1,4 +1,5 @@
-//! The macros with which `chatty-protocol` declares requests and updates. They work only in that crate.
+//! The macros with which `chatty-protocol` declares requests and updates. They work only in that
+//! crate.
 
 use proc_macro::TokenStream;
 use proc_macro2::TokenStream as Tokens;
@@ -6,9 +7,11 @@ use quote::{format_ident, quote};
 use syn::parse::{Parse, ParseStream};
 use syn::{Data, DeriveInput, Field, Ident, LitInt, Token, parse_macro_input};
 
-/// The arguments of a declaration: a number, some words, and what answers a request.
+/// The arguments of `#[request(…)]` or `#[update(…)]`. The `request` macro describes them.
 struct Arguments {
+    /// The number that identifies the type on the wire.
     number: LitInt,
+    /// The arguments without a value, such as `Changes`.
     words: Vec<Ident>,
     response: Option<Ident>,
     also: Vec<Ident>,
@@ -45,7 +48,8 @@ impl Parse for Arguments {
     }
 }
 
-/// Declares a request: `#[request(NUMBER, EFFECT)]`, where the effect is `Reads` or `Changes`. These may follow:
+/// Declares a request: `#[request(NUMBER, EFFECT)]`, where the effect is `Reads` or `Changes`.
+/// These may follow:
 ///
 /// - `follows_messages`, if it may refer to a message that is still in the client's outbox
 /// - `response = TYPE`, if it is answered with data
@@ -82,7 +86,7 @@ pub fn request(arguments: TokenStream, item: TokenStream) -> TokenStream {
     })
 }
 
-/// The traits that say what answers a request.
+/// Implements the traits that say which updates answer a request.
 fn responses(name: &Ident, arguments: &Arguments) -> Tokens {
     let Arguments { response, also, matches, .. } = arguments;
     let rule = matches.as_ref().map(|matches| {
@@ -108,7 +112,8 @@ fn responses(name: &Ident, arguments: &Arguments) -> Tokens {
     }
 }
 
-/// Declares an update: `#[update(NUMBER)]`. With `custom_encoding`, the type implements `FeatureUpdate` itself.
+/// Declares an update: `#[update(NUMBER)]`. With `custom_encoding`, the type implements
+/// `FeatureUpdate` itself.
 #[proc_macro_attribute]
 pub fn update(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let Arguments { number, words, .. } = parse_macro_input!(arguments);
@@ -122,27 +127,14 @@ pub fn update(arguments: TokenStream, item: TokenStream) -> TokenStream {
     }
 }
 
-/// The item with its number, and with what the reference tables say about it.
+/// Emits the item and its `Numbered` implementation. For tests it adds `DECLARATION`: the name, the
+/// parts and the doc comment that the reference tables show.
 fn numbered(item: &DeriveInput, number: &LitInt) -> Tokens {
     let name = &item.ident;
     let docs = item.attrs.iter().filter(|attribute| attribute.path().is_ident("doc"));
     let docs = docs.filter_map(|doc| Some(&doc.meta.require_name_value().ok()?.value));
+    let parts = describe_parts(item);
 
-    let parts: Vec<String> = match &item.data {
-        Data::Enum(data) => {
-            data.variants.iter().map(|variant| format!("`{}`", variant.ident)).collect()
-        }
-        _ => {
-            let (names, types) = fields(item);
-            let part = |(name, ty): (&Option<Ident>, &syn::Type)| match name {
-                Some(name) => format!("`{name}`"),
-                None => format!("`{}`", quote!(#ty).to_string().replace(' ', "")),
-            };
-            names.into_iter().zip(types).map(part).collect()
-        }
-    };
-
-    let parts = parts.join(if matches!(item.data, Data::Enum(_)) { " or " } else { ", " });
     quote! {
         #item
         impl crate::features::Numbered for #name {
@@ -153,6 +145,25 @@ fn numbered(item: &DeriveInput, number: &LitInt) -> Tokens {
             pub(crate) const DECLARATION: (&str, &str, &[&str]) = (stringify!(#name), #parts, &[#(#docs),*]);
         }
     }
+}
+
+/// Lists an enum's variants or a struct's fields in Markdown. An unnamed field appears as its type.
+fn describe_parts(item: &DeriveInput) -> String {
+    if let Data::Enum(data) = &item.data {
+        let variants: Vec<String> =
+            data.variants.iter().map(|variant| format!("`{}`", variant.ident)).collect();
+        return variants.join(" or ");
+    }
+
+    let (names, types) = fields(item);
+    let mut parts = Vec::new();
+    for (name, ty) in names.into_iter().zip(types) {
+        parts.push(match name {
+            Some(name) => format!("`{name}`"),
+            None => format!("`{}`", quote!(#ty).to_string().replace(' ', "")),
+        });
+    }
+    parts.join(", ")
 }
 
 /// Derives `new`, which takes every field in order.
@@ -171,8 +182,8 @@ pub fn derive_new(item: TokenStream) -> TokenStream {
     })
 }
 
-/// Derives `NameFields`, through which the server's crates write a `#[non_exhaustive]` struct as a literal:
-/// `NameFields { … }.build()`. It is not part of the public API.
+/// Derives `NameFields`, through which the server's crates write a `#[non_exhaustive]` struct as a
+/// literal: `NameFields { … }.build()`. It is not part of the public API.
 #[proc_macro_derive(Fields)]
 pub fn derive_fields(item: TokenStream) -> TokenStream {
     let item: DeriveInput = parse_macro_input!(item);
@@ -200,6 +211,7 @@ fn fields(item: &DeriveInput) -> (Vec<&Option<Ident>>, Vec<&syn::Type>) {
     data.fields.iter().map(|Field { ident, ty, .. }| (ident, ty)).unzip()
 }
 
+/// A compile error that points at the declaration's number.
 fn error(number: &LitInt, message: &str) -> TokenStream {
     syn::Error::new(number.span(), message).to_compile_error().into()
 }
