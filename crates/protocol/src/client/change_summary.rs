@@ -1,4 +1,8 @@
-//! Describes a change to its user, and says which messages rely on it.
+//! Summarises a change: a request that modifies something, such as a ban or an edit.
+//!
+//! The client keeps a summary of each change that is not replicated yet (see `changes.rs`). The
+//! summary describes the change to the user if it is lost. It also says which messages rely on the
+//! change, as messages sent after a ban rely on the banned user not reading them.
 
 use super::request::{ClientRequest, OutgoingRequest};
 use super::rooms::Rooms;
@@ -29,10 +33,10 @@ use crate::features::timeline::plans::{ScheduleMessage, SetReminder};
 use crate::features::timeline::polls::Vote;
 use crate::features::user_ref::UserRef;
 use crate::text;
-use crate::types::event::Identity;
 use crate::types::id::RoomId;
 use crate::types::translatable::Text;
 
+/// The kind of a change. [`ChangeSummary::text`] has the words for each kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Subject {
     Ban,
@@ -61,9 +65,9 @@ enum Subject {
 pub(super) struct ChangeSummary {
     subject: Subject,
     room: Option<RoomId>,
-    /// The nickname that it names.
+    /// The nickname of the affected user, if the request has it.
     user: Option<String>,
-    /// Whether it may stop someone from reading.
+    /// Whether the change may stop someone from reading.
     restricts: bool,
 }
 
@@ -91,6 +95,7 @@ impl ChangeSummary {
         }
     }
 
+    /// Summarises a request from the first release, which predates feature requests.
     fn of_legacy(request: &ClientRequest, rooms: &Rooms) -> Self {
         let id_of = |name: &str| Some(rooms.id_of(name));
         match request {
@@ -132,19 +137,17 @@ impl ChangeSummary {
             return Some(Self::restriction(Subject::Settings, Some(room)));
         }
 
-        let annotation = |subject, message: Identity| Some(Self::new(subject, Some(message.room)));
         if let Some(EditMessage { message, .. }) = decode(request) {
-            return annotation(Subject::Edit, message);
+            return Some(Self::new(Subject::Edit, Some(message.room)));
         }
         if let Some(DeleteMessage { message }) = decode(request) {
-            return annotation(Subject::Deletion, message);
+            return Some(Self::new(Subject::Deletion, Some(message.room)));
         }
         if let Some(React { message, .. }) = decode(request) {
-            return annotation(Subject::Reaction, message);
+            return Some(Self::new(Subject::Reaction, Some(message.room)));
         }
 
-        // The first field of each of these is its room.
-        let (number, payload) = parts(request)?;
+        let (number, payload) = number_and_payload(request)?;
         let subject = match number {
             RenameRoom::NUMBER | DeleteRoom::NUMBER | SetArchived::NUMBER => Subject::Settings,
             Appoint::NUMBER | TransferRoom::NUMBER | SetReadOnly::NUMBER => Subject::Role,
@@ -152,7 +155,10 @@ impl ChangeSummary {
             Pin::NUMBER => Subject::Pin,
             _ => return None,
         };
-        Some(Self::new(subject, postcard::from_bytes(payload).ok()))
+
+        // The first field of each of these requests is its room, so only that is decoded.
+        let room: Option<RoomId> = postcard::from_bytes(payload).ok();
+        Some(Self::new(subject, room))
     }
 
     fn of_other_feature(request: &OutgoingRequest) -> Option<Self> {
@@ -163,7 +169,7 @@ impl ChangeSummary {
             });
         }
 
-        let (number, _) = parts(request)?;
+        let (number, _) = number_and_payload(request)?;
         Some(match number {
             RevokeDevice::NUMBER | RevokeApiToken::NUMBER => {
                 Self::restriction(Subject::Revocation, None)
@@ -181,15 +187,19 @@ impl ChangeSummary {
         })
     }
 
-    /// The messages that may rely on it. A current server says that itself, and more precisely.
+    /// Estimates which messages rely on the change. A server of the current version reports them
+    /// itself, and more precisely.
     pub(super) fn dependents(&self) -> Dependents {
+        if !self.restricts {
+            return Dependents::None;
+        }
         match self.room {
-            _ if !self.restricts => Dependents::None,
             Some(room) => Dependents::Room(room),
             None => Dependents::All,
         }
     }
 
+    /// Describes the change to the user, for example as "a ban in #lobby (bob)".
     pub(super) fn text(&self, rooms: &Rooms) -> Text {
         let change = match self.subject {
             Subject::Ban => text!("change-ban", "a ban"),
@@ -231,14 +241,19 @@ impl ChangeSummary {
     }
 }
 
-fn parts(request: &OutgoingRequest) -> Option<(u16, &[u8])> {
+/// Returns `None` unless this is a feature request.
+fn number_and_payload(request: &OutgoingRequest) -> Option<(u16, &[u8])> {
     match request {
         OutgoingRequest::Feature { number, payload, .. } => Some((*number, payload)),
         OutgoingRequest::Query(_) | OutgoingRequest::Change(..) => None,
     }
 }
 
+/// Decodes the request if it is an `F`.
 fn decode<F: Feature>(request: &OutgoingRequest) -> Option<F> {
-    let (_, payload) = parts(request).filter(|(number, _)| *number == F::NUMBER)?;
+    let (number, payload) = number_and_payload(request)?;
+    if number != F::NUMBER {
+        return None;
+    }
     postcard::from_bytes(payload).ok()
 }

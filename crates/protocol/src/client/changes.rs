@@ -1,8 +1,9 @@
-//! The changes that are not known to be replicated.
+//! Tracks the client's changes, such as edits and bans, until they are known to be replicated.
 //!
-//! After a failover, edits, deletions and reactions are sent again under their original IDs, by which
-//! a later change still wins. Restrictions travel too: see `restrictions.rs`. Anything else could undo a
-//! later change, so it is only watched, and the user is notified if it is lost.
+//! After a failover, edits, deletions and reactions are sent again. They keep their original IDs,
+//! so a later change still wins. Restrictions, such as bans, are taken along too: see
+//! `restrictions.rs`. Resending anything else could undo a later change, so the client only watches
+//! it, and notifies the user if it is lost.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +25,9 @@ const CHANGES_MAX: usize = 512;
 
 #[derive(Clone, Debug)]
 struct Change {
+    /// The key of the change's last event.
     key: Key,
+    /// Whether the change was reported as only stored, and not yet replicated.
     is_overdue: bool,
     summary: ChangeSummary,
     /// The request, if it is safe to send again.
@@ -33,9 +36,11 @@ struct Change {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct UnreplicatedChanges {
+    /// The account that made the changes.
     account: Option<AccountId>,
     all: BTreeMap<Mid, Change>,
-    /// The last change that was reported as lost in this session. Several of a kind are reported once.
+    /// The last change that was reported as lost in this session. Equal losses in a row are
+    /// reported only once.
     last_lost: Option<ChangeSummary>,
 }
 
@@ -61,7 +66,8 @@ impl Client {
         all.is_empty().then_some(Level::Replicated)
     }
 
-    /// The application is told when a change is overdue, and when none is any more.
+    /// Records a change's status. The application is notified when a change becomes overdue, and
+    /// when the last overdue one is replicated.
     pub(super) fn on_change_status(&mut self, status: ChangeStatus) {
         let ChangeStatus { mid, key, level } = status;
 
@@ -76,26 +82,33 @@ impl Client {
             return;
         }
 
-        let is_news = match level {
+        let should_notify = match level {
             None => {
                 change.key = key;
                 false
             }
-            Some(Level::Stored) => !std::mem::replace(&mut change.is_overdue, true),
+            Some(Level::Stored) => {
+                let was_overdue = change.is_overdue;
+                change.is_overdue = true;
+                !was_overdue
+            }
             Some(Level::Replicated) => {
-                self.changes.all.remove(&mid).is_some_and(|change| change.is_overdue)
-                    && self.change_level() != Some(Level::Stored)
+                let was_overdue = change.is_overdue;
+                self.changes.all.remove(&mid);
+                was_overdue && self.change_level() != Some(Level::Stored)
             }
         };
-        if is_news {
+        if should_notify {
             self.outputs.push_back(Output::Tell(status.to_raw()));
         }
     }
 
     fn track_change(&mut self, mid: Mid, key: Key) {
         let request = self.requests.change(mid);
-        let summary =
-            request.map_or(ChangeSummary::OTHER, |request| ChangeSummary::of(request, &self.rooms));
+        let summary = match request {
+            Some(request) => ChangeSummary::of(request, &self.rooms),
+            None => ChangeSummary::OTHER,
+        };
         let request = request.filter(|request| request.is_safe_to_resend()).cloned();
 
         if self.changes.all.len() >= CHANGES_MAX {
@@ -112,8 +125,8 @@ impl Client {
         let is_lost = |_: &Mid, change: &mut Change| change.key == lost.key;
         let Some((_, change)) = self.changes.all.extract_if(.., is_lost).next() else { return };
 
-        if self.changes.last_lost.replace(change.summary.clone()).as_ref() != Some(&change.summary)
-        {
+        let previous = self.changes.last_lost.replace(change.summary.clone());
+        if previous.as_ref() != Some(&change.summary) {
             self.notify(text!(
                 "change-lost",
                 "this was lost with a server's disk, so do it again if you still want it: {change}",
@@ -122,13 +135,15 @@ impl Client {
         }
     }
 
-    /// Continues with the changes at a new server of version `minor`.
+    /// Asks a new server of version `minor` to watch the changes, and resends those that are safe
+    /// to resend.
     pub(super) fn resume_changes(&mut self, now: Time, minor: u16) {
-        let is_same_account =
-            std::mem::replace(&mut self.changes.account, self.account) == self.account;
+        let is_same_account = self.changes.account == self.account;
+        self.changes.account = self.account;
         self.changes.last_lost = None;
 
-        // An unanswered request starts afresh.
+        // A request that is still unanswered will be sent again, and its change is then tracked
+        // anew.
         self.changes.all.retain(|mid, _| is_same_account && self.requests.change(*mid).is_none());
 
         // An edit has text, which must not reach a server that lacks a restriction.
@@ -147,10 +162,11 @@ impl Client {
                 let watch = OutgoingRequest::feature(&WatchChange { mid, key }, mid);
                 self.requests.insert(id, None, watch, None, None);
             } else {
+                // An older server cannot report the status, so the change counts as overdue.
                 self.on_change_status(ChangeStatus::new(mid, key, Some(Level::Stored)));
             }
 
-            if let Some(request) = request.filter(|_| can_resend) {
+            if can_resend && let Some(request) = request {
                 let id = self.request_id();
                 self.requests.insert(id, None, request, None, Some(now + self.patience()));
                 self.requests.order_after_messages(id, self.outbox.last_submitted());

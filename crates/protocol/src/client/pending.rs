@@ -27,6 +27,7 @@ enum RequestStage {
     AfterMessages,
     Unsent,
     InFlight,
+    /// Postponed, and to be sent again at this time.
     Later(Time),
 }
 
@@ -59,6 +60,13 @@ impl PendingRequest {
 
     const fn room_ref<'a>(&self, name: &'a str) -> RoomRef<'a> {
         RoomRef { name, room: self.room }
+    }
+
+    const fn retry_at(&self) -> Option<Time> {
+        match self.stage {
+            RequestStage::Later(at) => Some(at),
+            RequestStage::AfterMessages | RequestStage::Unsent | RequestStage::InFlight => None,
+        }
     }
 }
 
@@ -107,21 +115,16 @@ impl PendingRequests {
         deadline: Option<Time>,
     ) {
         self.waiting += 1;
-        let stage = RequestStage::Unsent;
-        let behind = None;
-        let parts = None;
-        let was_sent = false;
-        let doubtful = false;
         let pending = PendingRequest {
             ticket,
             outgoing,
             room,
             deadline,
-            stage,
-            behind,
-            was_sent,
-            maybe_applied: doubtful,
-            parts,
+            stage: RequestStage::Unsent,
+            behind: None,
+            was_sent: false,
+            maybe_applied: false,
+            parts: None,
         };
         self.open.insert(request, pending);
     }
@@ -130,8 +133,9 @@ impl PendingRequests {
     /// With an earlier timestamp a change would look like a retry, which does not override later
     /// changes by others. Without one, it could not be looked up on disk.
     pub(super) fn set_timestamps(&mut self, clock_ms: u64) {
-        let unsent = self.open.values_mut().filter(|pending| !pending.was_sent);
-        unsent.for_each(|pending| pending.outgoing.set_timestamp(clock_ms));
+        for pending in self.open.values_mut().filter(|pending| !pending.was_sent) {
+            pending.outgoing.set_timestamp(clock_ms);
+        }
     }
 
     /// Exempts a request from [`Self::set_timestamps`], because an earlier client may have sent it.
@@ -141,19 +145,21 @@ impl PendingRequests {
         }
     }
 
-    /// If the request leaves a room, makes it wait for that room's messages up to number `last_submitted`. A
-    /// rejoin made meanwhile is ordered after the leave. A feature request waits for all rooms.
+    /// If the request leaves a room, makes it wait for that room's messages up to number
+    /// `last_submitted`. A rejoin made meanwhile is ordered after the leave. A feature request
+    /// waits for all rooms.
     pub(super) fn order_after_messages(&mut self, request: RequestId, last_submitted: u64) {
-        let behind =
-            self.open.get(&request).and_then(|pending| match pending.outgoing.as_legacy() {
-                None | Some(ClientRequest::Close { mode: CloseMode::Leave, .. }) => {
-                    Some(last_submitted)
-                }
-                Some(ClientRequest::Open { room, .. }) => {
-                    self.pending_leave_barrier(pending.room_ref(room))
-                }
-                _ => None,
-            });
+        let Some(pending) = self.open.get(&request) else { return };
+        let behind = match pending.outgoing.as_legacy() {
+            None | Some(ClientRequest::Close { mode: CloseMode::Leave, .. }) => {
+                Some(last_submitted)
+            }
+            Some(ClientRequest::Open { room, .. }) => {
+                self.pending_leave_barrier(pending.room_ref(room))
+            }
+            _ => None,
+        };
+
         if let Some(pending) = self.open.get_mut(&request) {
             pending.behind = behind;
             pending.stage = pending.first_stage();
@@ -180,9 +186,12 @@ impl PendingRequests {
         if self.waiting == 0 {
             return;
         }
-        for pending in
-            self.open.values_mut().filter(|pending| pending.stage == RequestStage::AfterMessages)
-        {
+
+        for pending in self.open.values_mut() {
+            if pending.stage != RequestStage::AfterMessages {
+                continue;
+            }
+
             let room = match pending.outgoing.as_legacy() {
                 Some(ClientRequest::Close { room, .. } | ClientRequest::Open { room, .. }) => {
                     Some(pending.room_ref(room))
@@ -202,19 +211,20 @@ impl PendingRequests {
             return Vec::new();
         }
 
-        let is_unknown = |pending: &PendingRequest| {
-            matches!(pending.outgoing, OutgoingRequest::Feature { .. })
-                && pending.stage != RequestStage::InFlight
-        };
-        let unknown: Vec<RequestId> = (self.open.iter())
-            .filter(|(_, pending)| is_unknown(pending))
-            .map(|(request, _)| *request)
-            .collect();
-        let taken = unknown.into_iter().filter_map(|request| self.remove(request));
-        taken.filter_map(|pending| Some((pending.ticket?, pending.maybe_applied))).collect()
+        let mut unsupported = Vec::new();
+        for (request, pending) in &self.open {
+            let is_feature = matches!(pending.outgoing, OutgoingRequest::Feature { .. });
+            if is_feature && pending.stage != RequestStage::InFlight {
+                unsupported.push(*request);
+            }
+        }
+
+        let removed = unsupported.into_iter().filter_map(|request| self.remove(request));
+        removed.filter_map(|pending| Some((pending.ticket?, pending.maybe_applied))).collect()
     }
 
-    /// The requests that can be sent now to a server of version `minor`, oldest first.
+    /// Returns the requests that can be sent now to a server of version `minor`, oldest first, and
+    /// marks them as in flight.
     pub(super) fn due(
         &mut self,
         now: Time,
@@ -232,50 +242,55 @@ impl PendingRequests {
                 RequestStage::Later(at) => at <= now,
                 RequestStage::AfterMessages | RequestStage::InFlight => false,
             };
-            if ready && !is_allowed(*request) {
-                pending.stage = RequestStage::Unsent;
-            } else if ready {
-                pending.stage = RequestStage::InFlight;
-                pending.was_sent = true;
-                self.waiting -= 1;
-                due.push(pending.outgoing.request(*request, pending.room, minor));
+            if !ready {
+                continue;
             }
+            if !is_allowed(*request) {
+                pending.stage = RequestStage::Unsent;
+                continue;
+            }
+
+            pending.stage = RequestStage::InFlight;
+            pending.was_sent = true;
+            self.waiting -= 1;
+            due.push(pending.outgoing.request(*request, pending.room, minor));
         }
         due
     }
 
     /// The pending requests of one feature.
     pub(super) fn of_feature<F: Feature>(&self) -> Vec<(RequestId, F)> {
-        let decode = |(request, pending): (&RequestId, &PendingRequest)| match &pending.outgoing {
-            OutgoingRequest::Feature { number, payload, .. } if *number == F::NUMBER => {
-                Some((*request, postcard::from_bytes(payload).ok()?))
+        let mut found = Vec::new();
+        for (request, pending) in &self.open {
+            if let OutgoingRequest::Feature { number, payload, .. } = &pending.outgoing
+                && *number == F::NUMBER
+                && let Ok(feature) = postcard::from_bytes::<F>(payload)
+            {
+                found.push((*request, feature));
             }
-            _ => None,
-        };
-        self.open.iter().filter_map(decode).collect()
+        }
+        found
     }
 
     /// The pending changes of a topic, each with its room's name and, if that was open, its ID.
     pub(super) fn topic_changes(&self) -> Vec<(RequestId, String, Option<RoomId>)> {
-        let changes = self.open.iter().filter_map(|(request, pending)| {
-            match pending.outgoing.as_legacy()? {
-                ClientRequest::Topic { room, text: Some(_) } => {
-                    Some((*request, room.clone(), pending.room))
-                }
-                _ => None,
+        let mut changes = Vec::new();
+        for (request, pending) in &self.open {
+            if let Some(ClientRequest::Topic { room, text: Some(_) }) = pending.outgoing.as_legacy()
+            {
+                changes.push((*request, room.clone(), pending.room));
             }
-        });
-        changes.collect()
+        }
+        changes
     }
 
     /// The application's pending change with this ID.
     pub(super) fn change(&self, id: Mid) -> Option<&OutgoingRequest> {
-        let mut all = self
-            .open
-            .values()
-            .filter(|pending| pending.ticket.is_some())
-            .map(|pending| &pending.outgoing);
-        all.find(|request| matches!(request, OutgoingRequest::Change(_, mid) | OutgoingRequest::Feature { mid, .. } if *mid == id))
+        let from_application = self.open.values().filter(|pending| pending.ticket.is_some());
+        from_application.map(|pending| &pending.outgoing).find(|request| match request {
+            OutgoingRequest::Change(_, mid) | OutgoingRequest::Feature { mid, .. } => *mid == id,
+            OutgoingRequest::Query(_) => false,
+        })
     }
 
     /// Whether no request is pending.
@@ -287,32 +302,28 @@ impl PendingRequests {
         self.open.values().filter_map(|pending| pending.deadline).min()
     }
 
-    /// Gives every request at least until then.
+    /// Moves every deadline that is earlier than `until` to that time.
     pub(super) fn extend_deadlines(&mut self, until: Time) {
-        self.open
-            .values_mut()
-            .flat_map(|pending| &mut pending.deadline)
-            .for_each(|at| *at = until.max(*at));
+        for pending in self.open.values_mut() {
+            if let Some(deadline) = &mut pending.deadline {
+                *deadline = until.max(*deadline);
+            }
+        }
     }
 
     pub(super) fn retry_at(&self) -> Option<Time> {
         if self.waiting == 0 {
             return None;
         }
-        let later = |pending: &PendingRequest| match pending.stage {
-            RequestStage::Later(at) => Some(at),
-            RequestStage::AfterMessages | RequestStage::Unsent | RequestStage::InFlight => None,
-        };
-        self.open.values().filter_map(later).min()
+        self.open.values().filter_map(PendingRequest::retry_at).min()
     }
 
     /// Stores a non-final part of a response.
     pub(super) fn part(&mut self, request: RequestId, part: Answer) {
-        if let Some(pending) = self.open.get_mut(&request) {
-            match &mut pending.parts {
-                Some(parts) => parts.extend(part),
-                none => *none = Some(part),
-            }
+        let Some(pending) = self.open.get_mut(&request) else { return };
+        match &mut pending.parts {
+            Some(parts) => parts.extend(part),
+            None => pending.parts = Some(part),
         }
     }
 
@@ -337,7 +348,7 @@ impl PendingRequests {
         self.open.get(&request)?.room
     }
 
-    /// Removes an answered request and returns it with its ticket.
+    /// Removes an answered request and returns it with its ticket, unless it is internal.
     pub(super) fn answered(&mut self, request: RequestId) -> Option<(Ticket, OutgoingRequest)> {
         let pending = self.remove(request)?;
         Some((pending.ticket?, pending.outgoing))
@@ -378,6 +389,7 @@ impl PendingRequests {
         Some(pending)
     }
 
+    /// Postpones a request until `again`.
     pub(super) fn busy(&mut self, request: RequestId, again: Time) {
         if let Some(pending) = self.open.get_mut(&request) {
             if pending.stage == RequestStage::InFlight {

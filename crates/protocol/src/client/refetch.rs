@@ -26,8 +26,10 @@ const PAGES_MAX: u32 = 100;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum RefetchStage {
+    /// The next page can be requested now.
     Due,
     Requested(RequestId),
+    /// The request is to be repeated at this time.
     Later(Time),
 }
 
@@ -35,11 +37,31 @@ enum RefetchStage {
 struct Refetch {
     of: Target,
     stage: RefetchStage,
+    /// The oldest entry fetched so far. The next page ends before it.
     before: Option<Key>,
+    /// The missing entries that have been found, and are not delivered yet.
     entries: Vec<Line>,
+    /// The number of pages fetched so far.
     pages: u32,
     /// Nothing before this key is missing.
     since: Key,
+}
+
+impl Refetch {
+    fn is_due(&self, now: Time) -> bool {
+        match self.stage {
+            RefetchStage::Due => true,
+            RefetchStage::Later(at) => at <= now,
+            RefetchStage::Requested(_) => false,
+        }
+    }
+
+    const fn retry_at(&self) -> Option<Time> {
+        match self.stage {
+            RefetchStage::Later(at) => Some(at),
+            RefetchStage::Due | RefetchStage::Requested(_) => None,
+        }
+    }
 }
 
 /// The rooms being refetched.
@@ -57,25 +79,29 @@ impl Refetches {
 
     /// Starts or restarts a refetch. Pages read before a second gap may lack what it dropped.
     pub(super) fn start(&mut self, room: RoomId, of: Target, since: Key) {
-        let since = self.rooms.get(&room).map_or(since, |refetch| refetch.since.min(since));
-        let stage = RefetchStage::Due;
-        let before = None;
-        let entries = Vec::new();
-        let fresh = Refetch { of, stage, before, entries, pages: 0, since };
+        let since = match self.rooms.get(&room) {
+            Some(running) => running.since.min(since),
+            None => since,
+        };
+        let fresh = Refetch {
+            of,
+            stage: RefetchStage::Due,
+            before: None,
+            entries: Vec::new(),
+            pages: 0,
+            since,
+        };
         self.rooms.insert(room, fresh);
     }
 
+    /// The rooms whose next page can be requested now.
     pub(super) fn due(&self, now: Time) -> Vec<RoomId> {
         if self.rooms.is_empty() {
             return Vec::new();
         }
 
-        let due = |refetch: &Refetch| match refetch.stage {
-            RefetchStage::Due => true,
-            RefetchStage::Later(at) => at <= now,
-            RefetchStage::Requested(_) => false,
-        };
-        self.rooms.iter().filter(|(_, refetch)| due(refetch)).map(|(room, _)| *room).collect()
+        let due = self.rooms.iter().filter(|(_, refetch)| refetch.is_due(now));
+        due.map(|(room, _)| *room).collect()
     }
 
     /// The request for a room's next page, encoded for a server of version `minor`.
@@ -88,16 +114,11 @@ impl Refetches {
         let refetch = self.rooms.get_mut(&room)?;
         refetch.stage = RefetchStage::Requested(request);
         let of = encode_target(&refetch.of, Some(room), minor);
-        let before = refetch.before;
-        Some(History { request, of, before, limit: PAGE_LINES_MAX })
+        Some(History { request, of, before: refetch.before, limit: PAGE_LINES_MAX })
     }
 
     pub(super) fn retry_at(&self) -> Option<Time> {
-        let later = |refetch: &Refetch| match refetch.stage {
-            RefetchStage::Later(at) => Some(at),
-            RefetchStage::Due | RefetchStage::Requested(_) => None,
-        };
-        self.rooms.values().filter_map(later).min()
+        self.rooms.values().filter_map(Refetch::retry_at).min()
     }
 
     fn room_of(&self, request: RequestId) -> Option<RoomId> {
@@ -109,6 +130,7 @@ impl Refetches {
         self.room_of(request).is_some()
     }
 
+    /// Postpones a page request until `again`. Returns false if no refetch has made the request.
     pub(super) fn busy(&mut self, request: RequestId, again: Time) -> bool {
         let room = self.room_of(request);
         let Some(refetch) = room.and_then(|room| self.rooms.get_mut(&room)) else { return false };
@@ -127,8 +149,9 @@ impl Refetches {
         }
     }
 
-    /// Applies an update to a message that is refetched but not delivered yet, because the
-    /// application ignores it. Delivery skips deleted messages.
+    /// Applies an update to a message that is refetched but not delivered yet. The application
+    /// ignores updates of messages that it doesn't have. A deletion is not applied, because
+    /// delivery skips deleted messages.
     pub(super) fn apply(&mut self, update: &MessageUpdate) {
         let MessageUpdate { message, annotations, .. } = update;
         let Some(refetch) = self.rooms.get_mut(&message.room) else { return };
@@ -141,6 +164,7 @@ impl Refetches {
         self.rooms.remove(&room);
     }
 
+    /// Keeps a token's vector until [`Client::resume_cursor`] adds it to the cursor.
     pub(super) fn hold(&mut self, vector: Vector) {
         self.held.join(&vector);
     }
@@ -153,10 +177,12 @@ impl Refetches {
 }
 
 impl Client {
+    /// Collects a page's missing entries, and delivers all of them if it is the last page.
     pub(super) fn on_refetch_page(&mut self, now: Time, page: Page) {
         let Some(room) = self.rereads.room_of(page.request) else { return };
         let Some(refetch) = self.rereads.rooms.get_mut(&room) else { return };
-        let met = page.lines.first().is_none_or(|entry| entry.key() <= refetch.since);
+
+        let is_gap_covered = page.lines.first().is_none_or(|entry| entry.key() <= refetch.since);
         refetch.pages += 1;
         if let Some(first) = page.lines.first() {
             refetch.before = Some(first.key());
@@ -164,17 +190,17 @@ impl Client {
 
         let missing = page.lines.into_iter().filter(|entry| !self.rooms.has(entry, &self.base));
         refetch.entries.extend(missing);
-        let enough = refetch.pages >= PAGES_MAX;
-        if !met && page.more && !enough {
+
+        let is_incomplete = !is_gap_covered && page.more;
+        if is_incomplete && refetch.pages < PAGES_MAX {
             refetch.stage = RefetchStage::Due;
             return;
         }
 
-        let cut = enough && !met && page.more;
         let Some(refetch) = self.rereads.rooms.remove(&room) else { return };
         let mut entries = refetch.entries;
         entries.sort_by_key(Line::key);
-        if cut {
+        if is_incomplete {
             self.notify(text!(
                 "messages-missed",
                 "you missed more messages than are shown here: see the history"

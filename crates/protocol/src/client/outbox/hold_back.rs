@@ -1,4 +1,7 @@
-//! Keeps messages from a server that lacks a restriction which they rely on.
+//! The outbox's part in holding messages back after a failover.
+//!
+//! A message may rely on a restriction, such as a ban, that the new server does not have yet. Sent
+//! there, it could reach the banned user. `restrictions.rs` decides which messages are affected.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +11,8 @@ use crate::types::id::{Mid, RoomId};
 use crate::wire::session::Target;
 
 impl Outbox {
-    /// Removes the drafts for some rooms.
+    /// Removes the drafts whose destination satisfies `is_for`, and returns their tickets and
+    /// destinations.
     pub(in crate::client) fn remove_drafts(
         &mut self,
         is_for: impl Fn(&Target, Option<RoomId>) -> bool,
@@ -17,26 +21,41 @@ impl Outbox {
         let removed: Vec<_> = drafts
             .map(|draft| (draft.ticket, Destination { to: draft.to.clone(), room: draft.room }))
             .collect();
-        removed.iter().for_each(|(ticket, _)| self.withdraw(*ticket));
+
+        for (ticket, _) in &removed {
+            self.withdraw(*ticket);
+        }
         removed
     }
 
-    /// The messages for some rooms that a server has stored, and those that none has acknowledged.
+    /// Splits the messages whose destination satisfies `is_for` into those that a server has stored
+    /// and those that no server has acknowledged.
     pub(in crate::client) fn stored_and_unanswered(
         &self,
         is_for: impl Fn(&Target, Option<RoomId>) -> bool,
     ) -> (BTreeSet<Mid>, BTreeSet<Mid>) {
-        let messages =
-            self.retained.iter().filter(|(_, message)| is_for(&message.to, message.room));
-        let is_stored = |mid: &Mid| self.retained.get(mid).is_some_and(|one| one.reached.is_some());
-        messages.map(|(mid, _)| *mid).partition(is_stored)
+        let mut stored = BTreeSet::new();
+        let mut unanswered = BTreeSet::new();
+        for (mid, message) in self.retained.iter() {
+            if !is_for(&message.to, message.room) {
+                continue;
+            }
+
+            if message.reached.is_some() {
+                stored.insert(*mid);
+            } else {
+                unanswered.insert(*mid);
+            }
+        }
+        (stored, unanswered)
     }
 
-    /// Doesn't resend these messages to the current server.
+    /// Keeps these messages from being resent to the current server.
     pub(in crate::client) fn hold_back(&mut self, messages: &BTreeSet<Mid>) {
         self.unsent.retain(|mid| !messages.contains(mid));
     }
 
+    /// Queues held messages for sending again, if they are still in the outbox.
     pub(in crate::client) fn release_held(&mut self, messages: impl Iterator<Item = Mid>) {
         self.unsent.extend(messages.filter(|mid| self.retained.contains_key(mid)));
     }
