@@ -38,7 +38,7 @@ pub(super) const PROGRESS_LIMIT: Duration = Duration::from_secs(60);
 struct KnownServer {
     name: Option<ServerName>,
     addr: String,
-    /// It is not dialled before this time.
+    /// The server is not dialled before this time.
     retry_at: Time,
     /// The background dial to this server, and its deadline.
     background_dial: Option<(Conn, Time)>,
@@ -63,7 +63,7 @@ struct KnownServer {
     dialled_at: Time,
     /// When that dial connected, if it then had to wait for another attach.
     connected_at: Option<Time>,
-    /// The list's order: lower is dialled first.
+    /// The list's order: lower is dialled first. Only the server that the user prefers has rank 0.
     rank: u64,
 }
 
@@ -81,6 +81,15 @@ impl KnownServer {
     fn free_at(&self) -> Time {
         self.background_dial.map_or(self.retry_at, |(_, until)| until.max(self.retry_at))
     }
+
+    fn has_background_dial(&self, conn: Conn) -> bool {
+        self.background_dial.is_some_and(|(dial, _)| dial == conn)
+    }
+
+    /// Whether one of `servers` has this server's name.
+    fn is_named_in(&self, servers: &[ServerAddr]) -> bool {
+        servers.iter().any(|server| Some(&server.name) == self.name.as_ref())
+    }
 }
 
 impl Dialer {
@@ -95,6 +104,9 @@ impl Dialer {
         if let Roam::First(addr) | Roam::Only(addr) = &config.roam {
             dialer.add(None, addr, 0);
         }
+
+        // The order is random until the account is known. `| 1` leaves rank 0 to a preferred
+        // server.
         for server in &config.servers {
             dialer.add(Some(&server.name), &server.addr, rng.bits() | 1);
         }
@@ -105,16 +117,25 @@ impl Dialer {
         dialer
     }
 
+    fn find(&self, addr: &str) -> Option<&KnownServer> {
+        self.known.iter().find(|known| known.addr == addr)
+    }
+
+    fn find_mut(&mut self, addr: &str) -> Option<&mut KnownServer> {
+        self.known.iter_mut().find(|known| known.addr == addr)
+    }
+
+    /// Adds an address, or only updates its server's name if the address is known.
     fn add(&mut self, name: Option<&ServerName>, addr: &str, rank: u64) {
-        if let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) {
+        if let Some(known) = self.find_mut(addr) {
             if name.is_some() {
                 known.name = name.cloned();
             }
             return;
         }
 
-        let only = matches!(&self.roam, Roam::Only(only) if only != addr);
-        if only || self.known.len() >= KNOWN_MAX {
+        let is_excluded = matches!(&self.roam, Roam::Only(only) if only != addr);
+        if is_excluded || self.known.len() >= KNOWN_MAX {
             return;
         }
 
@@ -143,11 +164,14 @@ impl Dialer {
 
     /// Servers of this site whose names are known.
     pub(super) fn named_servers(&self) -> Vec<ServerAddr> {
-        let named = |known: &KnownServer| {
-            known.name.clone().map(|name| ServerAddr { name, addr: known.addr.clone() })
-        };
-        let mut servers: Vec<_> =
-            self.known.iter().filter(|known| !known.is_remote).filter_map(named).collect();
+        let mut servers = Vec::new();
+        for known in &self.known {
+            if !known.is_remote
+                && let Some(name) = &known.name
+            {
+                servers.push(ServerAddr { name: name.clone(), addr: known.addr.clone() });
+            }
+        }
         servers.sort();
         servers
     }
@@ -156,15 +180,19 @@ impl Dialer {
     /// have failed, returns the one that failed longest ago.
     pub(super) fn next(&self, now: Time) -> Option<String> {
         let ready = self.known.iter().filter(|known| known.free_at() <= now);
-        let worth =
-            |known: &&KnownServer| (known.read_only_until > now, known.failure, known.is_remote);
-        ready.min_by_key(worth).map(|known| known.addr.clone())
+        let best = ready.min_by_key(|known| {
+            let rejects_writes = known.read_only_until > now;
+            (rejects_writes, known.failure, known.is_remote)
+        })?;
+        Some(best.addr.clone())
     }
 
+    /// The earliest time at which any server may be dialled.
     pub(super) fn next_at(&self) -> Option<Time> {
         self.known.iter().map(KnownServer::free_at).min()
     }
 
+    /// Records that a dial has started.
     pub(super) fn started(&mut self, now: Time, addr: &str) {
         for known in self.known.iter_mut().filter(|known| known.addr == addr) {
             known.dialled_at = now;
@@ -174,26 +202,26 @@ impl Dialer {
 
     /// How long the last dial to a server has taken.
     pub(super) fn dial_time(&self, now: Time, addr: &str) -> Duration {
-        self.known.iter().find(|known| known.addr == addr).map_or(Duration::ZERO, |known| {
-            known.connected_at.unwrap_or(now).since(known.dialled_at)
-        })
+        let Some(known) = self.find(addr) else { return Duration::ZERO };
+        known.connected_at.unwrap_or(now).since(known.dialled_at)
     }
 
     /// Moves the deadline of a background dial.
     pub(super) fn extend(&mut self, conn: Conn, until: Time) {
-        self.known
-            .iter_mut()
-            .filter_map(|known| known.background_dial.as_mut())
-            .filter(|dial| dial.0 == conn)
-            .for_each(|dial| dial.1 = until);
+        for known in &mut self.known {
+            if known.has_background_dial(conn) {
+                known.background_dial = Some((conn, until));
+            }
+        }
     }
 
     /// Adds the servers of other sites, which are dialled after those of this one.
     pub(super) fn set_remote(&mut self, servers: &[ServerAddr]) {
-        servers.iter().for_each(|server| self.add(Some(&server.name), &server.addr, u64::MAX));
+        for server in servers {
+            self.add(Some(&server.name), &server.addr, u64::MAX);
+        }
         for known in &mut self.known {
-            known.is_remote =
-                servers.iter().any(|server| Some(&server.name) == known.name.as_ref());
+            known.is_remote = known.is_named_in(servers);
         }
     }
 
@@ -209,22 +237,24 @@ impl Dialer {
             .collect()
     }
 
-    /// The addresses that may lead to one of these servers. That includes a name which the servers share, even if it has
-    /// led to the `current` one.
+    /// The addresses that may lead to one of these servers. That includes an address that several
+    /// servers share, even if it has led to the `current` server.
     pub(super) fn addresses_of(&self, servers: &[ServerName], current: &str) -> Vec<String> {
-        let may_lead_there = |known: &&KnownServer| match &known.name {
-            _ if servers.is_empty() => false,
+        if servers.is_empty() {
+            return Vec::new();
+        }
+
+        let candidates = self.known.iter().filter(|known| match &known.name {
             _ if known.is_shared => true,
             Some(name) => servers.contains(name),
             None => known.addr != current,
-        };
-        let known = self.known.iter().filter(may_lead_there);
-        known.take(CANDIDATES_MAX).map(|known| known.addr.clone()).collect()
+        });
+        candidates.take(CANDIDATES_MAX).map(|known| known.addr.clone()).collect()
     }
 
     /// Continues a dial in the background while other servers are tried.
     pub(super) fn move_to_background(&mut self, addr: &str, conn: Conn, until: Time) {
-        if let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) {
+        if let Some(known) = self.find_mut(addr) {
             known.background_dial = Some((conn, until));
             known.connected_at = None;
         }
@@ -232,68 +262,67 @@ impl Dialer {
 
     /// Records that a background dial has connected and must wait.
     pub(super) fn has_connected(&mut self, now: Time, conn: Conn) {
-        let is_it = |known: &&mut KnownServer| {
-            known.background_dial.is_some_and(|(aside, _)| aside == conn)
-        };
-        if let Some(known) = self.known.iter_mut().find(is_it) {
+        if let Some(known) = self.known.iter_mut().find(|known| known.has_background_dial(conn)) {
             known.connected_at = Some(now);
         }
     }
 
     /// Returns a background connection that is waiting to be used.
     pub(super) fn connected(&self) -> Option<Conn> {
-        let waits = |known: &KnownServer| {
-            known.background_dial.filter(|_| known.connected_at.is_some()).map(|(conn, _)| conn)
-        };
-        self.known.iter().find_map(waits)
+        let mut connected = self.known.iter().filter(|known| known.connected_at.is_some());
+        let (conn, _) = connected.find_map(|known| known.background_dial)?;
+        Some(conn)
     }
 
     /// Removes a finished background dial and returns its address.
     pub(super) fn take(&mut self, conn: Conn) -> Option<String> {
-        let is_it = |known: &&mut KnownServer| {
-            known.background_dial.is_some_and(|(aside, _)| aside == conn)
-        };
-        let known = self.known.iter_mut().find(is_it)?;
+        let known = self.known.iter_mut().find(|known| known.has_background_dial(conn))?;
         known.background_dial = None;
         Some(known.addr.clone())
     }
 
     /// Removes and returns the background dials that have timed out by `at`.
     pub(super) fn expire_background_dials(&mut self, at: Time) -> Vec<Conn> {
-        let over =
-            |known: &mut KnownServer| known.background_dial.take_if(|(_, until)| *until <= at);
-        self.known.iter_mut().filter_map(over).map(|(conn, _)| conn).collect()
+        let mut expired = Vec::new();
+        for known in &mut self.known {
+            if let Some((conn, _)) = known.background_dial.take_if(|(_, until)| *until <= at) {
+                expired.push(conn);
+            }
+        }
+        expired
     }
 
     /// The attach timeout for a server. It doubles after each timeout, up to the dial timeout,
     /// because a server is slow when thousands attach at once and an abandoned attach is wasted
     /// work.
     pub(super) fn attach_timeout(&self, addr: &str) -> Duration {
-        let known = self.known.iter().find(|known| known.addr == addr);
-        known.map_or(self.timing.attach, |known| known.attach)
+        self.find(addr).map_or(self.timing.attach, |known| known.attach)
     }
 
     /// Records that an attach timed out.
     pub(super) fn on_attach_timeout(&mut self, addr: &str) {
         let max = self.timing.dial.max(self.timing.attach);
-        if let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) {
+        if let Some(known) = self.find_mut(addr) {
             known.attach = (known.attach * 2).min(max);
         }
     }
 
-    /// A dial or an attach failed.
+    /// Records that a dial or an attach failed.
     pub(super) fn failed(&mut self, now: Time, addr: &str, rng: &mut Rng) {
         self.back_off(now, addr, rng);
-        if let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) {
+        if let Some(known) = self.find_mut(addr) {
             known.unreliable_until = now + AVOID_DURATION;
         }
     }
 
+    /// Moves a server to the end of the dialling order, and delays its next dial.
     fn back_off(&mut self, now: Time, addr: &str, rng: &mut Rng) {
         let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) else { return };
         known.untrusted = false;
         self.failures += 1;
         known.failure = self.failures;
+
+        // Wait for a random time between half a step and a whole one.
         let step = known.step;
         known.step = (step * 2).min(self.timing.backoff_max);
         let half = u64::try_from(step.as_micros() / 2).unwrap_or(u64::MAX);
@@ -312,20 +341,27 @@ impl Dialer {
     /// Records that this server rejects writes. Returns when another server can be tried, if there
     /// is one.
     pub(super) fn refused(&mut self, now: Time, addr: &str) -> Option<Time> {
-        let name = self.known.iter().find(|known| known.addr == addr).and_then(|k| k.name.clone());
-        let is_it =
-            |known: &KnownServer| known.addr == addr || (name.is_some() && known.name == name);
-        let (these, others): (Vec<_>, Vec<_>) = self.known.iter_mut().partition(|k| is_it(k));
-        these.into_iter().for_each(|known| known.read_only_until = now + AVOID_DURATION);
-        let free_at = |known: &KnownServer| {
-            known.free_at().max(known.read_only_until).max(known.unreliable_until)
-        };
-        others.iter().map(|known| free_at(known)).min()
+        let name = self.find(addr).and_then(|known| known.name.clone());
+
+        let mut earliest: Option<Time> = None;
+        for known in &mut self.known {
+            let is_same_server = known.addr == addr || (name.is_some() && known.name == name);
+            if is_same_server {
+                known.read_only_until = now + AVOID_DURATION;
+                continue;
+            }
+
+            let usable_at = known.free_at().max(known.read_only_until).max(known.unreliable_until);
+            if earliest.is_none_or(|earliest| usable_at < earliest) {
+                earliest = Some(usable_at);
+            }
+        }
+        earliest
     }
 
     /// Records that a server outside this cluster answered at this address.
     pub(super) fn mark_untrusted(&mut self, addr: &str) {
-        if let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) {
+        if let Some(known) = self.find_mut(addr) {
             known.untrusted = true;
         }
     }
@@ -345,6 +381,7 @@ impl Dialer {
             }
         }
 
+        // A shared address may lead to another server next time, so its backoff stays short.
         for known in self.known.iter_mut().filter(|known| known.is_shared && known.addr == addr) {
             known.step = known.step.min(self.timing.backoff_min * 2);
         }
@@ -375,11 +412,14 @@ impl Dialer {
         servers: &[ServerAddr],
         account: AccountId,
     ) {
-        if let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) {
-            // A name that servers share is not to blame for those that it led to before.
-            known.is_shared |= known.name.replace(server.clone()).is_some_and(|old| old != *server);
+        let attach_timeout = self.timing.attach;
+        if let Some(known) = self.find_mut(addr) {
+            if known.name.as_ref().is_some_and(|previous| previous != server) {
+                known.is_shared = true;
+            }
+            known.name = Some(server.clone());
             known.retry_at = Time::default();
-            known.attach = self.timing.attach;
+            known.attach = attach_timeout;
         }
 
         for server in servers {
@@ -388,9 +428,12 @@ impl Dialer {
 
         self.failures = 0;
         for known in &mut self.known {
-            known.is_remote &=
-                servers.iter().all(|server| Some(&server.name) != known.name.as_ref());
+            if known.is_named_in(servers) {
+                known.is_remote = false;
+            }
             known.failure = 0;
+
+            // The server that the user prefers keeps rank 0, and no other server gets it.
             if known.rank != 0 {
                 known.rank = rendezvous(account, known).max(1);
             }
@@ -402,7 +445,8 @@ impl Dialer {
 /// The weight of a server for an account: the same at every client, different for every account.
 fn rendezvous(account: AccountId, known: &KnownServer) -> u64 {
     let name = known.name.as_ref().map_or(known.addr.as_str(), ServerName::as_str);
-    Uuid::new_v5(&Uuid::from_bytes(account.to_bytes()), name.as_bytes()).as_u64_pair().0
+    let hash = Uuid::new_v5(&Uuid::from_bytes(account.to_bytes()), name.as_bytes());
+    hash.as_u64_pair().0
 }
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! The steps before an attach: logging in, waiting for approval, and checking a new name.
+//! The steps before an attach, which is the request that starts a session: logging in, waiting for
+//! approval, and checking a new name.
 //!
 //! The password is kept only until a server has exchanged it for a token or rejected it. If it is
 //! rejected, the client continues with its previous account, if any.
@@ -7,7 +8,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::io::{ClientEvent, Conn, Failure, LostWhy, Output};
-use super::journal::Journal;
 use super::refetch::Refetches;
 use super::rooms::Rooms;
 use super::{Client, Phase};
@@ -68,7 +68,8 @@ impl Client {
         self.log_in_with(now, &login)
     }
 
-    /// Abandons a pending login. The client returns to its previous account, or ends if it has none.
+    /// Abandons a pending login. The client returns to its previous account, or ends if it has
+    /// none.
     pub fn cancel_login(&mut self, now: Time) {
         if self.login.take().is_none() {
             return;
@@ -90,7 +91,8 @@ impl Client {
         self.login_refusal
     }
 
-    /// Sets a new password with a reset link, and logs in to that account. Otherwise like [`Self::log_in`].
+    /// Sets a new password with a reset link, and logs in to that account. Otherwise like
+    /// [`Self::log_in`].
     ///
     /// # Errors
     /// As [`Self::log_in`].
@@ -98,8 +100,9 @@ impl Client {
         self.log_in_with(now, reset)
     }
 
-    /// Makes no account if the configured name is taken, instead of accepting it with a suffix. The client then ends
-    /// with [`NAME_IN_USE`](crate::features::account::check_name::NAME_IN_USE).
+    /// Makes the client create no account if the configured name is taken, instead of accepting the
+    /// name with a suffix. The client then ends with
+    /// [`NAME_IN_USE`](crate::features::account::check_name::NAME_IN_USE).
     #[must_use]
     pub fn checking_name(mut self) -> Self {
         self.checks_name = self.token.is_empty() && self.nick.is_some();
@@ -108,14 +111,19 @@ impl Client {
 
     /// Sends the name check if one is due, and returns whether it did.
     pub(super) fn send_name_check(&mut self, conn: Conn) -> bool {
-        let Some(name) = self.nick.clone().filter(|_| self.checks_name) else { return false };
+        if !self.checks_name {
+            return false;
+        }
+        let Some(name) = self.nick.clone() else { return false };
+
         let request = CheckName { name }.before_attach(self.request_id());
         self.send(conn, request);
         true
     }
 
-    /// Like [`Self::log_in`], for any request that is answered by [`LoggedIn`]. An [`AwaitApproval`] is repeated, across
-    /// failovers, until it is approved, and fails with [`ErrorReason::Expired`] after ten minutes.
+    /// Like [`Self::log_in`], for any request that is answered by [`LoggedIn`]. An
+    /// [`AwaitApproval`] is repeated, across failovers, until it is approved, and fails with
+    /// [`ErrorReason::Expired`] after ten minutes.
     ///
     /// # Errors
     /// As [`Self::log_in`].
@@ -130,15 +138,16 @@ impl Client {
         self.start_login(now, feature, None)
     }
 
-    /// Like [`Self::log_in_with`], but stays with the current token's account, so messages may be pending. A login to
-    /// another account counts as rejected with [`ErrorReason::Conflict`].
+    /// Like [`Self::log_in_with`], but stays with the current token's account, so messages may be
+    /// pending. A login to another account counts as rejected with [`ErrorReason::Conflict`].
     ///
     /// # Errors
     /// Fails if the server is too old. Without a token, as [`Self::log_in`].
     pub fn reauthenticate<F: Feature>(&mut self, now: Time, feature: &F) -> Result<(), Failure> {
-        match Token::unverified(&self.token).map(|token| token.account).or(self.account) {
+        let token_account = Token::unverified(&self.token).map(|token| token.account);
+        match token_account.or(self.account) {
             None => self.log_in_with(now, feature),
-            account => self.start_login(now, feature, account),
+            Some(account) => self.start_login(now, feature, Some(account)),
         }
     }
 
@@ -163,11 +172,13 @@ impl Client {
         // The id stays the same at each server, so that a change is recognised when it is retried.
         let mid = self.new_mid(now);
         let payload = crate::types::to_bytes(feature);
+        let needs_approval = F::NUMBER == AwaitApproval::NUMBER;
         self.login = Some(PendingLogin {
+            // `send_login` sets the request ID each time.
             request: RawRequest { request: RequestId(0), mid, number: F::NUMBER, what: payload },
             account,
             repeat_at: None,
-            expires_at: (F::NUMBER == AwaitApproval::NUMBER).then(|| now + APPROVAL_TIMEOUT),
+            expires_at: needs_approval.then(|| now + APPROVAL_TIMEOUT),
             outdated_servers: BTreeSet::new(),
         });
         self.login_refusal = None;
@@ -199,13 +210,15 @@ impl Client {
         }
     }
 
-    /// Whether all pending messages were restored from the journal and may need this login to be sent. They are then sent
-    /// after it, if they belong to that account.
+    /// Whether all pending messages were restored from the journal and may need this login to be
+    /// sent. They are then sent after it, if they belong to that account.
     fn waits_for_login<F: Feature>(&self) -> bool {
-        let is_all = |left: &Journal| left.messages().len() == self.outbox.len();
-        // A token may be paused until the user logs in at their provider or sets up a second factor.
+        let Some(journal) = &self.config.journal else { return false };
+
+        // A token may be paused until the user logs in at their provider or sets up a second
+        // factor.
         let may_resume = !is_password_only(F::NUMBER);
-        (self.token.is_empty() || may_resume) && self.config.journal.as_ref().is_some_and(is_all)
+        (self.token.is_empty() || may_resume) && journal.messages().len() == self.outbox.len()
     }
 
     /// Sends the pending login, if any, and returns whether it did.
@@ -229,10 +242,13 @@ impl Client {
             let message = self.texts.note(text);
             self.fail_login(ErrorReason::Expired, Code::Expired, message);
             self.reconnect(now);
-        } else if login.repeat_at.take_if(|at| *at <= now).is_some()
-            && let Phase::Attaching { conn, addr, until, .. } = &mut self.phase
-        {
-            *until = now + self.dialer.attach_timeout(addr).max(self.dialled.0 * 2);
+            return;
+        }
+
+        let is_repeat_due = login.repeat_at.take_if(|at| *at <= now).is_some();
+        if is_repeat_due && let Phase::Attaching { conn, addr, until, .. } = &mut self.phase {
+            let (dial_time, _) = self.dialled;
+            *until = now + self.dialer.attach_timeout(addr).max(dial_time * 2);
             let conn = *conn;
             self.send_login(conn);
         }
@@ -243,10 +259,10 @@ impl Client {
         self.refused_for = RefusalDetail::read(update).or(self.refused_for);
         let Some(LoggedIn { account, token }) = LoggedIn::read(update) else { return };
         let Some(login) = self.login.take() else { return };
+
         if login.account.is_some_and(|expected| expected != account) {
-            let message = self
-                .texts
-                .note(text!("login-other-account", "that login belongs to another account"));
+            let text = text!("login-other-account", "that login belongs to another account");
+            let message = self.texts.note(text);
             self.fail_login(ErrorReason::Conflict, Code::Conflict, message);
             return self.attach_now(now, conn);
         }
@@ -286,25 +302,26 @@ impl Client {
     /// Handles a login that was rejected or could not be checked.
     pub(super) fn on_login_refused(&mut self, now: Time, conn: Conn, refused: Refused) {
         let reason = self.take_reason(&refused);
-        let (Some(login), Phase::Attaching { addr, until, .. }) =
-            (&mut self.login, &mut self.phase)
-        else {
+        let Some(login) = &mut self.login else { return };
+        let Phase::Attaching { addr, until, .. } = &mut self.phase else { return };
+
+        if reason == ErrorReason::ApprovalPending {
+            *until = now + APPROVAL_INTERVAL;
+            login.repeat_at = Some(*until);
+            login.outdated_servers.clear();
             return;
-        };
+        }
 
         match refused.code {
-            _ if reason == ErrorReason::ApprovalPending => {
-                *until = now + APPROVAL_INTERVAL;
-                login.repeat_at = Some(*until);
-                login.outdated_servers.clear();
-            }
             // Another server may be able to check it.
             Code::Busy | Code::NotReady | Code::ClockSkew | Code::Storage => {
                 self.fail_over(now, LostWhy::Unable(refused.code, refused.reason));
             }
-            // An older server closes the connection. Give up once the dialer returns to one.
+            // An older server doesn't know the request, and closes the connection. Try the others,
+            // and give up when the dialer returns to a server that has already done so.
             Code::Protocol if !is_password_only(login.request.number) => {
-                if !login.outdated_servers.insert(addr.clone()) {
+                let was_tried = !login.outdated_servers.insert(addr.clone());
+                if was_tried {
                     let text = text!(
                         "server-outdated-for",
                         "this server is too old for {label}; upgrade it",

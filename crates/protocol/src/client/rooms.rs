@@ -1,4 +1,11 @@
 //! The client's open rooms and what was delivered in each.
+//!
+//! A room is *open* while the client receives its timeline entries. This module resolves room
+//! names, delivers each entry to the application only once, and marks entries that arrive late.
+//!
+//! The *cursor* is the client's vector of the events that it has seen. The server regularly sends a
+//! *token* that advances the cursor. A newly opened room is unknown to the cursor until the next
+//! token, so until then the time of its opening separates new entries from history.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -47,6 +54,7 @@ struct Room {
     name: String,
     /// The name that the application used to open it.
     requested_name: String,
+    /// When the room was opened.
     since: Hlc,
     mode: Mode,
     cover: CursorCoverage,
@@ -87,10 +95,13 @@ pub(super) struct Rooms {
     unavailable: BTreeMap<RoomId, String>,
     /// Closed rooms that the user cannot simply join again.
     removed: BTreeMap<RoomId, Rejoin>,
-    /// Direct messages and name changes of all users.
+    /// The delivered entries that belong to no open room: direct messages and name changes.
     elsewhere: DeliveredSet,
+    /// The newest entry delivered in each direct conversation.
     elsewhere_newest: BTreeMap<RoomId, Key>,
+    /// The other user of each direct conversation.
     directs: BTreeMap<RoomId, AccountId>,
+    /// How many entries each [`DeliveredSet`] remembers.
     remembered: usize,
 }
 
@@ -117,8 +128,8 @@ impl Rooms {
         self.name(room).or_else(|| self.closed.get(&room).map(|closed| closed.name.as_str()))
     }
 
-    /// Resolves the application's reference to a room and reduces `room_ref` to the name. The reference
-    /// may contain the id of a previously known room: see [`named`](super::named).
+    /// Resolves the application's reference to a room and reduces `room_ref` to the name. The
+    /// reference may contain the id of a previously known room: see [`named`](super::named).
     pub(super) fn resolve(&self, room_ref: &mut String) -> Option<RoomId> {
         let (by_id, name) = id_and_name(room_ref);
         if by_id.is_none() {
@@ -134,16 +145,24 @@ impl Rooms {
             return Some(*id); // the common case
         }
 
-        let small = name.to_lowercase();
+        // A name that differs only in case is a better match than one that only folds to the same.
+        let lowercase = name.to_lowercase();
         let folded = fold(name);
-        let rank = |(id, room): (&RoomId, &Room)| {
-            let is_it = [room.name.to_lowercase() == small, fold(&room.name) == folded];
-            is_it.iter().position(|is_it| *is_it).map(|rank| (rank, *id))
-        };
-        let open = self.open.iter().filter_map(rank).min().map(|(_, id)| id);
-        let away =
-            || self.unavailable.iter().find(|(_, name)| fold(name) == folded).map(|(id, _)| *id);
-        open.or_else(away)
+        let mut folded_match = None;
+        for (id, room) in &self.open {
+            if room.name.to_lowercase() == lowercase {
+                return Some(*id);
+            }
+            if folded_match.is_none() && fold(&room.name) == folded {
+                folded_match = Some(*id);
+            }
+        }
+        if folded_match.is_some() {
+            return folded_match;
+        }
+
+        let (id, _) = self.unavailable.iter().find(|(_, name)| fold(name) == folded)?;
+        Some(*id)
     }
 
     /// Records that an open room was closed because the server does not know it.
@@ -161,14 +180,15 @@ impl Rooms {
 
     /// Resolves a name to a room, also trying the names that the application used to open rooms.
     pub(super) fn id_of(&self, name: &str) -> RoomId {
-        let requested = || {
-            let folded = fold(name);
-            self.open
-                .iter()
-                .find(|(_, room)| fold(&room.requested_name) == folded)
-                .map(|(id, _)| *id)
-        };
-        self.find_by_name(name).or_else(requested).unwrap_or_else(|| RoomId::public(name))
+        if let Some(id) = self.find_by_name(name) {
+            return id;
+        }
+
+        let folded = fold(name);
+        match self.open.iter().find(|(_, room)| fold(&room.requested_name) == folded) {
+            Some((id, _)) => *id,
+            None => RoomId::public(name),
+        }
     }
 
     /// Records removals and room renames, so that the next attach uses the new names.
@@ -179,6 +199,7 @@ impl Rooms {
             }
             self.removed.insert(room, rejoin);
         }
+
         for conversation in ConversationsUpdate::read(update).unwrap_or_default().conversations {
             if let ConversationKind::Room { name, .. } = conversation.with
                 && let Some(room) = self.open.get_mut(&conversation.room)
@@ -203,27 +224,30 @@ impl Rooms {
         clock_ms: u64,
         ahead_ms: u64,
     ) -> Vec<(RoomId, ClientRequest)> {
-        let welcomed: BTreeSet<RoomId> = rooms.iter().map(|room| room.id).collect();
         for opened in rooms {
-            if let Some(room) = self.open.get_mut(&opened.id) {
-                // If a fast clock has dated the opening, the entries since then would pass for history.
-                let was_ahead = room.since.ms() > clock_ms.saturating_add(BEFORE_MS);
-                let corrected = Hlc::at_ms(room.since.ms().saturating_sub(ahead_ms));
-                room.since = if was_ahead { opened.since.min(corrected) } else { opened.since };
-                room.name.clone_from(&opened.name);
-            }
+            let Some(room) = self.open.get_mut(&opened.id) else { continue };
+
+            // If a fast clock has dated the opening, the entries since then would pass for history.
+            let was_ahead = room.since.ms() > clock_ms.saturating_add(BEFORE_MS);
+            let corrected = Hlc::at_ms(room.since.ms().saturating_sub(ahead_ms));
+            room.since = if was_ahead { opened.since.min(corrected) } else { opened.since };
+            room.name.clone_from(&opened.name);
         }
 
-        let missing = self.open.iter().filter(|(id, _)| !welcomed.contains(id));
-        let open =
-            |room: &Room| ClientRequest::Open { room: room.name.clone(), last: 0, mode: room.mode };
-        let others = rooms.iter().filter(|room| !self.open.contains_key(&room.id));
-        let close = |room: &OpenedRoom| {
-            let name = room.name.clone();
-            let room = room.id;
-            (room, ClientRequest::Close { room: name, mode: CloseMode::Keep })
-        };
-        others.map(close).chain(missing.map(|(id, room)| (*id, open(room)))).collect()
+        let mut requests = Vec::new();
+        for unexpected in rooms.iter().filter(|room| !self.open.contains_key(&room.id)) {
+            let close =
+                ClientRequest::Close { room: unexpected.name.clone(), mode: CloseMode::Keep };
+            requests.push((unexpected.id, close));
+        }
+
+        let welcomed: BTreeSet<RoomId> = rooms.iter().map(|room| room.id).collect();
+        for (id, missing) in self.open.iter().filter(|(id, _)| !welcomed.contains(id)) {
+            let open =
+                ClientRequest::Open { room: missing.name.clone(), last: 0, mode: missing.mode };
+            requests.push((*id, open));
+        }
+        requests
     }
 
     /// Records that a token covers everything delivered before it.
@@ -233,6 +257,7 @@ impl Rooms {
         }
     }
 
+    /// Closes a room, and returns whether it was open.
     pub(super) fn close(&mut self, room: RoomId) -> bool {
         let Some(Room { name, seen, .. }) = self.open.remove(&room) else { return false };
         if self.closed.len() >= CLOSED_MAX {
@@ -252,6 +277,7 @@ impl Rooms {
         }
     }
 
+    /// Remembers the other user of a direct conversation, for [`Self::target`].
     pub(super) fn note_direct(&mut self, room: RoomId, other: AccountId) {
         if self.directs.len() >= DIRECTS_MAX && !self.directs.contains_key(&room) {
             self.directs.pop_first();
@@ -261,8 +287,10 @@ impl Rooms {
 
     /// The conversation to refetch after a gap.
     pub(super) fn target(&self, room: RoomId) -> Option<Target> {
-        let public = self.open.get(&room).map(|room| Target::Room(room.name.clone()));
-        public.or_else(|| self.directs.get(&room).copied().map(Target::Account))
+        match self.open.get(&room) {
+            Some(open) => Some(Target::Room(open.name.clone())),
+            None => self.directs.get(&room).copied().map(Target::Account),
+        }
     }
 
     /// Whether the client has the entry or does not need it.
@@ -282,7 +310,8 @@ impl Rooms {
         cursor.covers(event) && !before
     }
 
-    /// Records an entry and returns the event to deliver, if it is new.
+    /// Records an entry and returns the event to deliver, if it is new. A timestamp beyond
+    /// `horizon_ms` comes from a wrong clock, and makes no other entry late.
     pub(super) fn deliver(
         &mut self,
         entry: Line,
@@ -290,34 +319,33 @@ impl Rooms {
         cursor: &Vector,
     ) -> Option<ClientEvent> {
         let key = entry.key();
-        let (seen, newest) = match self.open.get_mut(&entry.event.room) {
-            Some(room) => {
-                if room.is_before(&entry) {
-                    return None;
-                }
-                (&mut room.seen, &mut room.newest)
-            }
-            None if matches!(entry.event.kind, KIND_DIRECT | KIND_NICK) => {
+        let Some(room) = self.open.get_mut(&entry.event.room) else {
+            if matches!(entry.event.kind, KIND_DIRECT | KIND_NICK) {
                 return self.deliver_outside_rooms(entry, horizon_ms, cursor);
             }
             // The entry was in flight when its room was closed.
-            None => return None,
+            return None;
         };
 
-        if !seen.insert(&entry, self.remembered, cursor) {
+        if room.is_before(&entry) {
+            return None;
+        }
+        let is_new = room.seen.insert(&entry, self.remembered, cursor);
+        if !is_new {
             return None;
         }
 
         // A clock that is far ahead would make all other entries late, as would one that was
         // trusted until it was corrected.
-        newest.take_if(|newest| newest.hlc.ms() > horizon_ms);
-        let late = is_late(*newest, key);
-        if key.hlc.ms() <= horizon_ms && newest.is_none_or(|newest| newest < key) {
-            *newest = Some(key);
+        room.newest.take_if(|newest| newest.hlc.ms() > horizon_ms);
+        let late = is_late(room.newest, key);
+        if key.hlc.ms() <= horizon_ms && room.newest.is_none_or(|newest| newest < key) {
+            room.newest = Some(key);
         }
         Some(ClientEvent::Line { line: entry, late })
     }
 
+    /// Like [`Self::deliver`], for a direct message or a name change.
     fn deliver_outside_rooms(
         &mut self,
         entry: Line,
@@ -346,9 +374,11 @@ impl Rooms {
         Some(ClientEvent::Direct { line: entry, late })
     }
 
+    /// Records that the server has opened a room. The entries in its response count as delivered.
     fn opened_now(&mut self, opened: &RoomOpened, mode: Mode, cursor: &Vector) {
         self.clear_unavailable(opened.room.id);
         self.removed.remove(&opened.room.id);
+
         let closed = &mut self.closed;
         let room = self.open.entry(opened.room.id).or_insert_with(|| Room {
             name: opened.room.name.clone(),
@@ -387,26 +417,21 @@ impl Client {
         let is_open = room.is_some_and(|room| self.rooms.name(room).is_some());
         let taken = self.requests.take(opened.request);
 
-        // The client reopens only rooms that the application has open.
-        let Some((ticket, outgoing)) = taken.filter(|(ticket, _)| ticket.is_some() || is_open)
-        else {
-            // The request was abandoned. Close the room on the server again, unless another request
-            // opens it.
-            if self.requests.opens(opened.room.id, |name| self.rooms.id_of(name)) {
-                return;
-            }
-            let request = self.request_id();
-            let close = ClientRequest::Close { room: opened.room.name, mode: CloseMode::Keep };
-            return self.requests.submit_internal(request, close, opened.room.id);
+        // An internal request has no ticket. It may only reopen a room that the application has
+        // open.
+        let wanted = taken.filter(|(ticket, _)| ticket.is_some() || is_open);
+        let Some((ticket, outgoing)) = wanted else {
+            return self.close_abandoned_room(opened.room);
         };
 
         let (mode, requested) = match outgoing {
             OutgoingRequest::Query(ClientRequest::Open { mode, room, .. })
             | OutgoingRequest::Change(ClientRequest::Open { mode, room, .. }, _) => (mode, room),
-            // For example, an invitation.
+            // A feature request can open a room too, for example by accepting an invitation.
             OutgoingRequest::Feature { .. } => (Mode::Join, String::new()),
             _ => (Mode::Watch, String::new()),
         };
+
         self.rooms.opened_now(&opened, mode, &self.base);
         if let Some(room) = self.rooms.open.get_mut(&opened.room.id) {
             room.requested_name = requested;
@@ -414,6 +439,18 @@ impl Client {
         if let Some(ticket) = ticket {
             self.emit(ClientEvent::Answered { ticket, answer: Answer::Opened(opened) });
         }
+    }
+
+    /// Closes a room that the server has opened for an abandoned request, unless another pending
+    /// request opens it.
+    fn close_abandoned_room(&mut self, room: OpenedRoom) {
+        if self.requests.opens(room.id, |name| self.rooms.id_of(name)) {
+            return;
+        }
+
+        let request = self.request_id();
+        let close = ClientRequest::Close { room: room.name, mode: CloseMode::Keep };
+        self.requests.submit_internal(request, close, room.id);
     }
 }
 

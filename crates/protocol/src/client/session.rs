@@ -1,4 +1,7 @@
-//! The session with one server: liveness checks and item handling.
+//! The client's session with one server, once that server has answered the attach.
+//!
+//! The client pings a quiet server, and fails over if it stays silent. This module also passes each
+//! *item*, which is a response or an update from the server, to its handler.
 
 use std::time::Duration;
 
@@ -36,7 +39,7 @@ const TASKS: u32 = 3;
 /// silence, this equals QUIC's idle timeout.
 const GRACE_MAX: Duration = Duration::from_secs(8);
 
-/// How often an idle client in the background pings. It keeps a NAT's mapping.
+/// How often an idle client in the background pings. The pings keep a NAT's mapping alive.
 const RESTING_PING: Duration = Duration::from_secs(25);
 /// How long such a ping may take, at least. A radio may have to wake up.
 const RESTING_RESPONSE: Duration = Duration::from_secs(10);
@@ -62,16 +65,18 @@ pub(super) struct Session {
     pub(super) since: Time,
     /// When the last item arrived.
     heard_at: Time,
-    /// When its process last acknowledged a packet.
+    /// When the server's process last acknowledged a packet.
     acked_at: Time,
     /// Extra time before the server counts as silent, because this side was late itself.
     grace: Duration,
     pub(super) stream: StreamPhase,
+    /// The request that ends the session, and until when its response is awaited.
     pub(super) detach: Option<(RequestId, Time)>,
-    /// The last ping and when it was sent.
+    /// The last ping and when it was sent, until it is answered.
     pinged: Option<(RequestId, Time)>,
+    /// When the last ping was sent, even if it has been answered.
     pinged_at: Time,
-    /// The deadline of the ping sent after a hint.
+    /// The deadline of the ping sent after a hint that the server is dead: see [`Client::on_hint`].
     probe_until: Option<Time>,
     /// The oldest unanswered ping, which measures a round trip that is longer than the ping period.
     timed: Option<(RequestId, Time)>,
@@ -80,7 +85,8 @@ pub(super) struct Session {
     pub(super) attach_time: Duration,
     /// Whether the client is in the background and waits for nothing.
     pub(super) is_resting: bool,
-    /// Until when nothing is sent, because the server is cut off and a better one may answer at once.
+    /// Until when nothing is sent, because the server is cut off and a better one may answer at
+    /// once.
     pub(super) looks_until: Option<Time>,
 }
 
@@ -158,8 +164,11 @@ impl Session {
 
     /// When to leave the server if nothing arrives.
     fn silent_at(&self, timing: &Timing) -> Time {
-        let silent = self.heard_at.max(self.acked_at) + self.silence(timing);
-        silent.min(self.heard_at + UNRESPONSIVE_MAX.max(self.silence(timing))) + self.grace
+        let silence = self.silence(timing);
+        let silent_at = self.heard_at.max(self.acked_at) + silence;
+        // Acknowledgements without any item keep the client here only for a limited time.
+        let unresponsive_at = self.heard_at + UNRESPONSIVE_MAX.max(silence);
+        silent_at.min(unresponsive_at) + self.grace
     }
 
     fn ping_at(&self, timing: &Timing) -> Time {
@@ -167,11 +176,14 @@ impl Session {
     }
 
     pub(super) fn next_deadline(&self, timing: &Timing) -> Time {
-        let detach = self.detach.map(|(_, until)| until);
-        [self.probe_until, detach]
-            .into_iter()
-            .flatten()
-            .fold(self.silent_at(timing).min(self.ping_at(timing)), Time::min)
+        let mut deadline = self.silent_at(timing).min(self.ping_at(timing));
+        if let Some(until) = self.probe_until {
+            deadline = deadline.min(until);
+        }
+        if let Some((_, until)) = self.detach {
+            deadline = deadline.min(until);
+        }
+        deadline
     }
 }
 
@@ -261,7 +273,8 @@ impl Client {
                 self.on_room_opened(opened);
             }
             Item::RoomClosed(closed) => self.on_room_closed(closed),
-            // No request waits for a room's message, which is by far the most common item.
+            // This is by far the most common item. No request waits for a room's message, so `pump`
+            // is skipped.
             Item::Event(shown) if shown.line.event.kind == Msg::KIND => {
                 return self.on_shown(now, shown);
             }
@@ -292,26 +305,35 @@ impl Client {
             Item::Gap(gap) => self.on_gap(now, gap),
             Item::Leaving(moving) => return self.on_leaving(now, &moving),
             Item::Pong(pong) => self.on_pong(now, pong),
-            Item::Fact(update) if self.texts.on_update(&update) => {}
-            Item::Fact(update) => match RefusalDetail::read(&update) {
-                Some(detail) => self.refused_for = Some(detail),
-                None => {
-                    if let Some(sites) = SitesUpdate::read(&update) {
-                        self.on_sites(now, sites);
-                    }
-                    self.rooms.on_update(&update);
-                    if !self.on_own_update(now, &update) {
-                        self.emit_update(update);
-                    }
-                }
-            },
+            Item::Fact(update) => self.on_session_update(now, update),
             // Only requested without an account.
             Item::Verified(_) => {}
         }
         self.pump(now);
     }
 
-    /// Handles an update if it is for this state machine and not for the application, and returns whether it was.
+    /// Handles an update, and passes it on to the application unless it is only for the client
+    /// itself.
+    fn on_session_update(&mut self, now: Time, update: RawUpdate) {
+        if self.texts.on_update(&update) {
+            return;
+        }
+        if let Some(detail) = RefusalDetail::read(&update) {
+            self.refused_for = Some(detail);
+            return;
+        }
+
+        if let Some(sites) = SitesUpdate::read(&update) {
+            self.on_sites(now, sites);
+        }
+        self.rooms.on_update(&update);
+        if !self.on_own_update(now, &update) {
+            self.emit_update(update);
+        }
+    }
+
+    /// Handles an update if it is for this state machine and not for the application, and returns
+    /// whether it was.
     fn on_own_update(&mut self, now: Time, update: &RawUpdate) -> bool {
         if let Some(status) = MajorityStatus::read(update) {
             self.on_majority_status(now, status);
@@ -388,15 +410,23 @@ impl Client {
         }
     }
 
+    /// Measures the round trip. The response to the newest ping also ends a probe, and updates the
+    /// estimate of the server's clock.
     fn on_pong(&mut self, now: Time, pong: Pong) {
         let Phase::Attached(session) = &mut self.phase else { return };
-        let Some((request, at)) = session.pinged else { return };
+        let Some((newest_ping, newest_sent_at)) = session.pinged else { return };
 
         // Pings are answered in order, so the response to an older one says nothing about a probe.
-        let is_newest = pong.request >= request;
+        let is_newest = pong.request >= newest_ping;
         let timed = session.timed.take_if(|(timed, _)| *timed <= pong.request);
-        let Some(sent) = is_newest.then_some(at).or(timed.map(|(_, at)| at)) else { return };
-        let sample = now.since(sent);
+        let sent_at = if is_newest {
+            newest_sent_at
+        } else {
+            let Some((_, timed_sent_at)) = timed else { return };
+            timed_sent_at
+        };
+
+        let sample = now.since(sent_at);
         session.round_trip.add(sample);
         session.attach_time = Duration::ZERO;
         if !is_newest {
@@ -410,6 +440,7 @@ impl Client {
         self.tip.learn(now, pong.clock_ms, rtt, sample);
     }
 
+    /// Saves a token and advances the cursor by it. During a refetch the cursor has to wait.
     fn on_token(&mut self, token: TokenBytes) {
         self.token = token.token;
         let Phase::Attached(session) = &mut self.phase else { return };
