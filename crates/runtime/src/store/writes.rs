@@ -3,12 +3,16 @@
 //! fjall gives all writes of a batch one sequence number, so each key may occur only once.
 //! Conflicts are resolved here first, such as a timeline position that is added and removed in the
 //! same batch.
+//!
+//! Consecutive events of a log share one row, called a chunk. A purge erases deleted text from the
+//! database's files by copying the database, so it must learn of all rows written in the meantime.
 
 use std::collections::BTreeMap;
 use std::time::SystemTime;
 
-use chatty_core::event::VOID;
-use chatty_core::id::{Log, ServerId};
+use chatty_core::event::{Identity, VOID};
+use chatty_core::id::{AccountId, Log, ServerId};
+use chatty_core::store::activity::ActivityRecord;
 use chatty_core::store::register::RegisterKey;
 use chatty_core::store::{Entry, LoadedLog, Row, StoreError};
 use chatty_core::types::annotation::ANNOTATION;
@@ -25,14 +29,14 @@ use super::tables::{Tables, store_error};
 use super::{Table, activity_lists, activity_rows};
 use crate::system::wall_clock::unix_ms;
 
-/// What is to be written. Each key is in it only once.
+/// The pending writes of one batch. Each key occurs only once.
 pub(super) struct Writes<'a> {
     tables: &'a Tables,
-    /// The last row of each log, and the number of its first event.
+    /// The chunk that is being filled for each log, with the number of its first event.
     last: BTreeMap<Log, (u64, Chunk)>,
     /// Log rows in which an event is replaced, keyed by their first event.
     changed: BTreeMap<(Log, u64), Vec<Entry>>,
-    /// Rows that the plan names once.
+    /// Rows whose keys occur only once, and which therefore go straight into the database batch.
     once: RecordedBatch<'a>,
     /// Identities of messages and their keys.
     mids: Vec<([u8; 48], Vec<u8>)>,
@@ -102,21 +106,7 @@ impl<'a> Writes<'a> {
                 self.once.remove(Table::Annotations, identity_key(message));
             }
             Row::Activity(account, message, record) => {
-                let key = activity_rows::record_key(*account, message);
-                let link = activity_rows::link_key(message, *account);
-                let stored = self.tables.activity.get(&key).map_err(store_error)?;
-                let stored =
-                    stored.map(|bytes| activity_rows::read_record(&key, &bytes)).transpose()?;
-                let records = [stored.as_ref().map(|(.., record)| record), record.as_ref()];
-                self.meta.extend(activity_lists::changes((*account, message), records));
-
-                if let Some(record) = record {
-                    self.once.insert(Table::Activity, key, to_bytes(record));
-                    self.once.insert(Table::Activity, link, [u8::from(record.follows())]);
-                } else {
-                    self.once.remove(Table::Activity, key);
-                    self.once.remove(Table::Activity, link);
-                }
+                self.write_activity(*account, message, record.as_ref())?;
             }
             Row::File(message, row) => {
                 self.meta.insert(file_key(message), row.as_ref().map(to_bytes));
@@ -137,6 +127,32 @@ impl<'a> Writes<'a> {
                 self.put(tag::HEALTH.to_vec(), health_value(*disk_health));
             }
             Row::Time(time) => self.put(tag::TIME.to_vec(), time_value(*time)),
+        }
+        Ok(())
+    }
+
+    /// Writes or removes a user's record of a message, along with the row that leads from the
+    /// message to that record, and updates the user's activity lists.
+    fn write_activity(
+        &mut self,
+        account: AccountId,
+        message: &Identity,
+        record: Option<&ActivityRecord>,
+    ) -> Result<(), StoreError> {
+        let key = activity_rows::record_key(account, message);
+        let link = activity_rows::link_key(message, account);
+
+        let stored = self.tables.activity.get(&key).map_err(store_error)?;
+        let stored = stored.map(|bytes| activity_rows::read_record(&key, &bytes)).transpose()?;
+        let previous = stored.as_ref().map(|(.., record)| record);
+        self.meta.extend(activity_lists::changes((account, message), [previous, record]));
+
+        if let Some(record) = record {
+            self.once.insert(Table::Activity, key, to_bytes(record));
+            self.once.insert(Table::Activity, link, [u8::from(record.follows())]);
+        } else {
+            self.once.remove(Table::Activity, key);
+            self.once.remove(Table::Activity, link);
         }
         Ok(())
     }
@@ -172,15 +188,19 @@ impl<'a> Writes<'a> {
         let log = entry.log;
         let seq = entry.event.seq;
         let is_held = |entry: &&mut Entry| entry.log == log && entry.event.seq == seq;
-        let near = self.changed.range_mut(..=(log, seq)).next_back();
-        if let Some(held) = near.and_then(|(_, events)| events.iter_mut().find(is_held)) {
+
+        // This batch may already have changed the chunk that holds the event.
+        let nearest_chunk = self.changed.range_mut(..=(log, seq)).next_back();
+        if let Some(held) = nearest_chunk.and_then(|(_, events)| events.iter_mut().find(is_held)) {
             *held = entry.clone();
             return Ok(());
         }
 
         let mut events = SnapshotReader::now(self.tables).chunk_of(log, seq)?;
         let missing = || StoreError::Corrupt(format!("event {seq} of log {log} is missing"));
-        *events.iter_mut().find(is_held).ok_or_else(missing)? = entry.clone();
+        let held = events.iter_mut().find(is_held).ok_or_else(missing)?;
+        *held = entry.clone();
+
         let first = events.first().map_or(seq, |first| first.event.seq);
         self.changed.insert((log, first), events);
         Ok(())
@@ -203,10 +223,12 @@ impl<'a> Writes<'a> {
         Ok(())
     }
 
+    /// Sets a row of the `meta` table.
     fn put(&mut self, key: Vec<u8>, value: Vec<u8>) {
         self.meta.insert(key, Some(value));
     }
 
+    /// Deletes all rows about a server's disk, both those in this batch and the stored ones.
     fn forget_disk(&mut self, server: ServerId) -> Result<(), StoreError> {
         let prefix = disk_prefix(server);
         for (_, value) in
@@ -288,7 +310,8 @@ impl<'a> RecordedBatch<'a> {
         key
     }
 
-    /// The rows are reported afterwards, so that the purge reads their new values.
+    /// Commits the batch. Its rows are reported only afterwards, so that the purge reads their new
+    /// values.
     fn commit(self, erased_ms: Option<u64>) -> fjall::Result<()> {
         self.tables.make_room()?;
         self.batch.durability(Some(PersistMode::SyncData)).commit()?;

@@ -13,15 +13,29 @@ use nix::unistd::{Gid, Uid, User, setfsgid, setfsuid};
 /// When running as root, runs a closure as the owner of the folder (or of its nearest existing
 /// ancestor). Files that the closure or its threads create belong to that user.
 pub fn as_owner_of<T>(folder: &Path, run: impl FnOnce() -> T) -> T {
-    let other = nearest(folder).filter(|(_, owner)| owner.uid() != 0 && Uid::effective().is_root());
-    let _before = other.and_then(|(path, owner)| {
-        // Change the group first, while this thread is still root.
-        let group = setfsgid(Gid::from_raw(owner.gid()));
-        let before = SavedFsIds(setfsuid(Uid::from_raw(owner.uid())), group);
-        // A user who cannot enter the parent folders cannot be running a server here.
-        fs::metadata(path).is_ok().then_some(before)
-    });
+    let _restore_on_drop = switch_to_owner_of(folder);
     run()
+}
+
+/// Gives this thread the file system IDs of the folder's owner. Returns `None` if the IDs stay as
+/// they were.
+fn switch_to_owner_of(folder: &Path) -> Option<SavedFsIds> {
+    let (path, metadata) = nearest(folder)?;
+    if metadata.uid() == 0 || !Uid::effective().is_root() {
+        return None;
+    }
+
+    // Change the group first, while this thread is still root.
+    let group = setfsgid(Gid::from_raw(metadata.gid()));
+    let user = setfsuid(Uid::from_raw(metadata.uid()));
+    let saved = SavedFsIds { user, group };
+
+    // A user who cannot enter the parent folders cannot be running a server here. In that case,
+    // dropping `saved` switches back to root.
+    if fs::metadata(path).is_err() {
+        return None;
+    }
+    Some(saved)
 }
 
 /// Returns the path if it exists, or else its nearest existing ancestor.
@@ -33,12 +47,15 @@ fn nearest(path: &Path) -> Option<(&Path, fs::Metadata)> {
 }
 
 /// The thread's previous file system IDs, restored on drop.
-struct SavedFsIds(Uid, Gid);
+struct SavedFsIds {
+    user: Uid,
+    group: Gid,
+}
 
 impl Drop for SavedFsIds {
     fn drop(&mut self) {
-        setfsuid(self.0);
-        setfsgid(self.1);
+        setfsuid(self.user);
+        setfsgid(self.group);
     }
 }
 
@@ -48,11 +65,11 @@ pub fn with_owner_hint(path: &Path, error: io::Error) -> io::Error {
     if error.kind() != io::ErrorKind::PermissionDenied {
         return error;
     }
-    let seen = nearest(path).map(|(path, found)| (path, found.uid()));
+    let seen = nearest(path).map(|(path, found)| (path, Uid::from_raw(found.uid())));
 
     // An invalid ID changes nothing and returns the thread's current file system ID.
     let me = setfsuid(Uid::from_raw(u32::MAX));
-    match seen.map(|(path, owner)| (path, Uid::from_raw(owner))) {
+    match seen {
         Some((path, owner)) if owner != me => {
             let path = path.display();
             let owner = name(owner);

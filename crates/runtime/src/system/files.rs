@@ -34,7 +34,8 @@ pub struct FileError {
 }
 
 impl FileError {
-    /// `doing` something with `path` failed.
+    /// Returns a function for `map_err` that adds the path and the operation, such as "reading", to
+    /// an I/O error.
     pub fn new(path: &Path, doing: &'static str) -> impl FnOnce(io::Error) -> Self {
         move |source| Self {
             path: path.to_owned(),
@@ -116,26 +117,32 @@ pub fn create_folder(path: &Path, who: Readable) -> Result<(), FileError> {
         Readable::ByAll => 0o755,
         Readable::ByOwner => 0o700,
     };
-    let new = path.ancestors().take_while(|folder| !folder.as_os_str().is_empty());
-    let new: Vec<&Path> = new.take_while(|folder| !folder.exists()).collect();
+    let missing_folders: Vec<&Path> = path
+        .ancestors()
+        .take_while(|folder| !folder.as_os_str().is_empty() && !folder.exists())
+        .collect();
     let created = fs::DirBuilder::new().recursive(true).mode(mode).create(path);
 
     // Otherwise a power cut could lose the new folders and their contents.
-    let created = created.and_then(|()| new.into_iter().try_for_each(sync_parent));
+    let created = created.and_then(|()| missing_folders.into_iter().try_for_each(sync_parent));
     created.map_err(FileError::new(path, "creating the folder"))
 }
 
-/// Follows symbolic links to the file that a write to `path` should replace. That file need not exist.
+/// Follows symbolic links to the file that a write to `path` should replace. That file need not
+/// exist.
 ///
 /// # Errors
-/// The links form a loop, or one belongs to another user and leads out of that user's folders. Root often writes in the
-/// server's folder, and the server's user must not be able to redirect that to a system file.
+/// The links form a loop, or one belongs to another user and leads out of that user's folders. Root
+/// often writes in the server's folder, and the server's user must not be able to redirect that to
+/// a system file.
 pub fn follow_links(path: &Path) -> io::Result<PathBuf> {
     let mut path = path.to_owned();
     for _ in 0..=LINKS_MAX {
         let link = fs::symlink_metadata(&path).ok().filter(fs::Metadata::is_symlink);
         let Some(link) = link else { return Ok(path) };
         let target = path.with_file_name(fs::read_link(&path)?);
+
+        // Links that belong to root or to the current user may lead anywhere.
         let is_trusted = [0, rustix::process::geteuid().as_raw()].contains(&link.uid());
         if !is_trusted && fs::metadata(target.with_file_name("."))?.uid() != link.uid() {
             let reason = format!(

@@ -9,15 +9,18 @@ use serde::de::DeserializeOwned;
 use crate::system::file_owner::as_owner_of;
 use crate::system::files::{self, FileError, Readable};
 
+/// The handle through which the value is saved. Failures are logged instead of returned.
 pub struct StateFile {
     path: PathBuf,
     /// What the file is known to contain.
     contents: String,
+    /// Whether the last write failed. Only the first failure in a row is logged.
     is_failing: bool,
 }
 
 impl StateFile {
-    /// Returns the file and its value, unless it is missing or unusable.
+    /// Opens the file `name` in the folder `data`. The returned value is `None` if the file is
+    /// missing or unusable.
     pub fn open<T: DeserializeOwned>(data: &Path, name: &str) -> (Self, Option<T>) {
         let path = data.join(name);
         let contents = files::read(&path).unwrap_or_else(|error| {
@@ -47,7 +50,10 @@ impl StateFile {
             Ok::<_, FileError>(text)
         };
         match tokio::task::spawn_blocking(write).await {
-            Ok(Ok(text)) => (self.contents, self.is_failing) = (text, false),
+            Ok(Ok(text)) => {
+                self.contents = text;
+                self.is_failing = false;
+            }
             Ok(Err(error)) if !self.is_failing => {
                 tracing::warn!("{error}");
                 self.is_failing = true;
