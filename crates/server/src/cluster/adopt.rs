@@ -1,6 +1,8 @@
-//! `chatty-server adopt`: gives the servers of a fixed list the authority's key and a roster.
+//! `chatty-server adopt`: converts a cluster with a fixed list of servers into one with a roster,
+//! whose servers can change.
 //!
-//! It first inspects every server, and hands over nothing unless all are ready for it.
+//! The command hands each server the first roster and the key of the cluster's certificate
+//! authority. It first inspects every server, and hands over nothing unless all are ready.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -61,7 +63,7 @@ pub(crate) fn run(dir: &Path, options: &Adopt) -> Outcome {
 /// Does the work of [`run`]. Returns the members that still have a fixed list.
 pub(crate) fn hand_over(dir: &Path, options: &Adopt) -> Outcome<Vec<ServerName>> {
     let layout = Layout::of(dir);
-    // Two commands at once could each make their own roster 1.
+    // Without the lock, two commands at once could each make their own first roster.
     let folder = std::fs::File::open(dir).map_err(|error| format!("{}: {error}", dir.display()))?;
     folder.lock()?;
     let plan = Adoption::plan(&layout, options.public.clone())?;
@@ -99,6 +101,7 @@ pub(crate) fn hand_over(dir: &Path, options: &Adopt) -> Outcome<Vec<ServerName>>
     Ok(left_out.map(|member| member.name.clone()).collect())
 }
 
+/// The cluster's folder, its certificate authority, and the progress of its adoption.
 struct Adopter {
     layout: Layout,
     authority: Authority,
@@ -119,7 +122,7 @@ impl Adopter {
     /// Returns the servers that have to be adopted, each with the key to send it.
     ///
     /// # Errors
-    /// What is in the way, on any of the servers.
+    /// At least one server is not ready. The error lists the problems of all servers.
     fn inspect_all(
         &mut self,
         founders: &Roster,
@@ -139,6 +142,7 @@ impl Adopter {
             return Err("--without leaves out all servers".into());
         }
 
+        // The fixed lists are only compared with the planned roster while no server is adopted.
         let is_first = is_new && self.adoption.remaining.len() == founders.members.len();
         let code = Confirmation::of(&self.authority);
         let mut pending = Vec::new();
@@ -146,13 +150,16 @@ impl Adopter {
         let mut unconfirmed = Vec::new();
         for (member, reached) in seen {
             let name = &member.name;
-            let checked = reached.and_then(|reached| match is_first {
-                true => check_list(founders, &reached.inspection).map(|()| reached),
-                false => Ok(reached),
+            let checked = reached.and_then(|reached| {
+                if is_first {
+                    check_list(founders, &reached.inspection)?;
+                }
+                Ok(reached)
             });
 
             match checked {
                 Err(error) => problems.push(format!("{name}: {error}")),
+                // The server is already adopted.
                 Ok(answer) if answer.inspection.roster.is_some() => {}
                 Ok(_) if !self.adoption.awaits(member.disk) => problems.push(format!(
                     "{name}: it has lost its data since it was adopted. Stop it, and run \
@@ -247,7 +254,7 @@ impl Adopter {
     }
 }
 
-/// Checks that roster 1 describes the cluster as this server knows it.
+/// Checks that the first roster describes the cluster as this server knows it.
 fn check_list(roster: &Roster, server: &Inspection) -> Result<(), String> {
     let voters: BTreeSet<ServerName> = server.servers.iter().take(VOTERS_MAX).cloned().collect();
     let has_all = server.servers.iter().all(|name| roster.named(name).is_some());
@@ -255,15 +262,15 @@ fn check_list(roster: &Roster, server: &Inspection) -> Result<(), String> {
         return Err("[[servers]] in its server.toml differs from the list that `init` made".into());
     }
 
-    let mut newer = server.generations.iter().filter(|(name, generation)| {
-        roster.named(name).is_some_and(|member| member.generation < *generation)
-    });
-    newer.next().map_or(Ok(()), |(name, _)| {
-        Err(format!(
-            "it knows a newer certificate of {name} than this folder does. Use the folder in which \
-             `reissue` was last run"
-        ))
-    })
+    for (name, generation) in &server.generations {
+        if roster.named(name).is_some_and(|member| member.generation < *generation) {
+            return Err(format!(
+                "it knows a newer certificate of {name} than this folder does. Use the folder in \
+                 which `reissue` was last run"
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn certificate_of(connection: &Connection) -> Option<CertificateDer<'static>> {
@@ -278,6 +285,7 @@ fn has_same_key(one: &CertificateDer<'_>, other: &CertificateDer<'_>) -> bool {
     }
 }
 
+/// Whether a certificate has expired. One that cannot be parsed counts as expired.
 fn has_expired(certificate: &CertificateDer<'_>) -> bool {
     !Validity::of(certificate).is_ok_and(|validity| validity.not_after() >= SystemTime::now())
 }

@@ -1,12 +1,18 @@
-//! Asks a cluster to admit this folder as a new disk, and keeps what the folder's previous server had.
+//! Asks a cluster to admit a new server, and writes that server's files. Both `join` and `serve`
+//! use this.
+//!
+//! A roster identifies a server by its "disk", the ID of its data folder, and enrolling gives the
+//! folder a new one. If the folder held a server before, the new one takes over its name, site,
+//! address and configuration where possible.
 
 use std::net::UdpSocket;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use chatty_core::id::{ClusterId, ServerId};
-use chatty_core::types::roster::{ClusterView, StoredRoster};
+use chatty_core::types::roster::{ClusterView, Member, StoredRoster};
 use chatty_core::types::secret::Secret;
+use chatty_core::types::site::Site;
 use chatty_runtime::store::roster_file;
 use chatty_runtime::system::file_owner::as_owner_of;
 use chatty_runtime::system::files::{self, FileError, Readable};
@@ -30,12 +36,13 @@ use super::{Address, DEFAULT_PORT, Outcome, any_ip, service};
 const ROUNDS: usize = 3;
 /// How many ports from the default on are tried.
 const PORTS: u16 = 100;
-/// More servers than the cluster that a server leaves can still admit.
+/// How far the generation of a server that changes clusters jumps ahead. Each admission raises the
+/// generation, and this is more servers than the old cluster can still admit.
 const GENERATION_MARGIN: u64 = 1 << 16;
 
-/// What a folder says about its server.
+/// What a folder records about the server that it has held so far.
 pub(super) struct Previous {
-    /// Its chat and its disk.
+    /// The cluster and the disk that the folder's data belongs to.
     pub(super) owner: Option<(ClusterId, ServerId)>,
     pub(super) roster: Option<StoredRoster>,
     pub(super) placement: Option<Placement>,
@@ -58,7 +65,9 @@ impl Previous {
 /// place in the cluster.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Pending {
+    /// The secret from which the new disk's ID is derived.
     proof: Secret,
+    /// The new server's private key, in PEM.
     key: String,
 }
 
@@ -83,12 +92,15 @@ impl Pending {
 
 /// The disk of a join that has begun in this folder.
 pub(super) fn pending_disk(home: &Home) -> Outcome<Option<ServerId>> {
-    let pending =
-        Pending::file(home).exists().then(|| Pending::load_or_create(home)).transpose()?;
-    Ok(pending.map(|pending| enrolment::disk_of(&pending.proof)))
+    if !Pending::file(home).exists() {
+        return Ok(None);
+    }
+    let pending = Pending::load_or_create(home)?;
+    Ok(Some(enrolment::disk_of(&pending.proof)))
 }
 
-/// Asks the cluster, whose view is `theirs`, for a place, and writes the server's files. Returns the new server's proof.
+/// Asks the link's cluster to admit this server, and writes the server's files. `theirs` is that
+/// cluster's view. Returns the secret from which the new disk's ID is derived.
 pub(super) fn enrol(
     join: &Join,
     home: &Home,
@@ -96,10 +108,10 @@ pub(super) fn enrol(
     theirs: &ClusterView,
 ) -> Outcome<Secret> {
     let old_config = OldConfig::read(home);
-    if let Some(old) =
-        old_config.as_ref().map(|old| &old.config).filter(|old| old.data != home.data())
+    if let Some(old) = &old_config
+        && old.config.data != home.data()
     {
-        let from = old.data.display();
+        let from = old.config.data.display();
         let to = home.data();
         return Err(format!("move {from} to {}, and set data = \"data\"", to.display()).into());
     }
@@ -111,37 +123,33 @@ pub(super) fn enrol(
     let mut former = FormerServers::read(&home.data());
     let backed_up = former.own_disk.filter(|disk| theirs.may_be_away(*disk));
     let own_disks = [owner.map(|(_, disk)| disk), backed_up];
-    let own = own_disks.into_iter().flatten().find_map(|disk| theirs.roster.member(disk));
-    let site = match (join.site.is_given(), own) {
-        (true, _) => join.site.site(),
-        (false, Some(member)) => theirs.site(member.disk),
-        (false, None) => placement
-            .as_ref()
-            .and_then(|placement| placement.site.clone())
-            .or(former.own_site.clone()),
-    };
+    let own_member = own_disks.into_iter().flatten().find_map(|disk| theirs.roster.member(disk));
+    let site = choose_site(join, theirs, own_member, placement.as_ref(), &former);
 
     let old_address = placement.and_then(|placement| placement.address.parse::<Address>().ok());
-    let (host, port) = match (&join.address, old_address.clone().filter(Address::may_be_here)) {
-        (Some(address), _) => {
-            address.check_free().map(|()| (Some(address.host.clone()), address.port))?
-        }
-        (None, Some(Address { host, port })) => (Some(host), port),
-        (None, None) => (
-            site.as_ref().and_then(|_| local_host(link)),
-            free_port(old_config.as_ref().map(|old| old.config.listen.port()))?,
-        ),
+    let usable_old_address = old_address.clone().filter(Address::may_be_here);
+    let (host, port) = if let Some(address) = &join.address {
+        address.check_free()?;
+        (Some(address.host.clone()), address.port)
+    } else if let Some(Address { host, port }) = usable_old_address {
+        (Some(host), port)
+    } else {
+        // Without a host, the cluster uses the address that the request comes from.
+        let host = if site.is_some() { local_host(link) } else { None };
+        let old_port = old_config.as_ref().map(|old| old.config.listen.port());
+        (host, free_port(old_port)?)
     };
     service::prepare(home)?;
 
     let Pending { proof, key } = Pending::load_or_create(home)?;
-    let replaced = join.replace.clone().or_else(|| own.map(|member| member.name.clone()));
-    let left = roster.map(|stored| stored.view).filter(|view| {
+    let replaced = join.replace.clone().or_else(|| own_member.map(|member| member.name.clone()));
+    let left_cluster = roster.map(|stored| stored.view).filter(|view| {
         view.roster.id.era != theirs.roster.id.era || view.roster.contradicts(&theirs.roster)
     });
 
-    // The cluster that it leaves may go on, and only this server may know both.
-    if let Some(view) = &left {
+    // Remember the servers of the cluster that this one leaves. That cluster may keep running, and
+    // this server may be the only one that knows both.
+    if let Some(view) = &left_cluster {
         former.add(view, |_| true);
         former.write(&home.data())?;
     }
@@ -157,8 +165,8 @@ pub(super) fn enrol(
         port,
         previous_name: config::name_in(&home.config_file()),
         previous_data: owner,
-        generation_min: left
-            .map_or(0, |left| left.roster.generation.saturating_add(GENERATION_MARGIN)),
+        generation_min: left_cluster
+            .map_or(0, |view| view.roster.generation.saturating_add(GENERATION_MARGIN)),
     };
 
     let request = match site {
@@ -166,18 +174,20 @@ pub(super) fn enrol(
         None => Request::Join(request),
     };
 
-    if let JoinOutcome::Admitted(mut grant) = serde_json::from_str(&call_any(link, &request)?)? {
+    let reply = call_any(link, &request)?;
+    if let JoinOutcome::Admitted(mut grant) = serde_json::from_str(&reply)? {
         let member = grant.view.roster.member(enrolment::disk_of(&proof));
-        let address: Address =
-            grant.view.address(member.ok_or("it is not in the roster")?).parse()?;
+        let member = member.ok_or("it is not in the roster")?;
+        let address: Address = grant.view.address(member).parse()?;
         former.addresses.append(&mut grant.former_addresses);
         choose_hosting(join, &mut grant, &address, old_config.as_ref());
-        let is_changed = join.web_port.is_some() || join.proxy != ProxyOptions::default();
-        let kept = old_config.filter(|old| {
-            !is_changed && (old_address.as_ref() == Some(&address) || old.suits(&address))
+
+        let has_web_options = join.web_port.is_some() || join.proxy != ProxyOptions::default();
+        let kept_config = old_config.filter(|old| {
+            !has_web_options && (old_address.as_ref() == Some(&address) || old.suits(&address))
         });
         grant.lineage.write(&home.data())?;
-        install::install(home, &grant, &key, kept.as_ref())?;
+        install::install(home, &grant, &key, kept_config.as_ref())?;
     }
 
     FormerServers { addresses: former.addresses, ..FormerServers::default() }
@@ -187,7 +197,26 @@ pub(super) fn enrol(
     Ok(proof)
 }
 
-/// Sets up the web app as the options say, or else as it was here, or else as on the admitting server.
+/// Returns the site that the options name, or else the one at which the folder's server was. `None`
+/// is the main site.
+fn choose_site(
+    join: &Join,
+    theirs: &ClusterView,
+    own_member: Option<&Member>,
+    placement: Option<&Placement>,
+    former: &FormerServers,
+) -> Option<Site> {
+    if join.site.is_given() {
+        return join.site.site();
+    }
+    if let Some(member) = own_member {
+        return theirs.site(member.disk);
+    }
+    placement.and_then(|placement| placement.site.clone()).or(former.own_site.clone())
+}
+
+/// Decides how the web app is served. The options come first, then the folder's old configuration,
+/// and then the setup of the admitting server.
 fn choose_hosting(join: &Join, grant: &mut Grant, address: &Address, old: Option<&OldConfig>) {
     let has_public_name = grant.view.roster.public_name.is_some();
     let behind = |proxy: &ProxyOptions| proxy.settings(address, join.web_port, has_public_name);
@@ -199,14 +228,20 @@ fn choose_hosting(join: &Join, grant: &mut Grant, address: &Address, old: Option
         ));
         Some(hosting)
     });
-    own.into_iter().for_each(|hosting| grant.settings.replace_hosting(hosting));
-    let port = &mut grant.settings.web_port;
-    *port = port.map(|usual| join.web_port.unwrap_or(usual));
+    if let Some(hosting) = own {
+        grant.settings.replace_hosting(hosting);
+    }
+
+    if grant.settings.web_port.is_some() && join.web_port.is_some() {
+        grant.settings.web_port = join.web_port;
+    }
 }
 
 /// This machine's address on its own network, which is the one that a site's users reach.
 fn local_host(link: &JoinLink) -> Option<String> {
     let socket = UdpSocket::bind((any_ip(), 0)).ok()?;
+
+    // Connecting a UDP socket sends nothing, but makes the system choose the local address.
     link.addresses.iter().find(|address| socket.connect(address.as_str()).is_ok())?;
     let ip = socket.local_addr().ok()?.ip().to_canonical();
     Some(if ip.is_ipv6() { format!("[{ip}]") } else { ip.to_string() })
@@ -223,7 +258,10 @@ fn free_port(preferred: Option<u16>) -> Outcome<u16> {
 pub(super) fn call_any(link: &JoinLink, request: &Request) -> Result<String, CallError> {
     let mut failures = Vec::new();
     for round in 0..ROUNDS {
-        std::thread::sleep(Duration::from_secs(u64::from(round > 0)));
+        if round > 0 {
+            std::thread::sleep(Duration::from_secs(1));
+        }
+
         failures.clear();
         for address in &link.addresses {
             match enrolment::call(address, link.authority, request, |line| print_err(line)) {

@@ -1,4 +1,7 @@
-//! Writes a member's files. `server.toml` comes last, and every step can be repeated.
+//! Writes the files that make a folder a server of a cluster: its keys, its roster and
+//! `server.toml`. It also edits the `server.toml` of a stopped server.
+//!
+//! `server.toml` is written last, and every step can be repeated after an interruption.
 
 use std::fs;
 
@@ -51,14 +54,14 @@ impl OldConfig {
         })
     }
 
-    /// How its web app was reached, unless by the defaults.
+    /// The settings for how the old server's web app was reached, or `None` if it had the defaults.
     pub(super) fn hosting(&self) -> Option<Settings> {
         Settings::of(&self.config)
             .ok()
             .filter(|settings| settings.web_port.is_some() || !settings.own_web.is_empty())
     }
 
-    /// Whether nothing in it has to change for a server at this address.
+    /// Whether this configuration works unchanged for a server at `address`.
     pub(super) fn suits(&self, address: &Address) -> bool {
         let listen = self.config.listen;
         let web = &self.config.web;
@@ -68,18 +71,17 @@ impl OldConfig {
     }
 }
 
-/// Makes the folder that of the member in `grant`, whose private key is `key`. Messages that are
-/// already in it are kept, and so is the `old` configuration if it fits that member.
+/// Sets the folder up for the member that `grant` admits, whose private key is `key`. Messages that
+/// are already in the folder are kept, and so is the `old` configuration if it fits that member.
 pub(super) fn install(home: &Home, grant: &Grant, key: &str, old: Option<&OldConfig>) -> Outcome {
     let (identity, _) = identity_of(&grant.certificate)?;
     let authority = Authority::load(&grant.authority_certificate, &grant.authority_key)?;
     let member = grant.view.roster.member(identity.server).ok_or("it is not in the roster")?;
     let address: Address = grant.view.address(member).parse()?;
-    let text = config::member_template(
-        &identity.slot,
-        address.listen(),
-        &sections(grant.settings.clone(), grant.view.roster.public_name.as_ref(), &address),
-    );
+
+    let sections =
+        sections(grant.settings.clone(), grant.view.roster.public_name.as_ref(), &address);
+    let text = config::member_template(&identity.slot, address.listen(), &sections);
     check_config(home, &identity.slot, &address, &text)?;
 
     let text = with_machine_keys(home, &text)
@@ -88,16 +90,7 @@ pub(super) fn install(home: &Home, grant: &Grant, key: &str, old: Option<&OldCon
 
     as_owner_of(&home.dir, || {
         let data = DataDir::reassign(&home.data(), &identity)?;
-        let contents = [
-            ("server.key", key, Readable::ByOwner),
-            ("server.pem", &grant.certificate, Readable::ByAll),
-            ("authority.key", &grant.authority_key, Readable::ByOwner),
-            ("authority.pem", &grant.authority_certificate, Readable::ByAll),
-            ("token.key", &grant.token_key, Readable::ByOwner),
-        ];
-        for (name, text, who) in contents {
-            files::write(&home.data().join(name), text, who)?;
-        }
+        write_credentials(home, grant, key)?;
         data.save_roster(&StoredRoster::new(authority.roster_key(), grant.view.clone()))?;
 
         // A new disk has acknowledged nothing, so it has lost nothing. A damaged database is
@@ -112,13 +105,32 @@ pub(super) fn install(home: &Home, grant: &Grant, key: &str, old: Option<&OldCon
     })
 }
 
-/// Adds what the folder's previous configuration says about this machine, if it says anything.
+fn write_credentials(home: &Home, grant: &Grant, key: &str) -> Outcome {
+    let contents = [
+        ("server.key", key, Readable::ByOwner),
+        ("server.pem", &grant.certificate, Readable::ByAll),
+        ("authority.key", &grant.authority_key, Readable::ByOwner),
+        ("authority.pem", &grant.authority_certificate, Readable::ByAll),
+        ("token.key", &grant.token_key, Readable::ByOwner),
+    ];
+    for (name, text, who) in contents {
+        files::write(&home.data().join(name), text, who)?;
+    }
+    Ok(())
+}
+
+/// Returns `text` plus the [`MACHINE_KEYS`] of the folder's previous configuration, or `None` if
+/// there are none to add.
 fn with_machine_keys(home: &Home, text: &str) -> Option<String> {
     let mut old: toml::Table = files::read(&home.config_file()).ok()?.parse().ok()?;
     old.retain(|key, value| {
         MACHINE_KEYS.contains(&key) && value.as_table().is_none_or(|section| !section.is_empty())
     });
-    let mut new: toml::Table = text.parse().ok().filter(|_| !old.is_empty())?;
+    if old.is_empty() {
+        return None;
+    }
+
+    let mut new: toml::Table = text.parse().ok()?;
     new.extend(old);
     Some(new.to_string())
 }
@@ -155,6 +167,7 @@ fn sections(settings: Settings, public_name: Option<&String>, address: &Address)
     }
 }
 
+/// Writes `server.toml`, and keeps a different previous version as `server.toml.old`.
 fn write_config(home: &Home, settings: &Settings, text: &str) -> Outcome {
     if let Some(root) = &settings.acme_authority {
         files::write(&home.dir.join(ACME_AUTHORITY), root, Readable::ByAll)?;
@@ -196,25 +209,24 @@ pub(super) fn check_settings(
     address: &Address,
     settings: Settings,
 ) -> Outcome {
-    check_config(
-        home,
-        name,
-        address,
-        &config::member_template(name, address.listen(), &sections(settings, None, address)),
-    )
+    let sections = sections(settings, None, address);
+    let text = config::member_template(name, address.listen(), &sections);
+    check_config(home, name, address, &text)
 }
 
 fn check_config(home: &Home, name: &ServerName, address: &Address, text: &str) -> Outcome {
     parse_alone(home, name, address, text).map(drop)
 }
 
+/// Parses a configuration as if its server were the only one in the cluster.
 fn parse_alone(home: &Home, name: &ServerName, address: &Address, text: &str) -> Outcome<Config> {
-    // A list stands in for the roster.
+    // A list of one server stands in for the roster, which may not exist.
     let list = format!("\n[[servers]]\nname = \"{name}\"\naddr = \"{address}\"\n");
     Ok(config::parse(&home.config_file(), &format!("{text}{list}"))?)
 }
 
-/// Sets or removes keys in sections of a stopped server's configuration.
+/// Sets or removes keys in sections of a stopped server's configuration. Each entry of `keys` is
+/// a section, a key, and the new value or `None` to remove the key.
 pub(super) fn change_keys(
     home: &Home,
     config: &Config,
@@ -227,7 +239,7 @@ pub(super) fn change_keys(
         let section = section.as_table_mut().ok_or("server.toml is not valid")?;
         match value {
             Some(value) => drop(section.insert((*key).into(), value.as_str().into())),
-            // The other keys of `[irc]` are refused without it.
+            // The other keys of `[irc]` are refused without `listen`.
             None if *key == "listen" => section.clear(),
             None => drop(section.remove(*key)),
         }

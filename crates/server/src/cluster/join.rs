@@ -1,4 +1,9 @@
-//! `chatty-server join`: makes this machine a server of a link's cluster, whatever state its folder is in.
+//! `chatty-server join`: makes this machine a server of the cluster that issued a join link,
+//! whatever state its folder is in.
+//!
+//! A server that the cluster still lists keeps its identity and is only reconnected. Any other is
+//! admitted as a new one by `enrol.rs`. In this file, `theirs` is the view (the roster and the
+//! addresses) that the link's cluster reports.
 
 use std::io::{self, IsTerminal as _, Read as _};
 use std::path::{Path, PathBuf};
@@ -6,8 +11,9 @@ use std::time::{Duration, Instant};
 
 use chatty_core::id::{ServerId, ServerName};
 use chatty_core::session::ServerAddr;
-use chatty_core::types::roster::{ClusterView, Member};
+use chatty_core::types::roster::{ClusterView, Member, Roster, StoredRoster};
 use chatty_core::types::strings::encoding::decode_text;
+use chatty_net::Fingerprint;
 use chatty_runtime::store::roster_file;
 use chatty_runtime::system::files;
 use chatty_services::config::{self, Config};
@@ -27,7 +33,7 @@ use super::{Address, Outcome, confirm, members, server_name, service};
 
 /// The most input that is searched for a link, in bytes.
 const INPUT_BYTES: u64 = 64 * 1024;
-/// How long a member has to link, also over a slow link.
+/// How long a member may take to link with the cluster, even over a slow network.
 const LINK_LIMIT: Duration = Duration::from_secs(60);
 /// How long the others may take to tell a linked member that its disk is an older copy.
 const VERDICT_WAIT: Duration = Duration::from_millis(500);
@@ -72,26 +78,23 @@ pub(crate) struct Join {
 /// Repairs or sets up the server, starts it, and waits until it serves clients.
 pub(crate) fn run(join: &Join) -> Outcome {
     let home = Home::choose(join.dir.as_deref())?;
-    let link = read_link(join, is_member(&home) && join.replace.is_none())?;
+    let is_link_optional = is_member(&home) && join.replace.is_none();
+    let link = read_link(join, is_link_optional)?;
     join_with(join, home, link)
 }
 
-/// Like `join --dir DIR --address ADDRESS --replace NAME` for this server, with this link. The name may be new.
+/// Does what `join --dir DIR --address ADDRESS --replace NAME` does, with the address and name of
+/// `server`. Unlike on the command line, the name may be new to the cluster.
 pub(crate) fn in_folder(dir: &Path, server: &ServerAddr, link: JoinLink) -> Outcome {
-    join_with(
-        &Join::at(
-            server.addr.parse()?,
-            Some(server.name.clone()),
-            true,
-            &ClusterOptions::default(),
-        ),
-        Home::choose(Some(dir))?,
-        Some(link),
-    )
+    let address = server.addr.parse()?;
+    let replaces = true;
+    let join = Join::at(address, Some(server.name.clone()), replaces, &ClusterOptions::default());
+    join_with(&join, Home::choose(Some(dir))?, Some(link))
 }
 
 impl Join {
-    /// A join at this address that takes this name, from the member that has it if `replaces`.
+    /// The arguments for joining at `address` under `name`. With `replaces`, the member that has
+    /// that name is removed first.
     pub(super) fn at(
         address: Address,
         name: Option<ServerName>,
@@ -142,7 +145,7 @@ fn join_with(join: &Join, home: Home, link: Option<JoinLink>) -> Outcome {
     Ok(print_out(format!("{} has joined at {}. {summary}", config.name, config.address()))?)
 }
 
-/// A repair can keep the folder's configuration, whatever the options say.
+/// Warns of options that had no effect, because a repair kept the folder's configuration.
 fn warn_of_unused_options(join: &Join, config: &Config) {
     let warn = |option: &str, key: &str| {
         print_err(format!(
@@ -159,7 +162,8 @@ fn warn_of_unused_options(join: &Join, config: &Config) {
     }
 }
 
-/// Starts the folder's server as a member of the link's cluster. It keeps its identity if that cluster can still count on it.
+/// Starts the folder's server as a member of the link's cluster. The server keeps its identity if
+/// that cluster still lists it and its data is not an older copy.
 fn repair(join: &Join, home: &Home, link: &JoinLink, previous: &Previous) -> Outcome<Config> {
     let Inspection { roster, cluster, .. } =
         serde_json::from_str(&call_any(link, &Request::Inspect)?)?;
@@ -170,10 +174,12 @@ fn repair(join: &Join, home: &Home, link: &JoinLink, previous: &Previous) -> Out
         return Err(OTHER_CHAT.into());
     }
 
-    let running = service::running(home);
-    running.iter().try_for_each(check_unforked)?;
-    if let Some(config) =
-        config::load(&home.config_file()).ok().filter(|_| previous.roster.is_some())
+    if let Some(running) = service::running(home) {
+        check_unforked(&running)?;
+    }
+
+    if let Ok(config) = config::load(&home.config_file())
+        && previous.roster.is_some()
     {
         let has_same_keys = members::fingerprint(&config).is_ok_and(|own| own == link.authority);
         if has_same_keys
@@ -194,19 +200,33 @@ fn repair(join: &Join, home: &Home, link: &JoinLink, previous: &Previous) -> Out
         }
     }
 
+    join_with_new_identity(join, home, link, &theirs)
+}
+
+/// Stops the folder's server, has the cluster admit it as a new one, and starts it.
+fn join_with_new_identity(
+    join: &Join,
+    home: &Home,
+    link: &JoinLink,
+    theirs: &ClusterView,
+) -> Outcome<Config> {
     let was_running = service::running(home).is_some();
     let pause = service::halt(home)?;
     print_err("Asking the cluster to admit this server.");
-    let enrolled = enrol(join, home, link, &theirs);
+    let enrolled = enrol(join, home, link, theirs);
     if enrolled.is_err() && was_running {
+        // Bring the old server back before reporting the failure.
         files::remove(&Pending::file(home))?;
         drop(pause);
-        return service::start(home).and_then(|config| enrolled.map(|_| config));
+        let config = service::start(home)?;
+        return enrolled.map(|_| config);
     }
 
     drop(pause);
     let proof = enrolled?;
     let config = service::start(home)?;
+
+    // A server at a site can be behind NAT, so the cluster need not be able to reach it.
     let has_site =
         Previous::read(home)?.placement.is_some_and(|placement| placement.site.is_some());
     if !has_site
@@ -222,6 +242,7 @@ fn repair(join: &Join, home: &Home, link: &JoinLink, previous: &Previous) -> Out
     Ok(config)
 }
 
+/// Fails if the running server has seen a fork: two different versions of one log.
 fn check_unforked(config: &Config) -> Outcome {
     if control::links(config).is_ok_and(|links| links.has_forks) {
         Err(FORKED.into())
@@ -230,14 +251,16 @@ fn check_unforked(config: &Config) -> Outcome {
     }
 }
 
-/// Whether the cluster lists the folder's server as the options describe it, in a roster that this server would accept.
+/// Whether the cluster lists the folder's server as the options describe it, in a roster that
+/// this server would accept.
 fn is_listed(join: &Join, previous: &Previous, theirs: &ClusterView) -> bool {
     let Some(((_, disk), stored)) = previous.owner.zip(previous.roster.as_ref()) else {
         return false;
     };
-    let (own, Some(member)) = (&stored.view.roster, theirs.roster.member(disk)) else {
+    let Some(member) = theirs.roster.member(disk) else {
         return false;
     };
+    let own = &stored.view.roster;
 
     join.replace.is_none()
         && join.address.as_ref().is_none_or(|address| address.to_string() == theirs.address(member))
@@ -246,24 +269,35 @@ fn is_listed(join: &Join, previous: &Previous, theirs: &ClusterView) -> bool {
         && !own.contradicts(&theirs.roster)
 }
 
-/// Starts a member with the cluster's current servers and addresses, unless it is linked and knows them.
+/// Restarts a member with the cluster's current servers and addresses. A member that is linked and
+/// already knows them keeps running.
 fn reconnect(home: &Home, theirs: &ClusterView) -> Outcome<Config> {
     let config = config::load(&home.config_file())?;
-    let stored = || -> Outcome<_> {
-        Ok(roster_file::read(&config.data)?.ok_or("its server list is missing")?)
-    };
-    let is_current = stored().map(|own| own.merged(theirs) == own)?;
+    let stored = read_roster(&config)?;
+    let is_current = stored.merged(theirs) == stored;
     if is_current && control::links(&config).is_ok_and(|links| is_linked(&config, &links, theirs)) {
         return Ok(config);
     }
 
     let pause = service::halt(home)?;
-    DataDir::open(&config.data, &credentials::load(&config)?.identity)?
-        .save_roster(&stored()?.merged(theirs))?;
+    save_merged_roster(&config, theirs)?;
     drop(pause);
     service::start(home)
 }
 
+fn read_roster(config: &Config) -> Outcome<StoredRoster> {
+    Ok(roster_file::read(&config.data)?.ok_or("its server list is missing")?)
+}
+
+/// Merges the cluster's view into the roster of a stopped server.
+fn save_merged_roster(config: &Config, theirs: &ClusterView) -> Outcome {
+    let credentials = credentials::load(config)?;
+    let data = DataDir::open(&config.data, &credentials.identity)?;
+    data.save_roster(&read_roster(config)?.merged(theirs))?;
+    Ok(())
+}
+
+/// Whether the server has a link to another voter, or there is no other voter.
 fn is_linked(config: &Config, links: &LinkSummary, theirs: &ClusterView) -> bool {
     let mut others = theirs.roster.voters.iter().filter(|voter| **voter != config.name).peekable();
     others.peek().is_none() || others.any(|voter| links.linked.contains(voter))
@@ -285,7 +319,8 @@ fn await_link(config: &Config, theirs: &ClusterView) -> Outcome<LinkSummary> {
     Ok(control::links(config)?)
 }
 
-/// Asks, if the server is in another cluster of this chat that still has a majority.
+/// Asks the operator for confirmation if the server would leave another cluster of this chat that
+/// still has a majority.
 fn confirm_leaving(
     config: &Config,
     previous: &Previous,
@@ -299,21 +334,21 @@ fn confirm_leaving(
     let view = &stored.view;
     let own = &stored.view.roster;
     let authority = members::fingerprint(config)?;
-    if own.member(me).is_none()
-        || has_same_keys && own.id.era == theirs.roster.id.era && !own.contradicts(&theirs.roster)
-    {
+    let is_same_cluster =
+        has_same_keys && own.id.era == theirs.roster.id.era && !own.contradicts(&theirs.roster);
+    if own.member(me).is_none() || is_same_cluster {
         return Ok(());
     }
 
     let answers = |member: &Member| -> Option<ServerId> {
-        if member.disk == me {
-            return control::listen_address(config).ok().map(|_| me);
-        }
-        let reply =
-            enrolment::call(view.address(member), authority, &Request::Inspect, |_| {}).ok()?;
-        let their_own = serde_json::from_str::<Inspection>(&reply).ok()?.roster?.view.roster;
-        (their_own.id.era == own.id.era && their_own.member(member.disk).is_some())
-            .then_some(member.disk)
+        let is_running = if member.disk == me {
+            control::listen_address(config).is_ok()
+        } else {
+            reported_roster(view.address(member), authority).is_some_and(|reported| {
+                reported.id.era == own.id.era && reported.member(member.disk).is_some()
+            })
+        };
+        is_running.then_some(member.disk)
     };
 
     let running: Vec<ServerId> = std::thread::scope(|scope| {
@@ -337,17 +372,23 @@ fn confirm_leaving(
     confirm(&warning)
 }
 
-/// Whether the folder holds a complete server that its own roster lists.
-fn is_member(home: &Home) -> bool {
-    let listed = |config: Config| {
-        let (_, disk) = data_dir::owner(&config.data).ok()??;
-        roster_file::read(&config.data).ok()??.view.roster.member(disk).map(drop)
-    };
-    let is_listed = config::load(&home.config_file()).ok().and_then(listed).is_some();
-    is_listed && !Pending::file(home).exists()
+/// Asks the server at `address` for its roster. Returns `None` if it does not answer with one.
+fn reported_roster(address: &str, authority: Fingerprint) -> Option<Roster> {
+    let reply = enrolment::call(address, authority, &Request::Inspect, |_| {}).ok()?;
+    let inspection: Inspection = serde_json::from_str(&reply).ok()?;
+    Some(inspection.roster?.view.roster)
 }
 
-/// The link from the arguments, the terminal or standard input. A member needs none.
+/// Whether the folder holds a complete server that its own roster lists.
+fn is_member(home: &Home) -> bool {
+    let Ok(config) = config::load(&home.config_file()) else { return false };
+    let Ok(Some((_, disk))) = data_dir::owner(&config.data) else { return false };
+    let Ok(Some(stored)) = roster_file::read(&config.data) else { return false };
+    stored.view.roster.member(disk).is_some() && !Pending::file(home).exists()
+}
+
+/// Reads the join link from the arguments, the terminal or standard input. Returns `None` if the
+/// link is optional and the input is empty.
 fn read_link(join: &Join, is_optional: bool) -> Outcome<Option<JoinLink>> {
     let text = match join.link.as_deref() {
         Some(link) if link != "-" => {

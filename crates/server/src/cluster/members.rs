@@ -1,4 +1,7 @@
-//! `chatty-server invite`, `remove` and `set-address`, which a running server executes.
+//! The commands that change a cluster's servers: `chatty-server invite`, `remove`, `set-address`
+//! and `set-site`. Each passes its request to a running server on this machine, which executes it.
+//!
+//! Other commands also use this file to read a server's URL and membership from its files.
 
 use std::time::{Duration, Instant};
 
@@ -17,7 +20,7 @@ use rustls::pki_types::pem::PemObject as _;
 
 use super::{Address, Outcome, service};
 
-/// The fingerprint of a server's authority.
+/// The fingerprint of the certificate authority that a server trusts.
 pub(super) fn fingerprint(config: &Config) -> Outcome<Fingerprint> {
     let pem = files::read(&config.authority)?;
     let authority = CertificateDer::from_pem_slice(pem.as_bytes())
@@ -57,6 +60,7 @@ pub(super) fn print_web_advice(config: &Config) -> Outcome {
         ));
     }
 
+    // Whether the root certificate that devices have installed is also valid for this host.
     let is_covered = !is_public_host(&host)
         || config.servers.len() == 1
         || public.as_ref().is_some_and(|public| host.ends_with(&format!(".{public}")));
@@ -72,12 +76,14 @@ pub(super) fn print_web_advice(config: &Config) -> Outcome {
         Some(Https::Private) if !is_covered => print_err(format!(
             "Devices must install the root certificate again to fail over to {host}."
         )),
-        None if !config.web.trusted_proxies.is_empty() => config.web.listen.iter().for_each(|at| {
-            print_err(format!(
-                "The reverse proxy must forward to TCP port {} of {name}.",
-                at.port()
-            ))
-        }),
+        None if !config.web.trusted_proxies.is_empty() => {
+            for listener in &config.web.listen {
+                print_err(format!(
+                    "The reverse proxy must forward to TCP port {} of {name}.",
+                    listener.port()
+                ));
+            }
+        }
         _ => {}
     }
     Ok(())
@@ -104,10 +110,12 @@ pub(crate) fn remove(running: &[Config], name: &ServerName) -> Outcome {
     let leaver = running.iter().find(|config| config.name == *name);
     let executor = running.iter().find(|config| config.name != *name).or(leaver);
     let executor = executor.ok_or("no server is running here")?;
-    let listed =
-        executor.servers.iter().find(|server| server.name == *name).filter(|_| leaver.is_none());
-    let remote =
-        listed.and_then(|server| server.addr.parse::<Address>().ok()).filter(Address::answers);
+
+    // If the server runs on another machine, note where it answers, to see later whether it stops.
+    let remote = match leaver {
+        Some(_) => None,
+        None => answering_address(executor, name),
+    };
     let has_old_keys = FormerServers::read(&executor.data).with_old_keys.contains_key(name);
 
     let done = match execute(executor, RosterCommand::Remove { name: name.clone() }) {
@@ -133,10 +141,19 @@ pub(crate) fn remove(running: &[Config], name: &ServerName) -> Outcome {
     Ok(print_out(done)?)
 }
 
-/// Waits for a removed server to stop, if it has answered at an address, and says what became of its keys.
+/// The address that `config` lists for the server `name`, if a server answers there.
+fn answering_address(config: &Config, name: &ServerName) -> Option<Address> {
+    let server = config.servers.iter().find(|server| server.name == *name)?;
+    server.addr.parse::<Address>().ok().filter(Address::answers)
+}
+
+/// Says what became of a removed server's keys. If the server answered at `address` before its
+/// removal, this first waits for it to stop.
 fn describe_departure(name: &ServerName, address: Option<Address>) -> String {
     let began = Instant::now();
-    while let Some(address) = address.as_ref().filter(|_| began.elapsed() < service::EXIT_LIMIT) {
+    while let Some(address) = &address
+        && began.elapsed() < service::EXIT_LIMIT
+    {
         if !address.answers() {
             return format!(
                 "{name} has stopped, which deletes its keys. Its messages stay on its disk."
@@ -153,28 +170,13 @@ fn describe_departure(name: &ServerName, address: Option<Address>) -> String {
 
 /// Whether a server's own roster no longer lists its name.
 pub(super) fn has_left(config: &Config) -> bool {
-    matches!(roster_file::read(&config.data), Ok(Some(it)) if it.view.roster.named(&config.name).is_none())
+    let Ok(Some(stored)) = roster_file::read(&config.data) else { return false };
+    stored.view.roster.named(&config.name).is_none()
 }
 
 /// Corrects a server's address on all `running` servers of this machine.
 pub(crate) fn set_address(running: &[Config], name: &ServerName, address: &Address) -> Outcome {
-    let found = address.resolve()?;
-    let is_same = |other: Address| {
-        other
-            .resolve()
-            .is_ok_and(|addresses| addresses.iter().any(|address| found.contains(address)))
-    };
-
-    let mut others =
-        running.iter().flat_map(|config| &config.servers).filter(|server| server.name != *name);
-    if let Some(other) =
-        others.find(|server| server.addr.parse().is_ok_and(is_same)).map(|server| &server.name)
-    {
-        return Err(format!(
-            "{address} is the address of {other}; if {other} has moved, set its address first"
-        )
-        .into());
-    }
+    check_address_is_unused(running, name, address)?;
 
     let mut done = String::new();
     for config in running {
@@ -191,6 +193,27 @@ pub(crate) fn set_address(running: &[Config], name: &ServerName, address: &Addre
         }
     }
     Ok(print_out(done)?)
+}
+
+/// Fails if a server other than `name` has an address that resolves to the same as `address`.
+fn check_address_is_unused(running: &[Config], name: &ServerName, address: &Address) -> Outcome {
+    let found = address.resolve()?;
+    let is_same = |other: Address| {
+        other
+            .resolve()
+            .is_ok_and(|addresses| addresses.iter().any(|address| found.contains(address)))
+    };
+
+    let mut others =
+        running.iter().flat_map(|config| &config.servers).filter(|server| server.name != *name);
+    if let Some(server) = others.find(|server| server.addr.parse().is_ok_and(is_same)) {
+        let other = &server.name;
+        return Err(format!(
+            "{address} is the address of {other}; if {other} has moved, set its address first"
+        )
+        .into());
+    }
+    Ok(())
 }
 
 /// Sets the address at which clients reach a server.

@@ -1,4 +1,8 @@
-//! The options of `new`, which `serve` and `recover --from` take too.
+//! Command-line options that several commands share, and the settings that follow from them.
+//!
+//! [`ClusterOptions`] belong to `new`, `serve` and `recover --from`. [`ProxyOptions`] describe a
+//! reverse proxy in front of the web app. [`SiteOptions`] place a server at a site, which is a
+//! location that a slow or metered link separates from the other servers.
 
 use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::path::PathBuf;
@@ -67,15 +71,17 @@ pub(crate) fn switch(text: &str) -> Result<bool, &'static str> {
 }
 
 fn email(text: &str) -> Result<String, &'static str> {
-    text.contains('@').then(|| text.to_owned()).ok_or("use an email address")
+    if text.contains('@') { Ok(text.to_owned()) } else { Err("use an email address") }
 }
 
 fn proxy(text: &str) -> Result<String, String> {
-    Proxies::default().add(text.trim()).map(|()| text.trim().to_owned())
+    let text = text.trim();
+    Proxies::default().add(text)?;
+    Ok(text.to_owned())
 }
 
 impl ProxyOptions {
-    /// For a proxy at these addresses, if there are any.
+    /// The options for a proxy at these addresses. An empty list means that there is no proxy.
     pub(super) const fn at(proxy: Vec<String>) -> Self {
         Self { proxy, web_address: None, direct_address: None }
     }
@@ -87,23 +93,24 @@ impl ProxyOptions {
         web_port: Option<u16>,
         has_public_name: bool,
     ) -> Option<Settings> {
+        // If all proxies are on this machine, the web app only listens on loopback.
         let loopback = |text: &String| text.parse().ok().filter(IpAddr::is_loopback);
         let local = loopback(self.proxy.first()?)
             .filter(|_| self.proxy.iter().all(|address| loopback(address).is_some()));
         let listen =
             SocketAddr::new(local.unwrap_or_else(any_ip), web_port.unwrap_or(address.port));
-        let origin = self
-            .web_address
-            .clone()
-            .or_else(|| (!has_public_name).then(|| format!("https://{}", address.host)));
-        let keys = [
-            ("listen".into(), vec![listen.to_string()].into()),
-            ("trusted_proxies".into(), self.proxy.clone().into()),
-        ];
-        let origins = [("address", origin), ("direct_address", self.direct_address.clone())];
-        let origins =
-            origins.into_iter().filter_map(|(key, origin)| Some((key.into(), origin?.into())));
-        let own_web = keys.into_iter().chain(origins).collect();
+
+        let mut own_web = toml::Table::new();
+        own_web.insert("listen".into(), vec![listen.to_string()].into());
+        own_web.insert("trusted_proxies".into(), self.proxy.clone().into());
+        if let Some(origin) = &self.web_address {
+            own_web.insert("address".into(), origin.clone().into());
+        } else if !has_public_name {
+            own_web.insert("address".into(), format!("https://{}", address.host).into());
+        }
+        if let Some(origin) = &self.direct_address {
+            own_web.insert("direct_address".into(), origin.clone().into());
+        }
         Some(Settings { own_web, ..Settings::default() })
     }
 }
@@ -111,8 +118,8 @@ impl ProxyOptions {
 impl ClusterOptions {
     /// The options that say how the web app is reached on this machine, if any is given.
     pub(super) fn hosting(&self) -> Option<Self> {
-        Some(Self { public: None, guests: None, ..self.clone() })
-            .filter(|options| *options != Self::default())
+        let hosting = Self { public: None, guests: None, ..self.clone() };
+        if hosting == Self::default() { None } else { Some(hosting) }
     }
 
     /// Applies `--guests`.
@@ -121,10 +128,11 @@ impl ClusterOptions {
         settings.top.insert("guests".into(), guests.clone().into());
         settings.web.remove("guests");
 
-        // A public listener refuses guests anyway, and its own "no" would override the cluster setting.
-        if guests == "yes"
-            || settings.web_port.is_none() && !settings.own_web.contains_key("trusted_proxies")
-        {
+        // A public listener refuses guests anyway, and its own "no" would override the cluster
+        // setting.
+        let is_public =
+            settings.web_port.is_some() || settings.own_web.contains_key("trusted_proxies");
+        if guests == "yes" || !is_public {
             settings.web.insert("guests".into(), guests.clone().into());
         }
     }
@@ -132,7 +140,10 @@ impl ClusterOptions {
     /// The settings of a new cluster.
     pub(super) fn settings(&self, address: &Address) -> Outcome<Settings> {
         let behind_proxy = self.proxy.settings(address, self.web_port, self.public.is_some());
-        let mut settings = behind_proxy.map_or_else(|| self.without_proxy(address), Ok)?;
+        let mut settings = match behind_proxy {
+            Some(settings) => settings,
+            None => self.without_proxy(address)?,
+        };
         self.set_guests(&mut settings);
         Ok(settings)
     }
@@ -148,30 +159,35 @@ impl ClusterOptions {
         if self.acme && self.public.is_none() && address.ip().is_some() {
             return Err("--acme needs a DNS name; add --public chat.example.org".into());
         }
-        let bind = |port| TcpListener::bind(SocketAddr::new(ip, port)).map(|_| port);
-        let port = self.web_port.unwrap_or(HTTPS_PORT);
-        settings.web_port = Some(match bind(port) {
-        Err(_) if !self.acme && self.web_port.is_none() && bind(OTHER_HTTPS_PORT).is_ok() => {
-            OTHER_HTTPS_PORT
+
+        settings.web_port = Some(self.choose_web_port(ip)?);
+        let https = if self.acme { "acme" } else { "private" };
+        settings.web.insert("https".into(), https.into());
+        if let Some(directory) = &self.acme_directory {
+            settings.web.insert("acme_directory".into(), directory.clone().into());
         }
-        bound => bound.map_err(|error| {
-            format!(
-                "the web app cannot use TCP port {port} ({error}); run this as root, stop the program \
-                 that uses the port, or choose another with --web-port"
-            )
-        })?,
-    });
-        let https = if self.acme { "acme" } else { "private" }.to_owned();
-        let keys = [
-            ("https", Some(https)),
-            ("acme_directory", self.acme_directory.clone()),
-            ("acme_email", self.acme_email.clone()),
-        ];
-        settings
-            .web
-            .extend(keys.into_iter().filter_map(|(key, value)| Some((key.into(), value?.into()))));
+        if let Some(email) = &self.acme_email {
+            settings.web.insert("acme_email".into(), email.clone().into());
+        }
         settings.acme_authority = self.acme_authority.as_deref().map(files::read).transpose()?;
         Ok(settings)
+    }
+
+    /// Chooses the web app's TCP port, and checks that it can be bound at `ip`.
+    fn choose_web_port(&self, ip: IpAddr) -> Outcome<u16> {
+        let try_bind = |port: u16| TcpListener::bind(SocketAddr::new(ip, port)).map(drop);
+        let port = self.web_port.unwrap_or(HTTPS_PORT);
+        let Err(error) = try_bind(port) else { return Ok(port) };
+
+        let may_fall_back = !self.acme && self.web_port.is_none();
+        if may_fall_back && try_bind(OTHER_HTTPS_PORT).is_ok() {
+            return Ok(OTHER_HTTPS_PORT);
+        }
+        Err(format!(
+            "the web app cannot use TCP port {port} ({error}); run this as root, stop the program \
+             that uses the port, or choose another with --web-port"
+        )
+        .into())
     }
 }
 
@@ -200,6 +216,7 @@ pub(crate) fn site_name(text: &str) -> Result<ServerName, &'static str> {
     ServerName::new(text).map_err(|_| "a site's name has 1 to 32 of a-z, 0-9 and '-', as in ship")
 }
 
+/// The site with this name, or `None` for the main site.
 pub(super) fn site_of(name: ServerName, is_voter: bool) -> Option<Site> {
     (name.as_str() != MAIN_SITE).then_some(Site { name, is_voter })
 }
