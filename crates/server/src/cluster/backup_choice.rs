@@ -1,4 +1,9 @@
-//! Finds the backup that `recover --from` means, and the others that can supply the files that it lacks.
+//! Chooses and verifies the backup for `chatty-server recover --from`, which names a file, a folder
+//! of backups, or standard input.
+//!
+//! Other backups in the same folder can supply files that the chosen one lacks. Every restore or
+//! replacement of the keys starts a new "history". If a folder has backups of diverging histories,
+//! the operator has to choose one.
 
 use std::fs::File;
 use std::io::{self, BufReader, IsTerminal as _, Seek as _};
@@ -15,7 +20,8 @@ use super::{Outcome, prompt};
 /// How many other backups are searched for missing files.
 const OTHERS_MAX: usize = 500;
 
-/// A verified backup. Its files are open, because the service's user, who writes the data, may not be able to open them.
+/// A verified backup. Its files are kept open, because the data is written as the service's user,
+/// who may not be able to open them.
 pub(super) struct ChosenBackup {
     pub(super) summary: Summary,
     /// Whether it was chosen among the backups of several servers.
@@ -24,11 +30,13 @@ pub(super) struct ChosenBackup {
     file: File,
     /// The chat's other backups in the same folder.
     neighbours: Vec<FoundBackup>,
+    /// The neighbours that are searched for missing files.
     supplements: Vec<File>,
 }
 
 impl ChosenBackup {
-    /// `scratch` is a folder for the copy of a stream.
+    /// Reads the backup `from`, or the best intact one if that is a folder. A backup that arrives
+    /// as a stream is copied into the folder `scratch`.
     pub(super) fn find(from: &Path, is_for_site: bool, scratch: &Path) -> Outcome<Self> {
         if !from.is_dir() {
             return Self::read(from, scratch);
@@ -87,16 +95,22 @@ impl ChosenBackup {
         };
 
         for other in &self.neighbours {
-            if let Some(recovery) =
-                other.lineage.since(&setup.lineage).iter().find(|recovery| recovery.has_new_keys)
-            {
-                return Err(format!("the keys in this backup were replaced on {}, as {} shows; use a newer backup, or restore the main site with --new-keys. If that was only practice, move its backups away", utc_minute(recovery.at_ms), other.file.file_name().unwrap_or_default().display()).into());
+            let later_recoveries = other.lineage.since(&setup.lineage);
+            if let Some(recovery) = later_recoveries.iter().find(|recovery| recovery.has_new_keys) {
+                return Err(format!(
+                    "the keys in this backup were replaced on {}, as {} shows; use a newer backup, \
+                     or restore the main site with --new-keys. If that was only practice, move its \
+                     backups away",
+                    utc_minute(recovery.at_ms),
+                    other.file.file_name().unwrap_or_default().display()
+                )
+                .into());
             }
         }
         Ok(())
     }
 
-    /// How many files no server had completely when the backup was taken, if it says so.
+    /// How many files no server had completely when the backup was taken, if it records that.
     pub(super) fn unavailable_files(&self) -> Option<u64> {
         Some(self.summary.setup.as_ref()?.coverage?.unavailable_files)
     }
@@ -123,9 +137,11 @@ impl ChosenBackup {
     }
 }
 
-/// The backups of a site, or else of the main site.
+/// Lists the folder's backups of a remote site if `is_for_site`, and otherwise of the main site.
 fn candidates(folder: &Path, is_for_site: bool) -> Outcome<Vec<FoundBackup>> {
     let name = folder.display();
+
+    // `backups_in` would treat an unreadable folder as empty.
     std::fs::read_dir(folder).map_err(FileError::new(folder, "reading"))?;
     let mut found = backups_in(folder);
     if found.windows(2).any(|pair| pair[0].source.cluster != pair[1].source.cluster) {
@@ -153,6 +169,8 @@ fn candidates(folder: &Path, is_for_site: bool) -> Outcome<Vec<FoundBackup>> {
     Ok(found)
 }
 
+/// Returns the backups of one history, the best first. Asks the operator if there are several
+/// histories.
 fn choose_history(found: &[FoundBackup]) -> Outcome<Vec<&FoundBackup>> {
     let mut histories = histories(found);
     if histories.len() <= 1 {
@@ -161,13 +179,13 @@ fn choose_history(found: &[FoundBackup]) -> Outcome<Vec<&FoundBackup>> {
 
     let mut list = "the folder has diverging histories:".to_owned();
     for (number, best) in (1..).zip(histories.iter().filter_map(|history| history.first())) {
-        let origin = best.lineage.history().map_or_else(
-            || "the original".to_owned(),
-            |recovery| {
+        let origin = match best.lineage.history() {
+            Some(recovery) => {
                 let what = if recovery.has_new_keys { "got new keys" } else { "restored" };
                 format!("{what} on {}", utc_minute(recovery.at_ms))
-            },
-        );
+            }
+            None => "the original".to_owned(),
+        };
         list += &format!(
             "\n  {number}. {origin}, last saved on {}: {}",
             utc_minute(best.taken_ms),
@@ -181,19 +199,24 @@ fn choose_history(found: &[FoundBackup]) -> Outcome<Vec<&FoundBackup>> {
 
     let answer = prompt(&format!("{list}\nType the number of the one to restore:"))?;
     let chosen = (1..).zip(histories).find(|(number, _)| answer.parse() == Ok(*number));
-    Ok(chosen.ok_or("that is none of the numbers; nothing was changed")?.1)
+    let (_, history) = chosen.ok_or("that is none of the numbers; nothing was changed")?;
+    Ok(history)
 }
 
 /// Opens a backup. It is read twice, so a stream is first copied to a nameless file in `scratch`.
 fn open(from: &Path, scratch: &Path) -> io::Result<File> {
-    let mut stream: Box<dyn io::Read> = match from == Path::new("-") {
-        true => Box::new(io::stdin()),
-        false if from.is_file() => return File::open(from),
-        false => Box::new(File::open(from)?),
+    let mut stream: Box<dyn io::Read> = if from == Path::new("-") {
+        Box::new(io::stdin())
+    } else if from.is_file() {
+        return File::open(from);
+    } else {
+        Box::new(File::open(from)?)
     };
+
     let mut copy = tempfile::tempfile_in(scratch)?;
     if io::copy(&mut stream, &mut copy)? == 0 {
         return Err(io::Error::other("the input is empty; check the program that should write it"));
     }
-    copy.rewind().map(|()| copy)
+    copy.rewind()?;
+    Ok(copy)
 }

@@ -1,4 +1,5 @@
-//! `chatty-server recover --drill`: restores a backup into a temporary folder, and reads everything back.
+//! `chatty-server recover --drill`: proves that a backup can be restored, without changing the
+//! server. It restores the backup into a temporary folder, and reads everything back.
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
@@ -18,30 +19,23 @@ use super::backup_choice::ChosenBackup;
 use super::home::Home;
 use super::recover::Recover;
 
-/// What is left free, because a server may use the same volume.
+/// The disk space that a drill leaves free, because a server may use the same volume.
 const RESERVE_BYTES: u64 = 512 << 20;
 
 pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome {
     let mut builder = tempfile::Builder::new();
     builder.prefix("chatty-drill-").permissions(Permissions::from_mode(0o700));
 
-    // A container has no temporary folder.
+    // A container has no temporary folder, so fall back on the server's own folder.
     let home = Home::choose(dir)?;
     let folder = builder
         .tempdir()
         .or_else(|error| builder.tempdir_in(&home.dir).or(Err(error)))
         .map_err(|error| format!("{error}; set TMPDIR to a writable folder"))?;
     let _cleaner = delete_on_signal(folder.path().to_owned())?;
+
     let chosen = ChosenBackup::find(from, recover.site, folder.path())?;
-    let volume = rustix::fs::statvfs(folder.path())?;
-    let needed = chosen.summary.bytes.saturating_mul(2).saturating_add(RESERVE_BYTES);
-    if volume.f_bavail.saturating_mul(volume.f_frsize) < needed {
-        return Err(format!(
-            "a drill needs {} of free space; set TMPDIR to a folder that has it",
-            format_size(needed)
-        )
-        .into());
-    }
+    check_free_space(folder.path(), &chosen)?;
 
     let keys = check_keys(&chosen)?;
     let restored_site =
@@ -76,6 +70,20 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
     Ok(print_out("The backup can be restored. Nothing was changed.")?)
 }
 
+fn check_free_space(folder: &Path, chosen: &ChosenBackup) -> Outcome {
+    let volume = rustix::fs::statvfs(folder)?;
+    let needed = chosen.summary.bytes.saturating_mul(2).saturating_add(RESERVE_BYTES);
+    if volume.f_bavail.saturating_mul(volume.f_frsize) < needed {
+        return Err(format!(
+            "a drill needs {} of free space; set TMPDIR to a folder that has it",
+            format_size(needed)
+        )
+        .into());
+    }
+    Ok(())
+}
+
+/// Checks the backup's keys, if it has any, and describes them for the report.
 fn check_keys(chosen: &ChosenBackup) -> Outcome<&'static str> {
     let Some(keys) = chosen.summary.setup.as_ref().and_then(|setup| setup.keys.as_ref()) else {
         return Ok("none, so a restore needs --new-keys, and everyone has to log in again");
@@ -89,7 +97,8 @@ fn check_keys(chosen: &ChosenBackup) -> Outcome<&'static str> {
     Ok("valid")
 }
 
-/// An interrupted drill must not leave a copy of all messages behind.
+/// Deletes the folder and exits on SIGINT or SIGTERM, for as long as the returned runtime lives. An
+/// interrupted drill must not leave a copy of all messages behind.
 fn delete_on_signal(folder: PathBuf) -> Outcome<Runtime> {
     let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
     for kind in [SignalKind::interrupt(), SignalKind::terminate()] {
@@ -98,6 +107,7 @@ fn delete_on_signal(folder: PathBuf) -> Outcome<Runtime> {
         runtime.spawn(async move {
             if signals.recv().await.is_some() {
                 _ = std::fs::remove_dir_all(folder);
+                // Shells report a death by signal with this exit status.
                 std::process::exit(128 + kind.as_raw_value());
             }
         });

@@ -1,4 +1,7 @@
 //! `chatty-server recover --from`: starts a cluster again from a backup.
+//!
+//! The restored server becomes a cluster of one. With `--site`, it instead takes the place of a
+//! server at a remote site. A marker file lets an interrupted restore be repeated.
 
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -24,6 +27,9 @@ use super::home::Home;
 use super::options::ClusterOptions;
 use super::recover::{self, NEW_KEYS_EFFECT, Recover};
 use super::{Address, Outcome, confirm, new, server_name, service};
+
+const NO_KEYS: &str = "this backup was taken without --with-keys; add --new-keys, after which \
+                       everyone has to log in again";
 
 /// The options after `--`.
 #[derive(Parser)]
@@ -53,14 +59,14 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
     let data = home.data();
     let file = home.config_file();
     let marker = marker(&home);
-    let chosen = ChosenBackup::find(
-        from,
-        recover.site,
-        home.dir.ancestors().find(|folder| folder.exists()).unwrap_or(&home.dir),
-    )?;
+
+    let scratch = home.dir.ancestors().find(|folder| folder.exists()).unwrap_or(&home.dir);
+    let chosen = ChosenBackup::find(from, recover.site, scratch)?;
     let summary = chosen.summary.clone();
     let cluster = summary.source.cluster;
     let backup_id = summary.taken_ms.to_string();
+
+    // Existing data is only accepted if it is from an interrupted restore of the same backup.
     let has_data = data_dir::database(&data).exists();
     if has_data && !files::read(&marker).is_ok_and(|restoring| restoring == backup_id) {
         return Err(format!(
@@ -69,19 +75,25 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
         )
         .into());
     }
+
     // A configuration without data may not load, because the server list was in the data folder.
     let configured = config::load(&file).ok();
     if configured.as_ref().is_some_and(|config| config.data != data) {
         return Err(format!("set data = \"data\" in {}", file.display()).into());
     }
+
     let effect = if recover.new_keys {
         NEW_KEYS_EFFECT.to_owned()
     } else {
         chosen.check_keys_are_current()?;
         check_same_keys(&summary, has_data, recover.site)?
     };
-    let new = configured.is_none().then(|| NewServer::of(&chosen, recover, &home)).transpose()?;
+    let new = match configured {
+        Some(_) => None,
+        None => Some(NewServer::of(&chosen, recover, &home)?),
+    };
     confirm(&effect)?;
+
     let pause = service::halt(&home)?;
     service::prepare(&home)?;
     as_owner_of(&data, || files::write(&marker, &backup_id, Readable::ByOwner))?;
@@ -96,6 +108,7 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
         }
         Ok(())
     })?;
+
     let finish = || files::remove(&marker).map_err(FileError::new(&marker, "deleting"));
     // `serve` doesn't start an unfinished restore.
     if home.is_served {
@@ -106,13 +119,11 @@ pub(crate) fn run(from: &Path, dir: Option<&Path>, recover: &Recover) -> Outcome
     Ok(finish()?)
 }
 
-/// Checks that the cluster can start again under its own keys, and says what that means.
+/// Checks that the cluster can start again under its own keys, and returns a description of the
+/// effects for the operator to confirm.
 fn check_same_keys(summary: &Summary, is_repeated: bool, is_for_site: bool) -> Outcome<String> {
-    let (setup, keys) =
-        summary.setup.as_ref().and_then(|setup| Some((setup, setup.keys.as_ref()?))).ok_or(
-            "this backup was taken without --with-keys; add --new-keys, after which \
-         everyone has to log in again",
-        )?;
+    let setup = summary.setup.as_ref().ok_or(NO_KEYS)?;
+    let keys = setup.keys.as_ref().ok_or(NO_KEYS)?;
     let taken = utc_minute(summary.taken_ms);
     if unix_ms(SystemTime::now()) < summary.taken_ms {
         return Err(format!("the backup is from {taken}, which this machine's clock has not reached; correct the clock").into());
@@ -131,16 +142,15 @@ fn check_same_keys(summary: &Summary, is_repeated: bool, is_for_site: bool) -> O
     }
     let site_of = |name: &ServerName| setup.site_of(setup.view.as_ref()?.roster.named(name)?.disk);
 
-    // A site goes on beside the main site, and is not restored with it.
+    // The servers that this restore replaces must be down. A remote site keeps running beside the
+    // main site, and is not restored with it.
     let rivals = setup.servers.iter().filter(|server| {
         site_of(&server.name) == site || !is_for_site && site_of(&server.name).is_none()
     });
 
     for server in rivals.filter(|_| !is_repeated) {
-        if !matches!(
-            enrolment::call(&server.addr, authority, &Request::Inspect, |_| {}),
-            Err(CallError::Dial(_))
-        ) {
+        let reply = enrolment::call(&server.addr, authority, &Request::Inspect, |_| {});
+        if !matches!(reply, Err(CallError::Dial(_))) {
             return Err(format!(
                 "{} still answers at {}, and has newer data than the backup. Run `chatty-server join` here with \
                  a link from there, after `chatty-server recover` there if it has no majority, or stop it first",
@@ -160,19 +170,27 @@ fn check_same_keys(summary: &Summary, is_repeated: bool, is_for_site: bool) -> O
         "This server becomes a cluster of one, as it was on {taken}. Logins, tokens and webhooks keep working.\n\
         warning: bans, revocations, password changes and deletions made since then are gone. Repeat them."
     );
-    effect.extend(site.map(|site| {
-        format!("\nwarning: this backup is from the site {site}. Unless the main site is lost too, add --site, or the chat splits in two.")
-    }));
+    if let Some(site) = site {
+        effect += &format!(
+            "\nwarning: this backup is from the site {site}. Unless the main site is lost too, add \
+             --site, or the chat splits in two."
+        );
+    }
 
-    let former =
-        setup.view.iter().map(|view| recover::former_servers(view, summary.source.server, None));
-    effect.extend(former.flat_map(|former| former.at_sites).map(|(name, (site, _))| {
-        format!("\n{name} at the site {site} goes on by itself. When it is reachable, run `chatty-server join` on it.")
-    }));
+    if let Some(view) = &setup.view {
+        let former = recover::former_servers(view, summary.source.server, None);
+        for (name, (site, _)) in former.at_sites {
+            effect += &format!(
+                "\n{name} at the site {site} goes on by itself. When it is reachable, run \
+                 `chatty-server join` on it."
+            );
+        }
+    }
     Ok(effect)
 }
 
-/// The server of a backup's cluster that ran on this machine. The backup may be another one's.
+/// Finds the server of the backup's cluster that ran on this machine, by `name` or else by address.
+/// That need not be the server that took the backup.
 fn server_here(chosen: &ChosenBackup, name: Option<ServerName>) -> Outcome<Option<&ServerAddr>> {
     let Some(setup) = &chosen.summary.setup else { return Ok(None) };
     let source = &chosen.summary.source.slot;
@@ -192,10 +210,18 @@ fn server_here(chosen: &ChosenBackup, name: Option<ServerName>) -> Outcome<Optio
                 .into(),
         );
     }
-    Ok(named(source).inspect(|ServerAddr { addr, .. }| print_err(format!("warning: {addr} is not an address of this machine. Unless a router forwards it, run `chatty-server set-address {source} HOST` afterwards."))))
+
+    let Some(server) = named(source) else { return Ok(None) };
+    let addr = &server.addr;
+    print_err(format!(
+        "warning: {addr} is not an address of this machine. Unless a router forwards it, run \
+         `chatty-server set-address {source} HOST` afterwards."
+    ));
+    Ok(Some(server))
 }
 
-/// Keeps a server from taking the web port and the web address of the one whose backup it restores.
+/// Adapts the `[web]` section of the backed-up server, at `source`, for a different server at
+/// `own`, which must not take over its web port or its direct address.
 fn adapt_web(web: &mut toml::Table, source: &Address, own: &Address) {
     web.remove("direct_address");
     let listeners = match web.get_mut("listen") {
@@ -220,7 +246,8 @@ impl NewServer {
         let NewOptions { mut options, name } = NewOptions::try_parse_from(words)?;
         let setup = summary.setup.as_ref();
 
-        // In a container, the backup may be another server's.
+        // In a container, the backup may be another server's, so prefer the name and the address
+        // that `serve` was given.
         let variable = |name| std::env::var(name).ok().filter(|_| home.is_served);
         let given = recover.address.clone().or_else(|| super::pause::served_address(home));
         let name = name.or_else(|| server_name(unquote(&variable("CHATTY_NAME")?)).ok());
@@ -260,14 +287,17 @@ impl NewServer {
             adapt_web(&mut settings.own_web, &source, &address);
         }
 
-        if options.hosting().is_some() || settings.web_port.is_none() && settings.own_web.is_empty()
-        {
+        let has_default_hosting = settings.web_port.is_none() && settings.own_web.is_empty();
+        if options.hosting().is_some() || has_default_hosting {
             settings.replace_hosting(options.settings(&address)?);
         }
 
         options.set_guests(&mut settings);
-        let name =
-            name.or_else(|| Some(listed?.name.clone())).map_or_else(|| server_name("s1"), Ok)?;
+
+        let name = match name.or_else(|| Some(listed?.name.clone())) {
+            Some(name) => name,
+            None => server_name("s1")?,
+        };
         Ok(Self { name, address, public_name: options.public, settings })
     }
 }

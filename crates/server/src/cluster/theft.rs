@@ -1,4 +1,7 @@
-//! What must change together with the keys, so that nothing on a stolen machine admits it again.
+//! The extra steps of `chatty-server recover --new-keys`, which an operator runs after a theft.
+//!
+//! New keys are not enough, because a stolen machine holds other secrets too. This retires the
+//! secret that the peers of `serve` share, and lists what the operator has to change by hand.
 
 use std::io::{self, IsTerminal as _};
 
@@ -29,9 +32,14 @@ const STEPS: [(&str, &str); 4] = [
     ),
 ];
 
-/// Versions before 0.5.0 recorded no secret, so the one in this container may be the old one or already its replacement.
+/// Marks all recorded values of `CHATTY_SECRET` as retired.
+///
+/// Versions before 0.5.0 recorded no secret. The one in this container may then be the old one or
+/// already its replacement, so the operator is asked.
 pub(super) fn retire_secrets(lineage: &mut Lineage) -> Outcome {
-    if let Some(secret) = secret_in_environment().filter(|_| !lineage.has_secret()) {
+    if let Some(secret) = secret_in_environment()
+        && !lineage.has_secret()
+    {
         let question = "Could a stolen machine have had this container's CHATTY_SECRET? [Y/n]";
         if !io::stdin().is_terminal() || !prompt(question)?.starts_with('n') {
             lineage.record_secret(&secret, random::bits64()?);
@@ -41,13 +49,21 @@ pub(super) fn retire_secrets(lineage: &mut Lineage) -> Outcome {
     Ok(())
 }
 
-/// If the server is not running, this lists the steps for all settings.
+/// Whether a setting has a value other than empty or "no".
+fn is_in_use(rows: &[SettingRow], key: &str) -> bool {
+    rows.iter().any(|row| row.key == key && !matches!(&*row.value, "" | "no"))
+}
+
+/// Prints what the operator still has to do. If the server is not running, its settings are
+/// unknown, so the steps for all settings are listed.
 pub(super) fn print_checklist(config: &Config, keeps_secret: bool) -> Outcome {
     let mut steps = Vec::new();
     let lineage = Lineage::read(&config.data)?;
-    if secret_in_environment()
-        .map_or(lineage.has_secret() && !keeps_secret, |secret| lineage.is_retired(&secret))
-    {
+    let needs_new_secret = match secret_in_environment() {
+        Some(secret) => lineage.is_retired(&secret),
+        None => lineage.has_secret() && !keeps_secret,
+    };
+    if needs_new_secret {
         steps.push(HOW_TO_REPLACE_SECRET.to_owned());
     }
 
@@ -60,11 +76,7 @@ pub(super) fn print_checklist(config: &Config, keeps_secret: bool) -> Outcome {
     for (key, step) in STEPS {
         match &rows {
             None => steps.push(format!("If you use {key}: {step}")),
-            Some(rows)
-                if rows.iter().any(|row| row.key == key && !matches!(&*row.value, "" | "no")) =>
-            {
-                steps.push(step.to_owned())
-            }
+            Some(rows) if is_in_use(rows, key) => steps.push(step.to_owned()),
             Some(_) => {}
         }
     }

@@ -1,4 +1,5 @@
-//! `chatty-server backup`, `verify-backup` and `restore`.
+//! `chatty-server backup`, `verify-backup` and `restore`. The work is done in
+//! `chatty_services::backup`; this file prints the results and warnings.
 
 use std::path::Path;
 
@@ -31,6 +32,7 @@ pub(super) fn backup(config: &Path, out: &Path, with_keys: bool) -> Outcome {
     let summary =
         format!("{}: {}, {} bytes", out.name().display(), summary.contents(), summary.bytes);
     if out.is_standard_output() {
+        // Standard output carries the backup itself.
         print_err(summary);
         return Ok(());
     }
@@ -50,9 +52,10 @@ pub(super) fn restore(config: &Path, from: &Path, dir: Option<&Path>) -> Outcome
 }
 
 pub(super) fn verify(file: &Path) -> Outcome {
-    let summary = match file == Path::new("-") {
-        true => backup::verify_from(Path::new("standard input"), std::io::stdin().lock())?,
-        false => backup::verify(file)?,
+    let summary = if file == Path::new("-") {
+        backup::verify_from(Path::new("standard input"), std::io::stdin().lock())?
+    } else {
+        backup::verify(file)?
     };
     if summary.missing_files > 0 {
         print_err(format!(
