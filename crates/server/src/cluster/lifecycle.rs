@@ -1,4 +1,8 @@
-//! `chatty-server status`, `start`, `restart` and `stop`, for the server that `new` or `join` set up.
+//! `chatty-server status`, `start`, `restart` and `stop`, for the server that `new` or `join` set
+//! up on this machine.
+//!
+//! A restart checks the server's links before and afterwards, so that an operator can restart all
+//! servers in turn without losing the majority.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -6,7 +10,7 @@ use std::time::{Duration, Instant};
 use chatty_core::config::Members;
 use chatty_core::id::ServerName;
 use chatty_runtime::store::roster_file;
-use chatty_services::control::{self, ControlError, OnTimeout};
+use chatty_services::control::{self, ControlError, LinkSummary, OnTimeout};
 use chatty_services::identity::authority;
 use chatty_services::system::console::{print_err, print_out};
 use chatty_services::{check, config};
@@ -20,7 +24,8 @@ pub(super) const DRAIN_LIMIT: Duration = Duration::from_secs(1);
 /// How long a restart at a site waits for the main site.
 const MAIN_SITE_LIMIT: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// How long a restart waits at its end. Each server looks for problems, and retries its listeners, once a second.
+/// How long a restart waits at its end. Each server looks for problems, and retries its listeners,
+/// once a second.
 const SETTLE_TIME: Duration = Duration::from_millis(1500);
 const NOT_OURS: &str = "this server belongs to another user or to a unit of its own, such as chatty-server@s1; start it that way";
 
@@ -57,26 +62,33 @@ pub(crate) fn status(file: &Path, must_be_ready: bool) -> Outcome {
     let address = config.address();
     let file = file.display();
     let url = members::url(&config)?;
-    let versions = control::links(&config).map(|links| links.versions).unwrap_or_default();
-    let versions = match versions.is_empty() {
-        true => format!("{name} runs an older version than this program"),
-        false => versions
-            .iter()
-            .map(|(server, version)| format!("{server} {version}"))
-            .collect::<Vec<_>>()
-            .join(", "),
-    };
+    let versions = describe_versions(&config);
 
     Ok(print_out(format!(
         "{name} is running at {address}.\nConfiguration: {file}\nServers: {servers}\nVersions: {versions}\nURL: {url}"
     ))?)
 }
 
+/// Lists the program version of each server that the running one reports.
+fn describe_versions(config: &config::Config) -> String {
+    let name = &config.name;
+    let versions = control::links(config).map(|links| links.versions).unwrap_or_default();
+    if versions.is_empty() {
+        return format!("{name} runs an older version than this program");
+    }
+
+    let entries: Vec<String> =
+        versions.iter().map(|(server, version)| format!("{server} {version}")).collect();
+    entries.join(", ")
+}
+
 pub(crate) fn start(file: &Path) -> Outcome {
     if authority::was_removed(&config::load(file)?) {
         return status(file, false);
     }
-    let config = service::start(&Home::of(file)?.ok_or(NOT_OURS)?)?;
+
+    let home = Home::of(file)?.ok_or(NOT_OURS)?;
+    let config = service::start(&home)?;
     Ok(print_out(format!("{} is running.", config.name))?)
 }
 
@@ -88,17 +100,14 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
     let members =
         roster_file::read(&config.data)?.map(|stored| Members::of(name.clone(), &stored.view));
 
-    // A site without a vote endangers no majority, and its link may be down without its knowing yet.
+    // `site` is only set at a site without a vote. Such a server endangers no majority, and its
+    // link to the main site may be down without its knowing yet, so only links within the site
+    // count.
     let site = members.clone().filter(|members| members.may_be_away(name));
-    let links = || {
-        let mut links = control::links(&config)?;
-        links.missing.retain(|missing| site.as_ref().is_none_or(|site| !site.is_remote(missing)));
-        Ok::<_, ControlError>(links)
-    };
 
-    let (missing_before, was_away) = match links() {
+    let (missing_before, was_away) = match relevant_links(&config, site.as_ref()) {
         Ok(links) => (links.missing, links.is_away),
-        // A server from before 0.4.0 can't say.
+        // A server from before 0.4.0 cannot report its links, so probe the voters instead.
         Err(_) if site.is_none() && service::running(&home).is_some() => {
             (silent_voters(&config, members.as_ref()), false)
         }
@@ -110,24 +119,27 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
     }
 
     let main_site_limit = if was_away { DRAIN_LIMIT } else { limit.min(MAIN_SITE_LIMIT) };
-    let (drain_limit, on_timeout) = match (site.is_some(), is_forced) {
-        (true, _) => (main_site_limit, OnTimeout::Stop),
-        (false, true) => (limit, OnTimeout::Stop),
-        (false, false) => (limit, OnTimeout::Resume),
+    let (drain_limit, on_timeout) = if site.is_some() {
+        (main_site_limit, OnTimeout::Stop)
+    } else if is_forced {
+        (limit, OnTimeout::Stop)
+    } else {
+        (limit, OnTimeout::Resume)
     };
     for warning in check::warnings(&config) {
         print_err(format!("{name}: {warning}"));
     }
 
     service::update_program(&home)?;
-    drop(service::drain(&home, drain_limit, on_timeout, |line| {
+    let pause = service::drain(&home, drain_limit, on_timeout, |line| {
         print_err(format!("{name}: {line}"))
-    })?);
+    })?;
+    drop(pause);
     service::start(&home)?;
 
     let began = Instant::now();
     loop {
-        let mut links = links()?;
+        let mut links = relevant_links(&config, site.as_ref())?;
         let own_version = env!("CARGO_PKG_VERSION");
         if links.versions.get(name).is_none_or(|version| version != own_version) {
             return Err(format!("{name} has restarted, but not with version {own_version}; replace the program that its service or container runs").into());
@@ -142,29 +154,14 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
                 print_err(format!("{name} has no link to the main site, and goes on without it."));
             }
 
-            std::thread::sleep(SETTLE_TIME);
-            let settled = control::links(&config)?;
-            let read_only = settled.is_read_only.then(|| "is read only".to_owned());
-            let failures =
-                read_only.into_iter().chain(settled.bind_failures).collect::<Vec<_>>().join("; ");
-            if !failures.is_empty() {
-                return Err(format!("{name} is running, but {failures}; restart no other server until `chatty health` passes").into());
-            }
-
-            let advice = match missing_before.is_empty() {
-                true => "It is safe to go on.".to_owned(),
-                false => format!(
-                    "It had no link to {}, so check `chatty health` before you go on.",
-                    list(&missing_before)
-                ),
-            };
-            return Ok(print_out(format!("{name} has restarted. {advice}"))?);
+            return finish_restart(&config, &missing_before);
         }
 
         if began.elapsed() > limit.max(main_site_limit * 2) {
-            let awaited = match links.missing.is_empty() {
-                true => "is still catching up".to_owned(),
-                false => format!("has no link to {}", list(&links.missing)),
+            let awaited = if links.missing.is_empty() {
+                "is still catching up".to_owned()
+            } else {
+                format!("has no link to {}", list(&links.missing))
             };
             return Err(format!("{name} is running, but {awaited}; restart no other server until `chatty health` passes").into());
         }
@@ -172,6 +169,50 @@ pub(crate) fn restart(file: &Path, limit: Duration, is_forced: bool) -> Outcome 
     }
 }
 
+/// Asks the running server for its links. With a `site`, missing links to other sites are left out.
+fn relevant_links(
+    config: &config::Config,
+    site: Option<&Members>,
+) -> Result<LinkSummary, ControlError> {
+    let mut links = control::links(config)?;
+    if let Some(site) = site {
+        links.missing.retain(|missing| !site.is_remote(missing));
+    }
+    Ok(links)
+}
+
+/// Gives a restarted server time to find problems, and then reports whether it is safe to go on.
+fn finish_restart(config: &config::Config, missing_before: &[ServerName]) -> Outcome {
+    let name = &config.name;
+    std::thread::sleep(SETTLE_TIME);
+    let settled = control::links(config)?;
+
+    let mut failures = Vec::new();
+    if settled.is_read_only {
+        failures.push("is read only".to_owned());
+    }
+    failures.extend(settled.bind_failures);
+    let failures = failures.join("; ");
+    if !failures.is_empty() {
+        return Err(format!(
+            "{name} is running, but {failures}; restart no other server until `chatty health` \
+             passes"
+        )
+        .into());
+    }
+
+    let advice = if missing_before.is_empty() {
+        "It is safe to go on.".to_owned()
+    } else {
+        format!(
+            "It had no link to {}, so check `chatty health` before you go on.",
+            list(missing_before)
+        )
+    };
+    Ok(print_out(format!("{name} has restarted. {advice}"))?)
+}
+
+/// The other voters that do not answer at their addresses.
 fn silent_voters(config: &config::Config, members: Option<&Members>) -> Vec<ServerName> {
     let voters = config.servers.iter().filter(|server| {
         server.name != config.name && members.is_none_or(|members| members.counts(&server.name))

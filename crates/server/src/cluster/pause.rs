@@ -1,5 +1,8 @@
-//! Lets a command stop and start a server that `serve` runs. In a container, the command would end with that process, so
-//! `serve` stays and waits.
+//! Lets a command such as `restart` stop and start a server that `chatty-server serve` runs.
+//!
+//! If `serve` exited, its container would end, and the command with it. So `serve` stays and waits
+//! while the command holds a [`Pause`]. The two processes coordinate through lock files in the
+//! server's folder.
 
 use std::fs::{self, File};
 use std::io;
@@ -17,10 +20,11 @@ use super::home::Home;
 
 /// Locked for as long as `serve` runs. It contains the address that `serve` was given.
 const SERVE_FILE: &str = "serve.lock";
-/// It exists if `serve` has to start over, and is locked until it may.
+/// Exists if `serve` has to start over. The command keeps it locked until `serve` may do so.
 const PAUSE_FILE: &str = "pause.lock";
-/// How long `serve` has to notice a pause while it sets the folder up, or to get its own lock.
+/// How long `serve` has to notice a pause while it sets the folder up.
 const NOTICE_LIMIT: Duration = Duration::from_secs(20);
+/// How long `serve` tries to lock [`SERVE_FILE`].
 const CLAIM_LIMIT: Duration = Duration::from_millis(200);
 
 /// Whether `serve` runs the server in this folder.
@@ -28,8 +32,12 @@ pub(super) fn is_served(dir: &Path) -> bool {
     File::open(dir.join(SERVE_FILE)).is_ok_and(|file| file.try_lock_shared().is_err())
 }
 
+/// The address that `serve` was given, if it runs the server in this folder.
 pub(super) fn served_address(home: &Home) -> Option<Address> {
-    fs::read_to_string(home.dir.join(SERVE_FILE)).ok().filter(|_| home.is_served)?.parse().ok()
+    if !home.is_served {
+        return None;
+    }
+    fs::read_to_string(home.dir.join(SERVE_FILE)).ok()?.parse().ok()
 }
 
 /// Marks the folder as served until this process ends, even if it executes itself again.
@@ -50,6 +58,8 @@ pub(super) fn claim(home: &Home, address: &Address) -> Outcome {
         file.set_len(0)?;
         // A server with a full disk must still start.
         _ = write!(&file, "{address}");
+
+        // Clear close-on-exec and never close the file, so that the lock lasts across `exec`.
         fcntl_setfd(&file, FdFlags::empty())?;
         std::mem::forget(file);
     }
@@ -65,25 +75,27 @@ pub(super) fn is_requested(home: &Home) -> bool {
 pub(super) fn wait(home: &Home) -> Outcome {
     let path = home.dir.join(PAUSE_FILE);
     let Ok(file) = File::open(&path) else { return Ok(()) };
-    Ok(file
-        .lock_shared()
-        .and_then(|()| files::remove(&path))
-        .map_err(FileError::new(&path, "deleting"))?)
+    file.lock_shared().map_err(FileError::new(&path, "deleting"))?;
+    files::remove(&path).map_err(FileError::new(&path, "deleting"))?;
+    Ok(())
 }
 
-/// Keeps `serve` from starting the server until it is dropped.
+/// Keeps `serve` from starting the server until this value is dropped.
 #[must_use]
 pub(super) struct Pause(#[expect(dead_code, reason = "it holds the lock")] Option<File>);
 
 impl Pause {
-    /// `stop` stops the server, if it runs.
+    /// Requests a pause if `serve` runs this folder. In any case it calls `stop`, which must stop
+    /// the server if it is running.
     pub(super) fn begin(home: &Home, stop: impl FnOnce() -> Outcome) -> Outcome<Self> {
         if !home.is_served {
-            return stop().map(|()| Self(None));
+            stop()?;
+            return Ok(Self(None));
         }
 
         let path = home.dir.join(PAUSE_FILE);
         let create = || -> io::Result<File> {
+            // The file is locked before it gets its name, so `serve` never finds it unlocked.
             let new = tempfile::NamedTempFile::new_in(&home.dir)?;
             new.as_file().lock()?;
             Ok(new.persist(&path)?)
@@ -91,7 +103,7 @@ impl Pause {
         let file = as_owner_of(&home.dir, create).map_err(FileError::new(&path, "writing"))?;
         stop().inspect_err(|_| drop(fs::remove_file(&path)))?;
 
-        // It locks the folder while it sets that up.
+        // `serve` locks the folder while setting it up, and releases it once it notices the pause.
         match lock_within(&File::open(&home.dir)?, NOTICE_LIMIT) {
             true => Ok(Self(Some(file))),
             false => Err("this server is joining its cluster; try again in a moment".into()),
@@ -99,6 +111,7 @@ impl Pause {
     }
 }
 
+/// Tries to lock the file exclusively for up to `limit`. Returns whether that succeeded.
 fn lock_within(file: &File, limit: Duration) -> bool {
     let began = Instant::now();
     while file.try_lock().is_err() {

@@ -1,8 +1,9 @@
-//! `chatty-server serve`: creates, joins or resumes, and stays in the foreground.
+//! `chatty-server serve`: runs a server in the foreground, as a container does. Depending on what
+//! its folder holds, it creates a cluster, joins one, or resumes as a member.
 //! `docs/operate/containers.md` has the rules.
 //!
-//! The process executes itself again after setting its folder up, and after leaving the cluster. So each stage starts
-//! from the folder alone, as after a crash.
+//! The process executes itself again after setting its folder up, and after leaving the cluster. So
+//! each such stage starts from the folder alone, as after a crash.
 
 pub(crate) mod arguments;
 mod decision;
@@ -17,6 +18,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
+use chatty_core::types::site::Site;
 use chatty_runtime::store::roster_file;
 use chatty_runtime::system::file_owner::as_owner_of;
 use chatty_runtime::system::files::{self, FileError, Readable};
@@ -34,7 +36,7 @@ use chatty_services::system::console::print_err;
 
 use super::home::Home;
 use super::options::ClusterOptions;
-use super::{Outcome, enrol, install, new, pause, restore};
+use super::{Address, Outcome, enrol, install, new, pause, restore};
 use crate::run::{self, RunError};
 use arguments::Serve;
 
@@ -46,7 +48,7 @@ const KEYS_FILE: &str = "serve-keys.json";
 const INSTANCE_FILE: &str = "serve-instance";
 /// The file with the settings of a new chat, until they are stored.
 const SETTINGS_FILE: &str = "serve-settings.json";
-/// Set in the later stages of a process.
+/// The environment variable that is set once the process has executed itself again.
 const CONTINUED: &str = "CHATTY_CONTINUED";
 const SETTING_RETRIES_MAX: u32 = 120;
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
@@ -76,14 +78,14 @@ impl Folder {
         }
 
         if !files::exists(&file)? {
-            return match data_dir::database(&data).exists() {
-                true => Err(format!(
+            if data_dir::database(&data).exists() {
+                return Err(format!(
                     "{} is missing, but its folder has data; put it back",
                     file.display()
                 )
-                .into()),
-                false => Ok(Self::Empty),
-            };
+                .into());
+            }
+            return Ok(Self::Empty);
         }
 
         let config = match config::load(&file) {
@@ -91,14 +93,16 @@ impl Folder {
             Err(_) if data_dir::owner(&data)?.is_none() => return Ok(Self::Joining),
             loaded => loaded?,
         };
-        let Some((stored, (_, disk))) =
-            roster_file::read(&config.data)?.zip(data_dir::owner(&config.data)?)
-        else {
+        let stored = roster_file::read(&config.data)?;
+        let owner = data_dir::owner(&config.data)?;
+        let (Some(stored), Some((_, disk))) = (stored, owner) else {
             return Ok(Self::Member);
         };
 
         let roster = &stored.view.roster;
-        Ok(if roster.member(disk).is_none() && roster.id.era != stored.member_era {
+        let was_left_out_by_recovery =
+            roster.member(disk).is_none() && roster.id.era != stored.member_era;
+        Ok(if was_left_out_by_recovery {
             Self::Removed
         } else if !authority::was_removed(&config) {
             Self::Member
@@ -125,6 +129,7 @@ pub(crate) fn run(serve: Serve) -> Outcome {
         make_private(&home);
     }
 
+    // A removed server only joins again in a new container, or on a fresh start with `--rejoin`.
     // Otherwise `remove` would not last.
     let is_new_instance = serve
         .instance
@@ -142,10 +147,14 @@ pub(crate) fn run(serve: Serve) -> Outcome {
     } else {
         setup::run(&serve, &home, &peers, folder)?;
     }
+
+    // Start the next stage. `exec` only returns if it fails.
     let mut next = Command::new(restart::program(std::env::current_exe()));
-    Err(next.args(std::env::args_os().skip(1)).env(CONTINUED, "yes").exec().into())
+    next.args(std::env::args_os().skip(1)).env(CONTINUED, "yes");
+    Err(next.exec().into())
 }
 
+/// Runs the server of a folder that holds a member, until it stops.
 fn resume(serve: &Serve, home: &Home, mut peers: Peers) -> Outcome {
     let file = home.config_file();
     if let Some(secret) = &peers.secret {
@@ -175,7 +184,8 @@ fn resume(serve: &Serve, home: &Home, mut peers: Peers) -> Outcome {
     }
 }
 
-/// Restricts the data folder and the keys to their owner. Kubernetes opens a whole volume to its pod's group.
+/// Restricts the data folder and the keys to their owner. Kubernetes opens a whole volume to its
+/// pod's group.
 fn make_private(home: &Home) {
     let entries =
         fs::read_dir(home.data()).into_iter().flatten().flatten().map(|entry| entry.path());
@@ -190,7 +200,8 @@ fn make_private(home: &Home) {
     }
 }
 
-/// Records the instance once it has a link. One that was removed before it started gets none, and so joins again.
+/// Records the `--instance` once the server has a link to a peer. A server that was removed before
+/// this instance started never gets a link, so the instance still counts as new and joins again.
 fn record_once_linked(config: &Config, instance: &str) {
     while !control::links(config).is_ok_and(|links| !links.linked.is_empty()) {
         std::thread::sleep(RETRY_INTERVAL);
@@ -204,53 +215,18 @@ fn record_instance(data: &Path, instance: &str) -> Result<(), FileError> {
     as_owner_of(data, || files::write(&data.join(INSTANCE_FILE), instance, Readable::ByOwner))
 }
 
-/// Applies the options for this machine if they have changed, and points out those that no longer apply.
+/// Applies the options for this machine if they have changed, and points out those that no longer
+/// apply.
 fn apply_options(serve: &Serve, home: &Home, config: &Config) -> Outcome {
     data_dir::check_free(&config.data)?;
     let options = &serve.options;
     let address = &serve.address;
-    if address.to_string() != config.address() {
-        address.resolve().map_err(|error| format!("--address: {error}"))?;
-        if address.port != config.listen.port() {
-            return Err(format!(
-                "--address: this server listens on {}; keep that port, or change `listen` in {}",
-                config.listen,
-                config.file.display()
-            )
-            .into());
-        }
-    }
+    check_address(address, config)?;
 
     let view = roster_file::read(&config.data)?.map(|stored| stored.view);
     let public = view.as_ref().and_then(|view| view.roster.public_name.clone());
-    let name = &config.name;
-    let site = view.and_then(|view| view.site(view.roster.named(name)?.disk));
-    if serve.site.is_given() && serve.site.site() != site {
-        print_err(format!(
-            "warning: CHATTY_SITE and CHATTY_VOTER only apply to a new server; use `chatty-server set-site {name}`"
-        ));
-    }
-
-    if serve.name.as_ref().is_some_and(|given| given != name) {
-        print_err(format!(
-            "warning: CHATTY_NAME only applies to a new server; this one stays {name}"
-        ));
-    }
-
-    let allows_guests = config.guests == config::GuestPolicy::Allowed;
-    let ignored = [
-        ("CHATTY_PUBLIC", "public_name", options.public.is_some() && options.public != public),
-        (
-            "CHATTY_GUESTS",
-            "guests",
-            options.guests.as_ref().is_some_and(|guests| (guests == "yes") != allows_guests),
-        ),
-    ];
-    for (variable, key, _) in ignored.into_iter().filter(|(.., differs)| *differs) {
-        print_err(format!(
-            "warning: {variable} only applies to a new cluster; use `chatty-server config set {key}`"
-        ));
-    }
+    let site = view.and_then(|view| view.site(view.roster.named(&config.name)?.disk));
+    warn_of_ignored_options(serve, config, site, public.as_ref());
 
     let applied: Option<ClusterOptions> = StateFile::open(&config.data, HOSTING_FILE).1.flatten();
     if applied != options.hosting() {
@@ -265,7 +241,61 @@ fn apply_options(serve: &Serve, home: &Home, config: &Config) -> Outcome {
     apply_keys(serve, home, config)
 }
 
-/// Writes the options that stand for one key of `server.toml` each, and removes those that are no longer given.
+/// Checks that a changed `--address` resolves, and still has the port that the server listens on.
+fn check_address(address: &Address, config: &Config) -> Outcome {
+    if address.to_string() != config.address() {
+        address.resolve().map_err(|error| format!("--address: {error}"))?;
+        if address.port != config.listen.port() {
+            return Err(format!(
+                "--address: this server listens on {}; keep that port, or change `listen` in {}",
+                config.listen,
+                config.file.display()
+            )
+            .into());
+        }
+    }
+    Ok(())
+}
+
+/// Warns of options that only apply to a new server or cluster, and differ from the current state.
+fn warn_of_ignored_options(
+    serve: &Serve,
+    config: &Config,
+    site: Option<Site>,
+    public: Option<&String>,
+) {
+    let name = &config.name;
+    let options = &serve.options;
+    if serve.site.is_given() && serve.site.site() != site {
+        print_err(format!(
+            "warning: CHATTY_SITE and CHATTY_VOTER only apply to a new server; use `chatty-server set-site {name}`"
+        ));
+    }
+
+    if serve.name.as_ref().is_some_and(|given| given != name) {
+        print_err(format!(
+            "warning: CHATTY_NAME only applies to a new server; this one stays {name}"
+        ));
+    }
+
+    if options.public.is_some() && options.public.as_ref() != public {
+        warn_of_cluster_option("CHATTY_PUBLIC", "public_name");
+    }
+
+    let allows_guests = config.guests == config::GuestPolicy::Allowed;
+    if options.guests.as_ref().is_some_and(|guests| (guests == "yes") != allows_guests) {
+        warn_of_cluster_option("CHATTY_GUESTS", "guests");
+    }
+}
+
+fn warn_of_cluster_option(variable: &str, key: &str) {
+    print_err(format!(
+        "warning: {variable} only applies to a new cluster; use `chatty-server config set {key}`"
+    ));
+}
+
+/// Writes the options that stand for one key of `server.toml` each, and removes those that are no
+/// longer given.
 fn apply_keys(serve: &Serve, home: &Home, config: &Config) -> Outcome {
     let applied: Vec<String> = StateFile::open(&config.data, KEYS_FILE).1.unwrap_or_default();
     let file: toml::Table = config::from_toml(&config.file, &files::read(&config.file)?)?;
@@ -280,8 +310,8 @@ fn apply_keys(serve: &Serve, home: &Home, config: &Config) -> Outcome {
         .into_iter()
         .filter(|(section, key, wanted)| {
             let current = file.get(*section).and_then(|table| table.get(*key)?.as_str());
-            current != wanted.map(String::as_str)
-                && (wanted.is_some() || applied.iter().any(|applied| applied == section))
+            let was_set_by_option = applied.iter().any(|applied| applied == section);
+            current != wanted.map(String::as_str) && (wanted.is_some() || was_set_by_option)
         })
         .collect();
     if changed.is_empty() {
@@ -298,6 +328,7 @@ fn apply_keys(serve: &Serve, home: &Home, config: &Config) -> Outcome {
 }
 
 /// Logs the links for users once the server has caught up, and so knows whether there is an owner.
+/// Before that, it stores a new chat's initial settings.
 fn log_links(config: &Config) {
     while control::ready(config).is_err() {
         std::thread::sleep(RETRY_INTERVAL);
@@ -318,9 +349,12 @@ fn store_initial_settings(config: &Config) -> Outcome {
     for change in settings.unwrap_or_default() {
         // A setting is refused while a server that is joining has not linked yet.
         let store = || control::settings(config, control::SettingsCommand::Change(change.clone()));
-        let mut retries = 0..SETTING_RETRIES_MAX;
+        let mut retries = 0;
         while let Err(error) = store() {
-            retries.next().ok_or(error)?;
+            if retries == SETTING_RETRIES_MAX {
+                return Err(error.into());
+            }
+            retries += 1;
             std::thread::sleep(RETRY_INTERVAL);
         }
     }

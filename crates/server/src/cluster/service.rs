@@ -1,4 +1,8 @@
-//! Starts a server: as a systemd service, or in the background.
+//! Starts and stops this machine's server on behalf of commands such as `new`, `join` and
+//! `restart`.
+//!
+//! The server runs as a systemd service, as a background process, or under `chatty-server serve`.
+//! [`Home`] says which.
 
 use std::fs::{self, File};
 use std::os::unix::fs::chown;
@@ -32,7 +36,7 @@ const COPIED_PROGRAM: &str = "/usr/local/bin/chatty-server";
 const START_LIMIT: Duration = Duration::from_secs(120);
 /// How long a removed server has to exit.
 pub(super) const EXIT_LIMIT: Duration = Duration::from_secs(15);
-/// How many lines of its log are shown if it does not start.
+/// How many lines of a server's log are shown if it does not start.
 const LOG_LINES: usize = 5;
 
 /// Creates the server's folder and, for a service, the user that owns it. The server must not be
@@ -41,7 +45,8 @@ pub(super) fn prepare(home: &Home) -> Outcome {
     files::create_folder(&home.dir, Readable::ByOwner)?;
     if home.is_service {
         if Path::new(UNIT_FILE).exists() {
-            // A server that cannot start is restarted every second, and would see half of its files.
+            // A server that cannot start is restarted every second, and would see half of its
+            // files.
             stop()?;
         }
 
@@ -80,20 +85,22 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
 
     let config = config::load(&home.config_file())?;
     let log = home.dir.join("log");
-    let (mut child, where_to_look) = match (home.is_served, home.is_service) {
-        (true, _) => (None, "the log of `chatty-server serve`".to_owned()),
-        (false, true) => (start_service().map(|()| None)?, format!("journalctl -u {NAME}")),
-        (false, false) => (Some(spawn(home, &log)?), log.display().to_string()),
+    let (mut child, where_to_look) = if home.is_served {
+        // `serve` starts the server by itself.
+        (None, "the log of `chatty-server serve`".to_owned())
+    } else if home.is_service {
+        start_service()?;
+        (None, format!("journalctl -u {NAME}"))
+    } else {
+        (Some(spawn(home, &log)?), log.display().to_string())
     };
 
     let name = &config.name;
     let began = Instant::now();
     while control::listen_address(&config).is_err() {
-        if child.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None))) {
-            let text = String::from_utf8_lossy(&fs::read(&log).unwrap_or_default()).into_owned();
-            let mut last: Vec<&str> = text.lines().rev().take(LOG_LINES).collect();
-            last.reverse();
-            return Err(format!("{name} did not start:\n  {}", last.join("\n  ")).into());
+        let has_exited = child.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None)));
+        if has_exited {
+            return Err(format!("{name} did not start:\n  {}", last_lines(&log)).into());
         }
         if began.elapsed() > START_LIMIT || (home.is_served && !super::pause::is_served(&home.dir))
         {
@@ -103,23 +110,35 @@ pub(super) fn start(home: &Home) -> Outcome<Config> {
     }
 
     warn_of_quick_build();
-    print_err(match home.is_service {
-        false if home.is_served => format!("Started {name}."),
-        true => format!("Started {name} as the service {NAME}. Its log: {where_to_look}"),
-        false => format!(
+    if home.is_service {
+        print_err(format!("Started {name} as the service {NAME}. Its log: {where_to_look}"));
+    } else if home.is_served {
+        print_err(format!("Started {name}."));
+    } else {
+        print_err(format!(
             "Started {name} in the background; it will not start by itself after a reboot. Its \
              log: {where_to_look}"
-        ),
-    });
+        ));
+    }
     Ok(config)
 }
 
-/// Stops the server if it runs, and keeps it stopped until the result is dropped and [`start`] is called.
+/// The end of a log file, joined for an indented error message.
+fn last_lines(log: &Path) -> String {
+    let bytes = fs::read(log).unwrap_or_default();
+    let text = String::from_utf8_lossy(&bytes);
+    let mut last: Vec<&str> = text.lines().rev().take(LOG_LINES).collect();
+    last.reverse();
+    last.join("\n  ")
+}
+
+/// Stops the server if it runs, and keeps it stopped until the result is dropped and [`start`] is
+/// called.
 pub(super) fn halt(home: &Home) -> Outcome<Pause> {
     drain(home, DRAIN_LIMIT, OnTimeout::Stop, |_| {})
 }
 
-/// The same after a drain.
+/// Like [`halt`], but gives the server up to `limit` to hand over its clients and data first.
 pub(super) fn drain(
     home: &Home,
     limit: Duration,
@@ -164,7 +183,7 @@ pub(super) fn update_program(home: &Home) -> Outcome {
     Ok(())
 }
 
-/// This program, at a place where the service can run it.
+/// Returns a path from which the service can run this program, and copies it there if necessary.
 fn installed_program() -> Outcome<PathBuf> {
     let own = std::env::current_exe()?;
     let copy = PathBuf::from(COPIED_PROGRAM);
@@ -176,6 +195,7 @@ fn installed_program() -> Outcome<PathBuf> {
     Ok(copy)
 }
 
+/// Starts the server as a background process that appends its output to `log`.
 fn spawn(home: &Home, log: &Path) -> Outcome<Child> {
     let open = || File::options().create(true).append(true).open(log);
     let out = as_owner_of(&home.dir, open).map_err(FileError::new(log, "opening"))?;

@@ -1,4 +1,5 @@
-//! The layout of `chatty-server --help`. Clap has no headings for subcommands.
+//! The layout of `chatty-server --help`. Clap has no headings for subcommands, so this file lists
+//! them in groups itself.
 
 use clap::builder::Styles;
 
@@ -74,19 +75,23 @@ pub(super) const GROUPS: &[(&str, &[(&str, &str)])] = &[
     ),
 ];
 
+/// Builds the help template for clap, which fills in placeholders such as `{usage}`.
 pub(super) fn template() -> String {
     let styles = Styles::default();
     let header = styles.get_header();
     let literal = styles.get_literal();
-    let group = |(heading, commands): &(&str, &[(&str, &str)])| {
-        let lines = commands
-            .iter()
-            .map(|(name, summary)| format!("  {literal}{name:16}{literal:#}{summary}\n"));
-        format!("\n{header}{heading}:{header:#}\n{}", lines.collect::<String>())
-    };
+
+    let mut groups = String::new();
+    for (heading, commands) in GROUPS {
+        groups += &format!("\n{header}{heading}:{header:#}\n");
+        for (name, summary) in *commands {
+            groups += &format!("  {literal}{name:16}{literal:#}{summary}\n");
+        }
+    }
+
     format!(
         "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n{}\n{header}Options:{header:#}\n{{options}}\n\n\
          Run `chatty-server help COMMAND` for details on a command, and `chatty health` if something is wrong.",
-        GROUPS.iter().map(group).collect::<String>()
+        groups
     )
 }

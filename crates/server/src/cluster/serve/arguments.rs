@@ -1,4 +1,5 @@
-//! The arguments of `serve`. Each can also be an environment variable: `--web-port` is `CHATTY_WEB_PORT`.
+//! The arguments of `chatty-server serve`. Each can also be given as an environment variable:
+//! `--web-port` is `CHATTY_WEB_PORT`.
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -23,7 +24,8 @@ use super::super::options::{ClusterOptions, SiteOptions, switch};
 use super::super::{Address, Outcome, any_ip, install, server_name};
 
 const PREFIX: &str = "CHATTY_";
-/// It has no flag, because other users can see arguments.
+/// The variable with the secret that the peers share. It has no flag, because other users can see
+/// arguments.
 const SECRET: &str = "CHATTY_SECRET";
 const SECRET_CHARS_MIN: usize = 32;
 /// The variables that are not options of `serve`.
@@ -120,6 +122,7 @@ pub(super) fn seconds(text: &str) -> Result<u64, &'static str> {
     parse_number("seconds", text).ok_or("use a number of seconds, or a time such as 5min")
 }
 
+/// Parses `[IP:]PORT`. A port alone means all addresses.
 fn listener(text: &str) -> Result<String, &'static str> {
     let address =
         text.parse().or_else(|_| text.parse().map(|port| SocketAddr::new(any_ip(), port)));
@@ -131,22 +134,26 @@ fn listener(text: &str) -> Result<String, &'static str> {
 /// The secret in the variables of a command that runs in a server's container.
 pub(crate) fn secret_in_environment() -> Option<Secret> {
     let file = std::env::var("CHATTY_SECRET_FILE").ok().filter(|file| !file.is_empty());
-    PeerOptions { list: Vec::new(), secret_file: file.map(|file| unquote(&file).into()) }
-        .secret()
-        .ok()?
+    let secret_file = file.map(|file| PathBuf::from(unquote(&file)));
+    let options = PeerOptions { list: Vec::new(), secret_file };
+    options.secret().ok().flatten()
 }
 
 impl Serve {
-    /// The name that this server would like.
+    /// The name from `--name`, or else s1, s2, … by the position of this server among the peers.
     pub(super) fn preferred_name(&self) -> Outcome<ServerName> {
+        if let Some(name) = &self.name {
+            return Ok(name.clone());
+        }
+
         let list = &self.peers.list;
         let position = list.iter().position(|listed| *listed == self.address).unwrap_or(list.len());
-        Ok(self.name.clone().map_or_else(|| server_name(&format!("s{}", position + 1)), Ok)?)
+        Ok(server_name(&format!("s{}", position + 1))?)
     }
 
     /// Checks the options for a new server.
     pub(super) fn check(&self, home: &Home) -> Outcome {
-        // Otherwise an orchestrator runs it, whose DNS learns the name only now.
+        // With `on-request`, an orchestrator runs the server, and its DNS may still lack the name.
         if self.create != Creation::OnRequest {
             self.address.resolve().map_err(|error| format!("--address: {error}"))?;
         }
@@ -158,7 +165,7 @@ impl Serve {
         )
     }
 
-    /// Checks the list, and reads the secret.
+    /// Checks the list of peers, and reads their shared secret.
     pub(super) fn peers(&self) -> Outcome<Peers> {
         let address = self.address.to_string();
         let list = self.peers.list()?;
@@ -175,7 +182,9 @@ impl Serve {
             );
         }
 
-        if let Some(file) = self.peers.secret_file.as_ref().filter(|_| self.generate_secret) {
+        if let Some(file) = &self.peers.secret_file
+            && self.generate_secret
+        {
             create_once(file).map_err(|error| format!("CHATTY_SECRET_FILE: {error}"))?;
         }
 
@@ -192,7 +201,7 @@ impl Serve {
 }
 
 impl PeerOptions {
-    /// For a command that runs on no server.
+    /// Returns the peers for a command such as `create`, which is not itself one of the servers.
     pub(super) fn for_command(&self) -> Outcome<Peers> {
         if self.list.is_empty() {
             return Err("name the servers with CHATTY_PEERS".into());
@@ -257,7 +266,7 @@ fn create_once(file: &Path) -> Outcome {
     Ok(write().map_err(FileError::new(file, "writing"))?)
 }
 
-/// An option in both of its forms.
+/// An option of `serve`, with its name as an environment variable and as a flag.
 struct Variable {
     name: String,
     flag: String,
@@ -288,10 +297,11 @@ impl Variable {
     }
 }
 
-/// The flags for the variables that are set and that `command` takes. An empty variable is ignored, and a real flag wins.
+/// Turns the environment variables that `command` takes into flags. A variable is ignored if it is
+/// empty, or if its flag is on the command line.
 ///
 /// # Errors
-/// A variable is unknown, or is not yes or no as it must be.
+/// A variable is unknown, or a switch has another value than yes or no.
 pub(crate) fn from_environment(command: &Command) -> Result<Vec<OsString>, String> {
     let known = variables();
     let mut flags = Vec::new();
@@ -305,29 +315,28 @@ pub(crate) fn from_environment(command: &Command) -> Result<Vec<OsString>, Strin
             Some(Variable { flag, takes_value: true, .. }) => {
                 flags.push(format!("{flag}={value}").into())
             }
-            Some(Variable { flag, .. }) => flags.extend(
-                switch(value)
-                    .map_err(|advice| format!("{name}: {value:?} is not valid; {advice}"))?
-                    .then(|| flag.into()),
-            ),
-            None if !name.starts_with(PREFIX) || OTHER_VARIABLES.contains(&&*name) => {}
-            None => {
-                let all = known
-                    .iter()
-                    .map(|variable| variable.name.as_str())
-                    .collect::<Vec<_>>()
-                    .join(", ");
-                let names = known.iter().map(|variable| variable.name.as_str()).chain([SECRET]);
-                let advice = nearest(&name, names)
-                    .map(|suggestion| format!("did you mean {suggestion}? "))
-                    .unwrap_or_default();
-                return Err(format!(
-                    "{name} is not a known variable; {advice}there are {SECRET}, {all}"
-                ));
+            Some(Variable { flag, .. }) => {
+                let is_on = switch(value)
+                    .map_err(|advice| format!("{name}: {value:?} is not valid; {advice}"))?;
+                if is_on {
+                    flags.push(flag.into());
+                }
             }
+            None if !name.starts_with(PREFIX) || OTHER_VARIABLES.contains(&&*name) => {}
+            None => return Err(describe_unknown_variable(&name, &known)),
         }
     }
     Ok(flags)
+}
+
+fn describe_unknown_variable(name: &str, known: &[Variable]) -> String {
+    let names: Vec<&str> = known.iter().map(|variable| variable.name.as_str()).collect();
+    let all = names.join(", ");
+    let advice = match nearest(name, names.into_iter().chain([SECRET])) {
+        Some(suggestion) => format!("did you mean {suggestion}? "),
+        None => String::new(),
+    };
+    format!("{name} is not a known variable; {advice}there are {SECRET}, {all}")
 }
 
 /// Rewrites an error so that it names the variables, except for options that were given as flags.
@@ -335,12 +344,12 @@ pub(crate) fn name_variables(error: Box<dyn Error>) -> String {
     let mut all = variables();
     all.retain(|variable| !variable.is_given_as_flag());
     let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != '-';
-    let rename = |piece: &str| match all
-        .iter()
-        .find(|variable| variable.flag == piece.trim_end_matches(is_separator))
-    {
-        Some(variable) => piece.replace(&variable.flag, &variable.name),
-        None => piece.to_owned(),
+    let rename = |piece: &str| {
+        let word = piece.trim_end_matches(is_separator);
+        match all.iter().find(|variable| variable.flag == word) {
+            Some(variable) => piece.replace(&variable.flag, &variable.name),
+            None => piece.to_owned(),
+        }
     };
     error.to_string().split_inclusive(is_separator).map(rename).collect()
 }

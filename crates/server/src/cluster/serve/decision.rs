@@ -1,7 +1,9 @@
-//! Decides from its peers' answers what a server that is not a member does next.
+//! Decides what a server that is not a member does next: create the cluster, join it, or wait.
+//!
+//! The decision depends only on the peers' answers. `setup.rs` collects those and acts on it.
 
 use chatty_core::id::{ServerId, ServerName};
-use chatty_core::types::roster::Stage;
+use chatty_core::types::roster::{Member, Stage};
 use chatty_services::enrolment::discovery::{
     Answers, MemberState, PeerState, members, newest_member,
 };
@@ -20,7 +22,9 @@ pub(super) struct Candidate<'a> {
 pub(super) enum Decision<'a> {
     Create,
     Join {
+        /// The member to ask for admission.
         through: &'a MemberState,
+        /// The member that has this server's address, and has to be removed first.
         replacing: Option<ServerName>,
     },
     /// Wait for this reason. It is logged whenever it changes.
@@ -44,53 +48,67 @@ impl Candidate<'_> {
             view.address(member) == self.address && Some(member.disk) != self.pending
         });
         let Some(old) = old else { return Decision::Join { through, replacing: None } };
-        let is_majority = |counts: &dyn Fn(&MemberState) -> bool| {
-            roster.has_majority(&roster.voters, |disk| {
-                members.iter().any(|member| member.disk == disk && counts(member))
-            })
-        };
+        self.decide_replacement(old, through, &members)
+    }
 
+    /// Decides whether to replace `old`, the member that the roster lists at this server's address.
+    /// `members` are the peers that answered as members.
+    fn decide_replacement<'a>(
+        &self,
+        old: &Member,
+        through: &'a MemberState,
+        members: &[&MemberState],
+    ) -> Decision<'a> {
+        let roster = &through.view.roster;
         let name = &old.name;
         let address = self.address;
         let seconds = self.replace_after;
-        Decision::Wait(
-            if view.site(old.disk).is_none()
-                && members.iter().any(|member| {
-                    member.view.roster.member(old.disk).is_some()
-                        && !member.missing.contains_key(&old.disk)
-                })
-            {
-                format!("{name} is running at {address}; give each server its own CHATTY_ADDRESS")
-            } else if view.site(old.disk).is_some() {
-                format!(
-                    "{address} belongs to {name}, whose site may only be away. If its data is lost, run \
-                     `chatty-server remove {name}`"
-                )
-            } else if !is_majority(&|_| true) {
-                let lost = roster
-                    .members
-                    .iter()
-                    .filter(|member| through.missing.contains_key(&member.disk));
-                let lost = lost.map(|member| member.name.as_str()).collect::<Vec<_>>().join(",");
-                format!(
-                    "replacing {name} needs a majority of the servers. Start them or, if \
-                     their data is lost, run `chatty-server recover --lost {lost}` at {}",
-                    through.address
-                )
-            } else if old.stage == Stage::Leaving
-                || is_majority(&|member| member.missing.get(&old.disk) >= Some(&seconds))
-            {
-                return Decision::Join { through, replacing: Some(name.clone()) };
-            } else {
-                format!(
-                    "{address} belongs to {name}, whose data is not in this folder. This \
-                     server replaces it once a majority has missed it for {seconds} s"
-                )
-            },
-        )
+
+        if through.view.site(old.disk).is_some() {
+            return Decision::Wait(format!(
+                "{address} belongs to {name}, whose site may only be away. If its data is lost, \
+                 run `chatty-server remove {name}`"
+            ));
+        }
+
+        let is_running = members.iter().any(|member| {
+            member.view.roster.member(old.disk).is_some() && !member.missing.contains_key(&old.disk)
+        });
+        if is_running {
+            return Decision::Wait(format!(
+                "{name} is running at {address}; give each server its own CHATTY_ADDRESS"
+            ));
+        }
+
+        let has_majority = roster
+            .has_majority(&roster.voters, |disk| members.iter().any(|member| member.disk == disk));
+        if !has_majority {
+            let lost =
+                roster.members.iter().filter(|member| through.missing.contains_key(&member.disk));
+            let lost = lost.map(|member| member.name.as_str()).collect::<Vec<_>>().join(",");
+            return Decision::Wait(format!(
+                "replacing {name} needs a majority of the servers. Start them or, if \
+                 their data is lost, run `chatty-server recover --lost {lost}` at {}",
+                through.address
+            ));
+        }
+
+        let is_missed_by_majority = roster.has_majority(&roster.voters, |disk| {
+            members.iter().any(|member| {
+                member.disk == disk && member.missing.get(&old.disk) >= Some(&seconds)
+            })
+        });
+        if old.stage == Stage::Leaving || is_missed_by_majority {
+            return Decision::Join { through, replacing: Some(name.clone()) };
+        }
+        Decision::Wait(format!(
+            "{address} belongs to {name}, whose data is not in this folder. This \
+             server replaces it once a majority has missed it for {seconds} s"
+        ))
     }
 
-    /// A peer that does not prove that it is empty may have the cluster's data.
+    /// Decides when no peer answers as a member. A cluster is only created if every peer proves
+    /// that it is empty, because any other may have the cluster's data.
     fn without_members(&self, answers: &Answers) -> Decision<'static> {
         let unknown: Vec<_> = answers
             .iter()
@@ -103,15 +121,16 @@ impl Candidate<'_> {
             })
             .collect();
 
-        let reason = match self.may_create {
-            true if unknown.is_empty() => return Decision::Create,
-            true => {
-                "no peer answers as a member, and a new cluster needs all of them to answer that they are empty"
-            }
-            false => {
-                "no peer answers as a member. Only the first in CHATTY_PEERS creates a \
-                 cluster, if it is empty and CHATTY_CREATE is not no"
-            }
+        if self.may_create && unknown.is_empty() {
+            return Decision::Create;
+        }
+
+        let reason = if self.may_create {
+            "no peer answers as a member, and a new cluster needs all of them to answer that they \
+             are empty"
+        } else {
+            "no peer answers as a member. Only the first in CHATTY_PEERS creates a \
+             cluster, if it is empty and CHATTY_CREATE is not no"
         };
         Decision::Wait([vec![reason.to_owned()], unknown].concat().join("\n  "))
     }

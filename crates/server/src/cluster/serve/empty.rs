@@ -1,5 +1,8 @@
-//! Tells the peers that this server is empty, so that the first of them can create the cluster, and takes the request to
-//! do so.
+//! Answers on the port of a server that has no data yet.
+//!
+//! The first server in the list only creates a cluster once all its peers have answered that they
+//! are empty. This listener gives that answer. It also receives the request of
+//! `chatty-server create`.
 
 use std::net::SocketAddr;
 
@@ -28,7 +31,8 @@ const CLOSE_LIMIT: Duration = Duration::from_millis(500);
 pub(super) struct EmptyListener {
     endpoint: Endpoint,
     responder: Arc<Responder>,
-    /// Its own, because a closed connection's task would hold the port for seconds.
+    /// The listener has its own runtime, so that dropping it ends all tasks. Otherwise the task of
+    /// a closed connection would hold the port for seconds.
     _runtime: Runtime,
 }
 
@@ -41,7 +45,7 @@ struct Responder {
 }
 
 impl EmptyListener {
-    /// The certificate is made up, since only the secret counts.
+    /// Starts listening with a throwaway certificate. The peers rely only on their shared secret.
     pub(super) fn start(listen: SocketAddr, name: ServerName, peers: Peers) -> Outcome<Self> {
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
         let entered = runtime.enter();
@@ -64,6 +68,7 @@ impl EmptyListener {
         Ok(Self { endpoint, responder, _runtime: runtime })
     }
 
+    /// The new chat's settings, if `chatty-server create` has asked for a cluster.
     pub(super) fn requested_creation(&self) -> Option<Vec<SettingChange>> {
         self.responder.creation.get().cloned()
     }
@@ -80,6 +85,7 @@ impl Responder {
     async fn accept(self: Arc<Self>, endpoint: Endpoint) {
         let mut callers = JoinSet::new();
         while let Some(accepted) = endpoint.accept().await {
+            // Remove finished tasks, so that only running ones count towards the limit.
             while callers.try_join_next().is_some() {}
             if let Accepted::Client { connection } = accepted
                 && is_enrolment(&connection)
@@ -96,14 +102,14 @@ impl Responder {
             let Request::Discover(request) = request else {
                 return (Err("this server is not a member yet".into()), stream);
             };
-            (
-                self.peers.answer(connection, request, |caller| async { self.state(caller) }).await,
-                stream,
-            )
+            let answer =
+                self.peers.answer(connection, request, |caller| async { self.state(caller) }).await;
+            (answer, stream)
         })
         .await;
     }
 
+    /// Answers a caller, and records whether it wants to create the cluster or have it created.
     fn state(&self, caller: Caller) -> Result<PeerState, String> {
         if caller.list != self.peers.list {
             return Err(format!(

@@ -1,4 +1,6 @@
-//! `chatty-server create` and `scale-down`, which direct the servers of `serve` with their secret, from any machine.
+//! `chatty-server create` and `scale-down`, which direct servers that run `chatty-server serve`.
+//!
+//! Both work from any machine, because they authenticate with the secret that those servers share.
 
 use std::time::UNIX_EPOCH;
 use std::time::{Duration, Instant};
@@ -40,6 +42,7 @@ fn setting(text: &str) -> Result<SettingChange, String> {
     Ok(SettingChange { key: setting.key.into(), value: Some(setting.parse(value)?) })
 }
 
+/// The result of one attempt at a command, with the text to show.
 enum Attempt {
     Done(&'static str),
     Failed(&'static str),
@@ -48,6 +51,7 @@ enum Attempt {
 }
 
 impl Remote {
+    /// Calls `attempt` until it succeeds, fails, or the time limit has passed.
     fn repeat(&self, attempt: impl AsyncFn(&Peers) -> Attempt) -> Outcome {
         let peers = self.peers.for_command()?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -87,11 +91,15 @@ pub(crate) fn create(options: &Create) -> Outcome {
         }
 
         let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
-if options.until.is_some_and(|until| now > until) {
-return Attempt::Failed("the time for creating a chat has passed; restore a backup, or run `chatty-server create` for an empty chat");
-}
-let settings = options.settings.clone();
-peers.ask_all(Caller { requests_creation: true, settings, ..Caller::default() }).await;
+        if options.until.is_some_and(|until| now > until) {
+            return Attempt::Failed(
+                "the time for creating a chat has passed; restore a backup, or run `chatty-server \
+                 create` for an empty chat",
+            );
+        }
+
+        let settings = options.settings.clone();
+        peers.ask_all(Caller { requests_creation: true, settings, ..Caller::default() }).await;
         Attempt::Waiting("the first server is creating the cluster".into())
     })
 }
@@ -102,13 +110,12 @@ pub(crate) fn scale_down(remote: &Remote, addresses: &[Address]) -> Outcome {
         let mut answers = peers.ask_all(Caller::default()).await;
         answers.retain(|at, _| addresses.iter().all(|address| address.to_string() != *at));
         let Some(through) = newest_member(&answers) else {
-            // An upgrade that repairs a cluster must not be held up by its being down.
-            return match addresses.iter().any(|address| address.resolve().is_ok()) {
-                true => {
-                    Attempt::Waiting(describe("no server that stays answers as a member", &answers))
-                }
-                false => Attempt::Done("None of these addresses is in use."),
-            };
+            // An upgrade that repairs a cluster must not be held up because the cluster is down.
+            if addresses.iter().any(|address| address.resolve().is_ok()) {
+                let problem = "no server that stays answers as a member";
+                return Attempt::Waiting(describe(problem, &answers));
+            }
+            return Attempt::Done("None of these addresses is in use.");
         };
 
         let member_at = |address: &Address| {

@@ -1,6 +1,10 @@
-//! Waits until a server can create or join the cluster, and then writes its files.
+//! The stage of `chatty-server serve` for a folder that holds no member.
+//!
+//! It polls the peers until `decision.rs` says that the server can create or join the cluster, and
+//! then writes the server's files. A server that was removed only waits.
 
 use std::fs::File;
+use std::path::PathBuf;
 
 use chatty_core::id::{ClusterId, ServerName};
 use chatty_core::types::problem::Problem;
@@ -10,7 +14,7 @@ use chatty_runtime::system::random;
 use chatty_services::backup::folder::backups_in;
 use chatty_services::config;
 use chatty_services::control::SettingChange;
-use chatty_services::enrolment::discovery::{Caller, MemberState, Peers, members};
+use chatty_services::enrolment::discovery::{Answers, Caller, MemberState, Peers, members};
 use chatty_services::enrolment::join_link::JoinLink;
 use chatty_services::lineage::HOW_TO_REPLACE_SECRET;
 use chatty_services::local_state::set_problem;
@@ -36,19 +40,7 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
     // The first process of a container ignores signals that it does not handle.
     runtime.block_on(async { Signals::install() })?;
     if folder == Folder::Removed {
-        let summary =
-            "This server is no longer in the cluster, and stays out. Its messages are kept.";
-        let action = "To add it again, run `chatty-server join` on it, or start it once with CHATTY_REJOIN=yes.";
-        print_err(format!("{summary} {action}"));
-        let name =
-            config::name_in(&home.config_file()).map_or_else(|| serve.preferred_name(), Ok)?;
-        set_problem(&home.data(), Some(&Problem::new("left_out", name.as_str(), summary, action)))?;
-
-        // After an exit, it would only be restarted.
-        while !pause::is_requested(home) {
-            std::thread::sleep(RETRY_INTERVAL);
-        }
-        return Ok(());
+        return stay_out(serve, home);
     }
 
     service::prepare(home).map_err(|error| format!("CHATTY_DIR: {error}"))?;
@@ -76,6 +68,9 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
 
         // Once a cluster was seen, this server helps to create no other.
         is_new &= members(&answers).is_empty();
+
+        // Answer as an empty server only while waiting for another one to create the cluster, or
+        // for `chatty-server create`.
         if !is_new || may_create {
             listener = None;
         } else if listener.is_none() {
@@ -100,26 +95,10 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
                 Ok(_) => return create(serve, home, &settings),
                 Err(error) => format!("CHATTY_ADDRESS: {error}"),
             },
-            Decision::Wait(_)
-                if let Some(refusal) = answers.iter().find_map(|(address, answer)| {
-                    let reason = answer.as_ref().err().filter(|reason| {
-                        reason.ends_with(HOW_TO_REPLACE_SECRET)
-                            || (backups.is_some() && reason.contains("another CHATTY_SECRET"))
-                    })?;
-                    Some(format!("{address}: {}", reason.trim_end_matches('.')))
-                }) =>
-            {
-                refusal
+            Decision::Wait(reason) => {
+                let awaits_request = is_new && !is_wanted;
+                explain_wait(reason, &answers, backups, awaits_request)
             }
-            Decision::Wait(reason) => match backups.filter(|_| members(&answers).is_empty()) {
-                Some(backups) => format!(
-                    "no peer answers as a member, and there are backups in {0}. If all servers have lost their data, run \
-                     `chatty-server recover --from {0}` on one of them. For an empty chat, move the backups away",
-                    backups.display()
-                ),
-                None if is_new && !is_wanted => NOT_REQUESTED.to_owned(),
-                None => reason,
-            },
             Decision::Join { through, replacing } => match enrol(serve, home, through, replacing) {
                 Ok(()) => return Ok(()),
                 Err(error) => error.to_string(),
@@ -127,12 +106,7 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
         };
 
         if reason != logged {
-            print_err(format!("Waiting: {reason}"));
-            let name = serve.preferred_name()?;
-            let summary = format!("{name} is not a member yet, and waits.");
-            let problem =
-                Problem::new("waiting", name.as_str(), &summary, &format!("Reason: {reason}."));
-            set_problem(&home.data(), Some(&problem))?;
+            report_waiting(serve, home, &reason)?;
             logged = reason;
         }
         std::thread::sleep(RETRY_INTERVAL);
@@ -140,7 +114,68 @@ pub(super) fn run(serve: &Serve, home: &Home, peers: &Peers, folder: Folder) -> 
     Ok(())
 }
 
-/// Tells this folder from another one with the same address, also after a restart.
+/// Reports that the server was removed, and waits until a command wants to work on its folder.
+fn stay_out(serve: &Serve, home: &Home) -> Outcome {
+    let summary = "This server is no longer in the cluster, and stays out. Its messages are kept.";
+    let action =
+        "To add it again, run `chatty-server join` on it, or start it once with CHATTY_REJOIN=yes.";
+    print_err(format!("{summary} {action}"));
+
+    let name = match config::name_in(&home.config_file()) {
+        Some(name) => name,
+        None => serve.preferred_name()?,
+    };
+    set_problem(&home.data(), Some(&Problem::new("left_out", name.as_str(), summary, action)))?;
+
+    // If the process exited, it would only be restarted.
+    while !pause::is_requested(home) {
+        std::thread::sleep(RETRY_INTERVAL);
+    }
+    Ok(())
+}
+
+/// Returns the most helpful explanation of why the server waits, which may be the decision's own
+/// `reason`. `backups` is the backup folder, if it has any backups.
+fn explain_wait(
+    reason: String,
+    answers: &Answers,
+    backups: Option<&PathBuf>,
+    awaits_request: bool,
+) -> String {
+    for (address, answer) in answers {
+        let Err(refusal) = answer else { continue };
+        let is_about_secret = refusal.ends_with(HOW_TO_REPLACE_SECRET)
+            || (backups.is_some() && refusal.contains("another CHATTY_SECRET"));
+        if is_about_secret {
+            return format!("{address}: {}", refusal.trim_end_matches('.'));
+        }
+    }
+
+    if let Some(backups) = backups
+        && members(answers).is_empty()
+    {
+        return format!(
+            "no peer answers as a member, and there are backups in {0}. If all servers have lost \
+             their data, run `chatty-server recover --from {0}` on one of them. For an empty chat, \
+             move the backups away",
+            backups.display()
+        );
+    }
+    if awaits_request { NOT_REQUESTED.to_owned() } else { reason }
+}
+
+/// Logs why the server waits, and records that as a problem in its data folder.
+fn report_waiting(serve: &Serve, home: &Home, reason: &str) -> Outcome {
+    print_err(format!("Waiting: {reason}"));
+    let name = serve.preferred_name()?;
+    let summary = format!("{name} is not a member yet, and waits.");
+    let problem = Problem::new("waiting", name.as_str(), &summary, &format!("Reason: {reason}."));
+    set_problem(&home.data(), Some(&problem))?;
+    Ok(())
+}
+
+/// Returns a random ID that distinguishes this folder from another one with the same address. It is
+/// stored, so that it survives a restart.
 fn folder_id(home: &Home) -> Outcome<String> {
     let file = home.data().join("founder-id");
     let new = random::hex_key()?;
@@ -181,20 +216,24 @@ fn enrol(
         authority: through.authority.parse()?,
         ticket: through.ticket.clone(),
     };
-    let free = Some(serve.preferred_name()?)
+
+    // A default name that is already taken is left out, so that the cluster chooses one.
+    let name = Some(serve.preferred_name()?)
         .filter(|name| serve.name.is_some() || through.view.roster.named(name).is_none());
     let mut join = Join::at(
         serve.address.clone(),
-        replacing.clone().or(free),
+        replacing.clone().or(name),
         replacing.is_some(),
         &serve.options,
     );
     join.site = serve.site.clone();
 
-    // Joining may write a new configuration.
+    // Joining may write a new configuration, so the web options have to be applied again.
     files::remove(&home.data().join(HOSTING_FILE))?;
     enrol::enrol(&join, home, &link, &through.view)?;
-    serve.instance.iter().try_for_each(|id| record_instance(&home.data(), id))?;
+    if let Some(id) = &serve.instance {
+        record_instance(&home.data(), id)?;
+    }
     print_err(format!("Joined the cluster through {}.", through.address));
     Ok(())
 }
