@@ -114,8 +114,8 @@ fn users_view_and_type_into_front_ends() {
     let mut typed = 0;
     for seed in 1..=10 {
         let report = run(seed).expect("a good seed");
-        looks = looks + report.looks;
-        typed = typed + report.typed;
+        looks += report.looks;
+        typed += report.typed;
     }
     assert!(looks > 100 && typed > 20, "{looks} looks, and {typed} things said");
 }

@@ -125,7 +125,7 @@ impl Participant {
         }
 
         while let Some(at) = self.send_at.filter(|at| *at <= now) {
-            self.sent = self.sent + 1;
+            self.sent += 1;
             self.send_at = Some(at + PACKET_TIME);
             let payload = [&self.sent.to_be_bytes()[..], &[self.name; PAYLOAD_BYTES - 4]].concat();
             let opus = payload_type(&self.rtc, Codec::Opus).ok_or(io::ErrorKind::Unsupported)?;
@@ -174,7 +174,7 @@ impl Participant {
                         longest_gap: Duration::ZERO,
                     };
                     let heard = self.heard.entry(*name).or_insert(first);
-                    heard.packets = heard.packets + 1;
+                    heard.packets += 1;
                     heard.span.1 = heard.span.1.max(number);
                     heard.longest_gap = heard.longest_gap.max(now - heard.at);
                     heard.at = now;

@@ -54,7 +54,7 @@ impl Wanted {
         let counted = if is_muted { 0 } else { conversation.counts.unread };
         let (unread, _) = items.add_to_counts(conv, (counted, 0), session);
         let latest = unread.min(MESSAGES_MAX);
-        let items: Vec<_> = items.unread(room_of(conv, session.me())).into_iter().collect();
+        let items: Vec<_> = items.unread(room_of(conv, session.me())).collect();
         let mentions =
             items.iter().filter(|item| item.kind != ActivityKind::Thread).map(|item| item.message);
         let mentions: Vec<_> = mentions.take(MESSAGES_MAX.into()).collect();

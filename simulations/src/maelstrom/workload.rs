@@ -285,7 +285,7 @@ pub fn run(scenario: &Scenario) -> Report {
             nodes[n].assert_invariants();
             for value in nodes[n].values()[shown[n]..].iter().filter_map(|value| value.as_u64()) {
                 let (nodes, last) = on.entry(value).or_insert((0, now));
-                *nodes = *nodes + 1;
+                *nodes += 1;
                 *last = now;
             }
             shown[n] = nodes[n].values().len();

@@ -188,7 +188,7 @@ impl Network {
         let server = &mut self.servers[n];
         server.core = Some((Broadcast::new(&config, &loaded, seed, now), clock));
         server.origin = origin;
-        server.run = server.run + 1;
+        server.run += 1;
         server.timer = None;
 
         let run = server.run;

@@ -69,7 +69,7 @@ impl Content {
             let zeroes = || vec![0; PAGE].into_boxed_slice();
             let page = self.pages.entry(at / PAGE as u64).or_insert_with(zeroes);
             page[from..from + piece.len()].copy_from_slice(piece);
-            at = at + piece.len() as u64;
+            at += piece.len() as u64;
             bytes = rest;
         }
     }

@@ -240,7 +240,7 @@ fn items<'a>(object: &'a mut Value, key: &str) -> impl Iterator<Item = &'a mut V
 
 /// Groups a post's reactions by emoji, earliest first.
 fn reactions(post: &Value, names: &Names, notes: &mut Vec<&'static str>) -> Vec<Reaction> {
-    let mut sorted: Vec<_> = list(post, "reactions").into_iter().collect();
+    let mut sorted: Vec<_> = list(post, "reactions").iter().collect();
     sorted.sort_by_key(|reaction| time(reaction, "create_at"));
     let mut grouped: Vec<Reaction> = Vec::new();
     for reaction in sorted {

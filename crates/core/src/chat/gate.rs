@@ -18,6 +18,7 @@ mod sessions;
 #[cfg(test)]
 mod tables;
 #[cfg(test)]
+#[allow(clippy::wildcard_enum_match_arm, reason = "tests look for one variant")]
 pub(crate) mod tests;
 
 pub(crate) use chatty_protocol::features::apps::posting_only;

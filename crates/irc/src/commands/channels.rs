@@ -166,7 +166,7 @@ impl<H: Host> Connection<H> {
 
     pub(super) async fn kick(&mut self, line: &Line) -> Outcome {
         // A single channel applies to all nicks. Several channels pair up with the nicks in order.
-        let channels: Vec<_> = line.list(0).into_iter().collect();
+        let channels: Vec<_> = line.list(0).collect();
         for (nick, channel) in line.list(1).zip(channels.iter().cycle()) {
             let outcome = self.kick_user(channel, nick, line.param(2)).await;
             self.client.report("KICK", outcome)?;

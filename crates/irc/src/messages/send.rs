@@ -44,7 +44,7 @@ pub(super) fn client_tags(line: &Line) -> String {
 
 /// A command's targets.
 pub(super) fn targets(line: &Line) -> Outcome<Vec<&str>> {
-    let targets: Vec<_> = line.list(0).into_iter().collect();
+    let targets: Vec<_> = line.list(0).collect();
     if let Some(extra) = targets.get(TARGETS_MAX) {
         let text = format!("Nothing was sent. A message can have at most {TARGETS_MAX} targets.");
         return Err(Error::numeric(ERR_TOOMANYTARGETS, &[extra], text));

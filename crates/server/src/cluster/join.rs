@@ -7,6 +7,7 @@
 
 use std::io::{self, IsTerminal as _, Read as _};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use chatty_core::id::{ServerId, ServerName};
@@ -376,7 +377,7 @@ fn confirm_leaving(
 fn reported_roster(address: &str, authority: Fingerprint) -> Option<Roster> {
     let reply = enrolment::call(address, authority, &Request::Inspect, |_| {}).ok()?;
     let inspection: Inspection = serde_json::from_str(&reply).ok()?;
-    Some(inspection.roster?.view.roster)
+    Some(Arc::unwrap_or_clone(inspection.roster?.view.roster))
 }
 
 /// Whether the folder holds a complete server that its own roster lists.

@@ -285,7 +285,7 @@ mod tests {
     fn reference_lists_every_metric() {
         let mut table = Table::new(&["Metric", "Type", "Labels", "Meaning"]);
         for metric in full_scrape().split("# HELP ").skip(1) {
-            let lines: Vec<_> = metric.lines().into_iter().collect();
+            let lines: Vec<_> = metric.lines().collect();
             let (name, help) = lines[0].split_once(' ').unwrap();
             let kind = lines[1].rsplit(' ').next().unwrap();
             let labels = lines[2].split(['{', ',']).filter_map(|label| label.split_once('='));

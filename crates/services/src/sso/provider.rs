@@ -282,7 +282,7 @@ impl Provider {
     ) -> Result<Option<Value>, SsoError> {
         let Some(url) = self.metadata.userinfo_endpoint() else { return Ok(None) };
         let body = self.settings.http.get_as_bearer(url, token).await?;
-        let signed = || match body.split(|byte| *byte == b'.').into_iter().collect::<Vec<_>>()[..] {
+        let signed = || match body.split(|byte| *byte == b'.').collect::<Vec<_>>()[..] {
             [_, payload, _] => serde_json::from_slice(&URL_SAFE_NO_PAD.decode(payload).ok()?).ok(),
             _ => None,
         };

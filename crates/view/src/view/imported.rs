@@ -17,7 +17,7 @@ impl View {
         }
 
         self.preferences.identity_holders = self.session.imported.holders();
-        for room in self.session.imported.rooms().into_iter().collect::<Vec<_>>() {
+        for room in self.session.imported.rooms().collect::<Vec<_>>() {
             if is_member(room, &self.conversations) {
                 self.list_direct(room);
             } else if let Some(lost) = self.conversations.get_mut(&ConversationId::Room(room))

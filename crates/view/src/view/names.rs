@@ -118,7 +118,7 @@ impl View {
             conv == ConversationId::Person(account)
                 || members.people.iter().any(|member| member.account == account)
         };
-        let mut profiles: Vec<_> = self.people.known().into_iter().collect();
+        let mut profiles: Vec<_> = self.people.known().collect();
         profiles.sort_by_key(|profile| profile.account);
         profiles.dedup_by_key(|profile| profile.account);
 

@@ -178,7 +178,7 @@ fn act(
             it.stage.perform(ann, &ClosePoll::new(poll))?;
         }
         (1..=5, _) => {
-            let token = if kind % 2 == 0 { &it.ann.token } else { &it.bob.token };
+            let token = if kind.is_multiple_of(2) { &it.ann.token } else { &it.bob.token };
             let voter = attach(&mut it.stage, n, token)?;
             it.stage.perform(voter, &Vote::new(poll, (number % 3) as u16))?;
         }

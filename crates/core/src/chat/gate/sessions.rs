@@ -81,7 +81,7 @@ impl Chat {
         for app in self.state.apps_of(account).collect::<Vec<_>>() {
             self.review_sessions(node, now_ms, app);
         }
-        for id in self.sessions.index.of(account).into_iter().collect::<Vec<_>>() {
+        for id in self.sessions.index.of(account).collect::<Vec<_>>() {
             let Some(credential) = self.sessions.credential(id) else { continue };
             match check_credential(&self.state, now_ms, account, credential) {
                 Ok(()) if self.state.can_only_post(account) && self.sessions.is_listening(id) => {

@@ -50,7 +50,7 @@ pub(crate) fn searchable(text: &str) -> String {
 /// The letters and digits of a name, with one form for all that look alike (Unicode Technical
 /// Standard 39).
 pub(crate) fn skeleton(name: &str) -> String {
-    let simplify = |text: &str| unicode_security::skeleton(text).into_iter().collect::<String>();
+    let simplify = |text: &str| unicode_security::skeleton(text).collect::<String>();
     let normalized: String = name.nfkc().collect();
     let lowercase = simplify(&normalized).to_lowercase();
     let simple = simplify(&lowercase);

@@ -18,7 +18,7 @@ fn stays_from(disk: &Disk, keep: u64) -> (Option<u64>, usize) {
             panic!("not counted")
         };
         count = next;
-        pieces = pieces + 1;
+        pieces += 1;
     }
     (count.retained_from().map(|ms| ms - MS), pieces)
 }

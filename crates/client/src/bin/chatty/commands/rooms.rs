@@ -22,10 +22,10 @@ pub async fn rename(context: &CommandContext, room: &str, new: &str) -> Result<(
     let chat = context.connect(Answers::Anywhere).await?;
     let before = &require_room(chat, room).await?;
     chat.rename_room(before, new).await?;
-    let room = Some(new);
-    let before = Some(before.as_str());
-    let object = DoneObject { kind: "renamed", room, before, ..Default::default() };
-    let before = sanitize::one_line(before.unwrap_or_default());
+
+    let object =
+        DoneObject { kind: "renamed", room: Some(new), before: Some(before), ..Default::default() };
+    let before = sanitize::one_line(before);
     context.out.print(&object, |_| format!("renamed {before} to {}", sanitize::one_line(new)))
 }
 

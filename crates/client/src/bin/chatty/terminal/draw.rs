@@ -120,8 +120,8 @@ fn draw_sidebars(
         if let Some(activity) = &screen.activity {
             let row = Rect { height: 1, ..list };
             conversation_list::draw_activity(canvas, row, activity.unread, own.activity.is_some());
-            list.y = list.y + 1;
-            list.height = list.height - 1;
+            list.y += 1;
+            list.height -= 1;
         }
         conversation_list::draw(canvas, list, &screen.conversations, own.list_from);
         canvas.vertical_line(area.x + width, area.y, rows);

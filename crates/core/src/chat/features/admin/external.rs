@@ -218,7 +218,7 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     let subject = context.subject();
     context.review_sessions(subject);
     context.people_watchers().any_profile_changed();
-    for room in context.state().memberships(subject).into_iter().collect::<Vec<_>>() {
+    for room in context.state().memberships(subject).collect::<Vec<_>>() {
         context.members_changed(room);
     }
     super::administrators::changed(context);

@@ -184,7 +184,6 @@ pub(crate) fn members_imported(context: &mut CommitContext<'_>) {
     context
         .state()
         .members(room)
-        .into_iter()
         .collect::<Vec<_>>()
         .into_iter()
         .for_each(|who| context.changed_for(who));

@@ -57,7 +57,7 @@ pub(crate) fn readable_history(context: &RequestContext<'_>, direct: RoomId) -> 
 
 /// Tells the members of a room that it is a direct conversation, in which every message notifies them.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    for member in context.state().members(context.event.room).into_iter().collect::<Vec<_>>() {
+    for member in context.state().members(context.event.room).collect::<Vec<_>>() {
         context.changed_for_devices_of(member);
     }
 }

@@ -214,7 +214,7 @@ fn other(payload: &Value, request_key: &[u8]) -> Result<Report, HookError> {
     let (title, description) = match all.next() {
         // A first line that is too long for a title is kept whole in the description.
         Some(first) if first.len() > TITLE_BYTES_MAX => (first, text.clone()),
-        Some(first) => (first, all.into_iter().collect::<Vec<_>>().join("\n")),
+        Some(first) => (first, all.collect::<Vec<_>>().join("\n")),
         None => ("Alert", payload.to_string()),
     };
     Ok(Report {

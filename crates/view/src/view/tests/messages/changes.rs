@@ -260,7 +260,7 @@ fn restored_reply_keeps_its_room_and_parent() {
     }
     let view = View::new(config(ClientConfig { journal: Some(journal), ..client }));
     let timeline = &view.conversations.get(&ConversationId::Room(group)).unwrap().timeline;
-    assert_eq!(timeline.replies().into_iter().collect::<Vec<_>>(), [reply]);
+    assert_eq!(timeline.replies().collect::<Vec<_>>(), [reply]);
 }
 
 #[test]

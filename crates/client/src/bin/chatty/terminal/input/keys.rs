@@ -403,7 +403,7 @@ mod tests {
             ("Shift-", KeyModifiers::SHIFT),
         ] {
             if let Some(rest) = name.strip_prefix(prefix) {
-                modifiers = modifiers | modifier;
+                modifiers |= modifier;
                 name = rest;
             }
         }

@@ -292,10 +292,7 @@ fn correcting_an_assignment_takes_everything_back() {
     assert_eq!(cluster.update::<OwnIdentities>().identities, []);
     assert_eq!(cluster.read(&eve, "den"), "page ");
     assert!(cluster.submit(&eve, &DeleteMessage::new(message)).starts_with("Unknown"));
-    assert_eq!(
-        cluster.converged().members(id(&den)).into_iter().collect::<Vec<_>>(),
-        [ann.account]
-    );
+    assert_eq!(cluster.converged().members(id(&den)).collect::<Vec<_>>(), [ann.account]);
 
     cluster.succeeds(&olga, &AssignIdentity::new(identity("ann"), None));
     assert_eq!(cluster.read(&ann, "den"), "page ");
@@ -322,10 +319,7 @@ fn ban_holds_and_ownerless_room_can_get_a_moderator() {
     cluster.assign(&olga, "cleo", &cleo);
     assert!(cluster.read(&cleo, "den").contains("banned"));
     assert_eq!(cluster.read(&olga, "den"), "page ");
-    assert_eq!(
-        cluster.converged().members(id(&den)).into_iter().collect::<Vec<_>>(),
-        [bob.account]
-    );
+    assert_eq!(cluster.converged().members(id(&den)).collect::<Vec<_>>(), [bob.account]);
 }
 
 #[test]

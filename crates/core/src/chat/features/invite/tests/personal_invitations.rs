@@ -108,8 +108,7 @@ fn link_admits_one_newcomer_and_is_claimed_once_after_a_confirmation() {
 
     assert_eq!([(); 2].map(|()| cluster.claim(&annie, &secret)), ["done"; 2]);
     assert!(cluster.claim(&eve, &secret).contains("used up"));
-    let members: Vec<_> =
-        cluster.converged().members(RoomId::imported(SOURCE, "plans")).into_iter().collect();
+    let members: Vec<_> = cluster.converged().members(RoomId::imported(SOURCE, "plans")).collect();
     assert_eq!(members, [annie.account]);
     let log = cluster.audit_log(&olga);
     assert!(log[0].starts_with("annie claimed the imported identity ann"), "{log:?}");

@@ -73,7 +73,7 @@ impl Editor {
                 let (cut, before) = blank.take().unwrap_or((at, used));
                 rows.push(from..cut);
                 from = cut;
-                used = used - before;
+                used -= before;
             }
 
             used += sign.width();
