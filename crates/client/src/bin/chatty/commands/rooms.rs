@@ -1,4 +1,5 @@
-//! `new`, `rename` and `delete`, and the warning that `send` prints when it creates a room.
+//! The subcommands that create, rename and delete a room, and the warning that `send` and `upload`
+//! print when they create one.
 
 use std::io::IsTerminal as _;
 
@@ -23,19 +24,26 @@ pub async fn rename(context: &CommandContext, room: &str, new: &str) -> Result<(
     let before = &require_room(chat, room).await?;
     chat.rename_room(before, new).await?;
 
-    let object =
-        DoneObject { kind: "renamed", room: Some(new), before: Some(before), ..Default::default() };
+    let object = DoneObject {
+        kind: "renamed",
+        room: Some(new),
+        before: Some(before.as_str()),
+        ..Default::default()
+    };
     let before = sanitize::one_line(before);
     context.out.print(&object, |_| format!("renamed {before} to {}", sanitize::one_line(new)))
 }
 
 pub async fn delete(context: &CommandContext, room: &str) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
+
+    // The owner and administrators can also find rooms that are hidden from them.
     let room = &match chat.room_of_cluster(room).await {
         Some(listed) => listed.name,
         None => require_room(chat, room).await?,
     };
     chat.delete_room(room).await?;
+
     let object = DoneObject { kind: "deleted", room: Some(room), ..Default::default() };
     context.out.print(&object, |_| format!("deleted {}", sanitize::one_line(room)))
 }
@@ -53,10 +61,12 @@ pub async fn new_room_warning(chat: &Chat, to: &Target) -> Option<String> {
     let rooms = chat.rooms().await.unwrap_or_default();
     let others =
         rooms.iter().map(|room| room.name.as_str()).filter(|name| fold(name) != fold(room));
-    let near = nearest(room, others);
-    let near = near.map_or_else(String::new, |near| format!(" Did you mean {near}?"));
-    let typed = shell_quote(room);
-    Some(format!("{room} is a new room.{near} To undo: `chatty delete {typed}`"))
+    let suggestion = match nearest(room, others) {
+        Some(similar) => format!(" Did you mean {similar}?"),
+        None => String::new(),
+    };
+    let quoted = shell_quote(room);
+    Some(format!("{room} is a new room.{suggestion} To undo: `chatty delete {quoted}`"))
 }
 
 /// Quotes a name for a shell.

@@ -2,9 +2,8 @@
 //! answer.
 
 use std::cell::OnceCell;
-use std::time::Duration;
-
 use std::io::IsTerminal as _;
+use std::time::Duration;
 
 use chatty_client::{
     Chat, Cluster, ConnectError, DetailedMessage, Event, Events, Target, sanitize,
@@ -29,14 +28,16 @@ use crate::output::printer::{self, Printer, note};
 
 /// How long a command waits for a server, and for its answer.
 pub const TIMEOUT: Duration = Duration::from_secs(10);
-/// The timeout that the contract specifies when only one server may answer.
+/// The timeout when `--server` names the only server that may answer.
 const PINNED_TIMEOUT: Duration = Duration::from_secs(30);
+const DAY_MS: u64 = 86_400_000;
 
 /// The context of a subcommand: its arguments, its cluster and its output.
 pub struct CommandContext {
     pub args: Args,
     pub cluster: Cluster,
     pub out: Printer,
+    /// The client session, once the subcommand has connected.
     chat: OnceCell<Chat>,
 }
 
@@ -52,14 +53,15 @@ impl CommandContext {
         self.connect_with(answers, None).await
     }
 
-    /// Like [`Self::connect`], optionally presenting the secret of a link.
+    /// Like [`Self::connect`], optionally presenting the secret of an invitation link.
     pub async fn connect_with(
         &self,
         answers: Answers,
         invitation: Option<Secret>,
     ) -> Result<&Chat, Trouble> {
         let pinned = answers == Answers::ThatServer && self.args.server.is_some();
-        self.attach(answers, invitation, if pinned { PINNED_TIMEOUT } else { TIMEOUT }).await
+        let timeout = if pinned { PINNED_TIMEOUT } else { TIMEOUT };
+        self.attach(answers, invitation, timeout).await
     }
 
     /// Like [`Self::connect`], for a transfer, which waits as long for a server as `send` does.
@@ -132,10 +134,11 @@ pub async fn last_messages(
         return Ok(messages);
     }
 
+    // Leave out the messages that have arrived since the room was opened.
     let newest = messages.last().map(|message| message.key);
     let history = chat.detailed_history(Target::Room(room.to_owned()), last).await?;
-    let old = |message: &DetailedMessage| newest.is_none_or(|newest| message.key <= newest);
-    Ok(history.messages.into_iter().filter(old).collect())
+    let is_old = |message: &DetailedMessage| newest.is_none_or(|newest| message.key <= newest);
+    Ok(history.messages.into_iter().filter(is_old).collect())
 }
 
 pub async fn join(
@@ -150,7 +153,9 @@ pub async fn join(
         Some(key) => chat.join_with_key(room, key, count).await?,
         None => chat.join(room, count).await?,
     };
-    context.out.messages(chat, &last_messages(chat, &opened, last).await?).await?;
+
+    let messages = last_messages(chat, &opened, last).await?;
+    context.out.messages(chat, &messages).await?;
     printer::note_complete(opened.complete, &opened.unreachable);
     crate::commands::pins::show_on_join(chat, context.out, room).await?;
 
@@ -168,13 +173,7 @@ pub async fn leave(context: &CommandContext, room: &str) -> Result<(), Trouble> 
     let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
 
-    // Older servers can't say, and a user who is outside the room has nothing to lose.
-    if chat
-        .restrictions(room)
-        .await
-        .is_ok_and(|restrictions| restrictions.rules.door == Door::Invited)
-        && chat.who(room).await?.len() == 1
-    {
+    if is_last_member_of_private_room(chat, room).await? {
         let warning = last_member_warning(&sanitize::one_line(room));
         if !std::io::stdin().is_terminal() {
             note(&warning);
@@ -187,6 +186,16 @@ pub async fn leave(context: &CommandContext, room: &str) -> Result<(), Trouble> 
     chat.leave(room).await?;
     let object = DoneObject { kind: "left", room: Some(room), ..Default::default() };
     context.out.print(&object, |_| format!("left {}", sanitize::one_line(room)))
+}
+
+async fn is_last_member_of_private_room(chat: &Chat, room: &str) -> Result<bool, Trouble> {
+    // A failure counts as no: older servers don't support this request, and a user who is outside
+    // the room has nothing to lose.
+    let Ok(restrictions) = chat.restrictions(room).await else { return Ok(false) };
+    if restrictions.rules.door != Door::Invited {
+        return Ok(false);
+    }
+    Ok(chat.who(room).await?.len() == 1)
 }
 
 pub async fn nick(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
@@ -210,7 +219,7 @@ pub async fn no_room_message(chat: &Chat, room: &str) -> String {
         .unwrap_or_else(|| format!("there is no room {room}; `chatty rooms` lists the rooms"))
 }
 
-/// That message, only if a room has a similar name.
+/// The error message for a missing room, or `None` if no room has a similar name to suggest.
 pub async fn suggest_room(chat: &Chat, room: &str) -> Option<String> {
     // Without the list, only the suggestion is lost.
     let rooms = chat.rooms().await.unwrap_or_default();
@@ -238,12 +247,13 @@ pub fn target(room: &str) -> Result<Target, Trouble> {
 }
 
 pub async fn history(context: &CommandContext, room: &str, last: u64) -> Result<(), Trouble> {
-    let of = target(room)?;
+    let conversation = target(room)?;
     let chat = context.connect(Answers::ThatServer).await?;
-    let history = chat.detailed_history(of.clone(), last).await?;
+    let history = chat.detailed_history(conversation.clone(), last).await?;
 
     // Scripts query rooms that have no messages yet, so this is not a failure.
-    if let (Target::Room(room), true) = (&of, history.messages.is_empty())
+    if let Target::Room(room) = &conversation
+        && history.messages.is_empty()
         && chat.find_room(room).await?.is_none()
     {
         printer::print_error(&no_room_message(chat, room).await);
@@ -261,10 +271,10 @@ pub async fn thread(
     mid: Mid,
     author: &AuthorArg,
 ) -> Result<(), Trouble> {
-    let of = target(room)?;
+    let conversation = target(room)?;
     let chat = context.connect(Answers::ThatServer).await?;
-    let root = messages::find(chat, &of, mid, author).await?.thread_root();
-    let thread = chat.thread(&of, root, last).await?;
+    let root = messages::find(chat, &conversation, mid, author).await?.thread_root();
+    let thread = chat.thread(&conversation, root, last).await?;
     context.out.messages(chat, &thread.messages).await?;
     printer::note_complete(thread.complete, &thread.unreachable);
     Ok(())
@@ -294,7 +304,7 @@ pub async fn who(context: &CommandContext, room: &str) -> Result<(), Trouble> {
     let found = chat.find_room(room).await?;
     let people = chat.who(room).await?;
 
-    // As in `history`: someone may be waiting for the room to be created.
+    // A missing room is not a failure, because a script may be waiting for it to be created.
     if found.is_none() && people.is_empty() {
         printer::print_error(&no_room_message(chat, room).await);
     }
@@ -307,7 +317,7 @@ pub async fn who(context: &CommandContext, room: &str) -> Result<(), Trouble> {
         context.out.print(&ParticipantObject::of(room, &person, is_external), |paint| {
             let nick =
                 sanitize::one_line(&labelled_name(person.account, &person.nick, is_external));
-            let servers: Vec<_> = person.servers.iter().map(|slot| slot.as_str()).collect();
+            let servers: Vec<_> = person.servers.iter().map(|server| server.as_str()).collect();
             let location = if servers.is_empty() { "away".to_owned() } else { servers.join(", ") };
             let rank = match (person.rank, person.member) {
                 (Rank::Member, false) => "watching".to_owned(),
@@ -365,13 +375,14 @@ pub async fn role(
     })
 }
 
+/// Sets a room's retention limits. An omitted limit is removed.
 pub async fn keep(
     context: &CommandContext,
     room: &str,
     days: Option<u64>,
     messages: Option<u64>,
 ) -> Result<(), Trouble> {
-    let age_ms = days.unwrap_or(0).saturating_mul(86_400_000);
+    let age_ms = days.unwrap_or(0).saturating_mul(DAY_MS);
     let retention = Retention { age_ms, messages: messages.unwrap_or(0) };
     let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
@@ -382,7 +393,8 @@ pub async fn keep(
         );
     }
 
-    if retention.messages > 0 || days.is_some_and(|days| (1..=2).contains(&days)) {
+    let may_expire_soon = retention.messages > 0 || matches!(days, Some(1..=2));
+    if may_expire_soon {
         super::paging::warn_about_retention(chat, room).await;
     }
 
@@ -406,12 +418,12 @@ pub async fn topic(
     let room = &require_room(chat, room).await?;
     let topic = chat.topic(room, text).await?;
 
-    // Servers of the first release don't report this.
-    let set = match topic.as_str() {
+    // Find out who set the topic, and when. Servers of the first release don't report this.
+    let set_by = match topic.as_str() {
         "" => None,
         topic => chat.topic_set(room, topic).await.unwrap_or_default(),
     };
-    let (nick, time) = set.map(|(nick, at_ms)| (nick, sanitize::rfc3339(at_ms))).unzip();
+    let (nick, time) = set_by.map(|(nick, at_ms)| (nick, sanitize::rfc3339(at_ms))).unzip();
     let object = DoneObject {
         kind: "topic",
         room: Some(room),

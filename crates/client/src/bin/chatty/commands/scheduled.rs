@@ -1,39 +1,44 @@
-//! `send --at` and `scheduled`.
+//! Scheduled messages: `send --at` schedules one, and `scheduled` lists or cancels them.
 
 use chatty_client::sanitize::{one_line, rfc3339};
-use chatty_client::{Chat, Mid, NotSent, Target};
+use chatty_client::{Chat, Mid, NotSent, Scheduled, Target};
 use chatty_view::commands::moderation::parse_duration_ms;
 use serde_json::json;
 
 use super::send::{read_text, resolve_extras};
 use crate::Trouble;
-use crate::args::Answers;
-use crate::args::ExtrasArgs;
+use crate::args::{Answers, ExtrasArgs};
 use crate::commands::run::CommandContext;
 use crate::output::clock::format_time;
 use crate::output::printer::note;
 
-use crate::output::printer;
-
-/// When to send a message, in milliseconds.
+/// When to send a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum When {
+    /// At this time, in Unix milliseconds.
     At(u64),
+    /// After this many milliseconds, counted by the servers' clock.
     After(u64),
 }
 
 impl When {
     pub fn parse(text: &str) -> Result<Self, String> {
-        let seconds = text.strip_suffix('s').and_then(|count| count.parse::<u64>().ok());
-        let duration =
-            seconds.map(|count| count.saturating_mul(1000)).or_else(|| parse_duration_ms(text));
-        let time = || {
-            Some(Self::At(
-                u64::try_from(text.parse::<jiff::Timestamp>().ok()?.as_millisecond()).unwrap_or(0),
-            ))
-        };
-        let advice = "give a time with its offset, such as 2030-01-31T09:00:00+01:00, or a duration such as 90s, 30m, 2h or 7d";
-        duration.map(Self::After).or_else(time).ok_or_else(|| advice.into())
+        if let Some(count) = text.strip_suffix('s')
+            && let Ok(seconds) = count.parse::<u64>()
+        {
+            return Ok(Self::After(seconds.saturating_mul(1000)));
+        }
+        if let Some(duration_ms) = parse_duration_ms(text) {
+            return Ok(Self::After(duration_ms));
+        }
+        if let Ok(time) = text.parse::<jiff::Timestamp>() {
+            let unix_ms = u64::try_from(time.as_millisecond()).unwrap_or(0);
+            return Ok(Self::At(unix_ms));
+        }
+
+        let advice = "give a time with its offset, such as 2030-01-31T09:00:00+01:00, \
+                      or a duration such as 90s, 30m, 2h or 7d";
+        Err(advice.into())
     }
 }
 
@@ -51,15 +56,17 @@ pub async fn schedule(
         When::At(ms) => ms,
         When::After(ms) => chat.clock_ms().await?.saturating_add(ms),
     };
+
     let mid = chat.schedule(to, &text, &extras, at_ms).await?.mid.to_string();
     if let Ok(Some(warning)) = chat.schedule_warning(at_ms).await {
         note(&warning);
     }
+
     let object = json!({ "type": "scheduled", "mid": mid, "at": rfc3339(at_ms) });
     context.out.print(&object, |_| format!("scheduled for {} as {mid}", format_time(at_ms)))
 }
 
-/// After a change of how the user logs in, which ends what they had scheduled.
+/// Warns a user who has changed how they log in that their scheduled messages won't be sent.
 pub async fn warn_if_any_wait(chat: &Chat) {
     let Ok(all) = chat.scheduled().await else { return };
     if !all.is_empty() {
@@ -73,33 +80,51 @@ pub async fn run(context: &CommandContext, cancel: Option<Mid>) -> Result<(), Tr
     let chat = context.connect(Answers::Anywhere).await?;
     let all = chat.scheduled().await?;
     if let Some(mid) = cancel {
-        let found = all.iter().find(|scheduled| scheduled.message.mid == mid);
-        let found = found
-            .ok_or_else(|| Trouble::Say("no such message waits; it may have been sent".into()))?;
+        let Some(found) = all.iter().find(|scheduled| scheduled.message.mid == mid) else {
+            return Err(Trouble::Say("no such message waits; it may have been sent".into()));
+        };
+
         let is_confirmed = chat.cancel_scheduled(found).await?;
         let text = if is_confirmed {
             "Cancelled."
         } else {
             "Cancelled, but a server doesn't know yet, so it may still go out."
         };
-        return context
-            .out
-            .print(&json!({ "type": "cancelled", "confirmed": is_confirmed }), |_| text.into());
+        let object = json!({ "type": "cancelled", "confirmed": is_confirmed });
+        return context.out.print(&object, |_| text.into());
     }
 
     if all.is_empty() {
-        printer::note("You have no scheduled messages.");
+        note("You have no scheduled messages.");
     }
+    for scheduled in &all {
+        print_scheduled(context, scheduled)?;
+    }
+    Ok(())
+}
 
-    all.iter().try_for_each(|scheduled| {
-        let mid = scheduled.message.mid.to_string();
-        let at_ms = scheduled.message.mid.unix_ms();
-        let text = &scheduled.content.text;
-        let room = format!("{}{}", if scheduled.content.to.is_some() { "@" } else { "" }, scheduled.name);
-        let object = json!({ "mid": mid, "room": room, "at": rfc3339(at_ms), "text": text, "failed": scheduled.failure.map(NotSent::code) });
-        let room = if room.is_empty() { "a room that you can no longer read" } else { &room };
-        let failure = scheduled.failure.map(|reason| format!(" (not sent: {})", reason.text())).unwrap_or_default();
-        context.out.print(&object, |_| one_line(&format!("{mid} {} {room}{failure}: {text}", format_time(at_ms))))
+fn print_scheduled(context: &CommandContext, scheduled: &Scheduled) -> Result<(), Trouble> {
+    let mid = scheduled.message.mid.to_string();
+    // The time in a scheduled message's ID is when it is due.
+    let at_ms = scheduled.message.mid.unix_ms();
+    let text = &scheduled.content.text;
+    let prefix = if scheduled.content.to.is_some() { "@" } else { "" };
+    let room = format!("{prefix}{}", scheduled.name);
+    let object = json!({
+        "mid": mid,
+        "room": room,
+        "at": rfc3339(at_ms),
+        "text": text,
+        "failed": scheduled.failure.map(NotSent::code),
+    });
+
+    let room = if room.is_empty() { "a room that you can no longer read" } else { &room };
+    let failure = match scheduled.failure {
+        Some(reason) => format!(" (not sent: {})", reason.text()),
+        None => String::new(),
+    };
+    context.out.print(&object, |_| {
+        one_line(&format!("{mid} {} {room}{failure}: {text}", format_time(at_ms)))
     })
 }
 

@@ -49,25 +49,34 @@ struct Period {
     end_ms: u64,
 }
 
+/// Parses the value of `--since` or `--until`. A value without an offset is a time in `zone`.
 fn period(text: &str, zone: &TimeZone) -> Result<Period, &'static str> {
-    let parse = || -> Result<(Timestamp, Timestamp), jiff::Error> {
-        if let Ok(instant) = text.parse::<Timestamp>() {
-            return Ok((instant, instant));
-        }
-        if text.contains(['T', 't', ' ']) {
-            let instant = text.parse::<DateTime>()?.to_zoned_datetime(zone.clone())?.timestamp();
-            return Ok((instant, instant));
-        }
-
-        let start = |day: Date| day.to_zoned_datetime(zone.clone()).map(|at| at.timestamp());
-        let day = text.parse::<Date>()?;
-        Ok((start(day)?, start(day.tomorrow()?)?))
+    let Ok((start, end)) = parse_start_and_end(text, zone) else {
+        return Err("expected a date such as 2026-11-23, or 2026-11-23T14:30");
     };
+    Ok(Period { start_ms: unix_ms(start), end_ms: unix_ms(end) })
+}
 
-    let (start, end) =
-        parse().map_err(|_| "expected a date such as 2026-11-23, or 2026-11-23T14:30")?;
-    let ms = |at: Timestamp| u64::try_from(at.as_millisecond()).unwrap_or(0);
-    Ok(Period { start_ms: ms(start), end_ms: ms(end) })
+fn parse_start_and_end(text: &str, zone: &TimeZone) -> Result<(Timestamp, Timestamp), jiff::Error> {
+    if let Ok(instant) = text.parse::<Timestamp>() {
+        return Ok((instant, instant));
+    }
+
+    let has_time_of_day = text.contains(['T', 't', ' ']);
+    if has_time_of_day {
+        let instant = text.parse::<DateTime>()?.to_zoned_datetime(zone.clone())?.timestamp();
+        return Ok((instant, instant));
+    }
+
+    let day = text.parse::<Date>()?;
+    let start = day.to_zoned_datetime(zone.clone())?.timestamp();
+    let end = day.tomorrow()?.to_zoned_datetime(zone.clone())?.timestamp();
+    Ok((start, end))
+}
+
+/// A time before 1970 becomes 0.
+fn unix_ms(time: Timestamp) -> u64 {
+    u64::try_from(time.as_millisecond()).unwrap_or(0)
 }
 
 pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trouble> {
@@ -78,7 +87,10 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
     search.until_ms = options.until.map(|period| period.end_ms);
     search.before = options.before;
     search.limit = options.limit;
-    if search.since_ms.zip(search.until_ms).is_some_and(|(since, until)| since >= until) {
+    if let Some(since) = search.since_ms
+        && let Some(until) = search.until_ms
+        && since >= until
+    {
         return Err(Trouble::Usage("--since must be before --until".into()));
     }
 

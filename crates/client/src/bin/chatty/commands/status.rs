@@ -1,4 +1,4 @@
-//! `status`: queries each configured server separately.
+//! `status`: queries each server separately, and prints its state and its links to the others.
 
 use std::time::Duration;
 
@@ -37,6 +37,11 @@ const CERTIFICATE_URGENT_DAYS: i64 = 7;
 /// A certificate with this many days left ends in the year 9999, which stands for no expiry.
 const NEVER_EXPIRES_DAYS: i64 = 1_000_000;
 
+/// The SGR parameters of the colours in the output.
+const RED: &str = "31";
+const GREEN: &str = "32";
+const YELLOW: &str = "33";
+
 /// What is printed for one server.
 #[derive(Serialize)]
 struct ServerObject {
@@ -65,39 +70,37 @@ pub async fn texts(cluster: &Cluster) -> Vec<String> {
 
 /// Each known server's name and address. Where only the address is known, it is also the name.
 pub fn named_addresses(cluster: &Cluster) -> impl Iterator<Item = (String, String)> {
-    let named = cluster.servers.iter().map(|s| (s.name.to_string(), s.addr.clone()));
+    let named = cluster.servers.iter().map(|server| (server.name.to_string(), server.addr.clone()));
     let seeds = cluster.seeds.iter().map(|addr| (addr.clone(), addr.clone()));
     named.chain(seeds)
 }
 
+/// Queries all servers at once. If one doesn't answer, tries to reach it through another site.
 async fn query_all(cluster: &Cluster) -> Vec<ServerObject> {
-    let queries: Vec<_> = named_addresses(cluster)
-        .map(|(name, address)| {
-            let cluster = cluster.clone();
-            let to = address.clone();
-            (
-                name,
-                address,
-                tokio::spawn(
-                    async move { full_status(&cluster, Route::Direct(&to), TIMEOUT).await },
-                ),
-            )
-        })
-        .collect();
+    let mut queries = Vec::new();
+    for (name, address) in named_addresses(cluster) {
+        let cluster = cluster.clone();
+        let to = address.clone();
+        let query = async move { full_status(&cluster, Route::Direct(&to), TIMEOUT).await };
+        queries.push((name, address, tokio::spawn(query)));
+    }
 
     let mut routes = Routes::default();
     let mut answers = Vec::new();
-    let mut objects = Vec::new();
-
     for (name, address, query) in queries {
         let answer = query.await.unwrap_or_else(|error| Err(error.to_string()));
-        answer.iter().for_each(|answer| routes.learn(&address, answer));
+        if let Ok(status) = &answer {
+            routes.learn(&address, status);
+        }
         answers.push((name, address, answer));
     }
 
+    let mut objects = Vec::new();
     for (name, address, mut answer) in answers {
-        if let (Err(_), Some((route, limit))) = (&answer, routes.through(&name)) {
-            answer = full_status(cluster, route, limit).await;
+        if answer.is_err()
+            && let Some((route, timeout)) = routes.through(&name)
+        {
+            answer = full_status(cluster, route, timeout).await;
         }
         objects.push(describe(name, address, answer));
     }
@@ -113,6 +116,8 @@ pub enum HealthRequirement {
     All,
 }
 
+/// Prints every server's status. Links to the `away` servers, which `--skip-away` left out, don't
+/// count as problems.
 pub async fn run(
     cluster: &Cluster,
     out: Printer,
@@ -148,9 +153,9 @@ pub async fn run(
         report.links.retain(|link| !away.contains(&link.server));
     }
 
-    let missing = problems(&all);
-    if needed == HealthRequirement::All && !missing.is_empty() {
-        return Err(Trouble::Say(missing.join("; ")));
+    let found = problems(&all);
+    if needed == HealthRequirement::All && !found.is_empty() {
+        return Err(Trouble::Say(found.join("; ")));
     }
     Ok(())
 }
@@ -158,66 +163,75 @@ pub async fn run(
 /// Describes what is unhealthy in the cluster. A server that is down is reported once, not again
 /// for each link to it.
 fn problems(all: &[ServerReport]) -> Vec<String> {
-    let unready = all.iter().filter(|server| server.state != READY);
-    let mut missing: Vec<_> =
-        unready.clone().map(|server| format!("{} is {}", server.server, server.state)).collect();
+    let unready: Vec<_> = all.iter().filter(|server| server.state != READY).collect();
+    let mut found = Vec::new();
+    for server in &unready {
+        found.push(format!("{} is {}", server.server, server.state));
+    }
+
     for server in all {
-        let links = server.report.iter().flat_map(|report| &report.links);
-        for link in links.filter(|link| link.state != UP) {
-            if !unready.clone().any(|other| other.server == link.server) {
-                let from = &server.server;
-                let to = &link.server;
-                let state = &link.state;
-                missing.push(format!("the link from {from} to {to} is {state}"));
+        let Some(report) = &server.report else { continue };
+        let from = &server.server;
+        for LinkReport { server: to, state, .. } in &report.links {
+            let is_reported = unready.iter().any(|other| other.server == *to);
+            if state != UP && !is_reported {
+                found.push(format!("the link from {from} to {to} is {state}"));
             }
         }
     }
-    missing
+    found
 }
 
 fn describe(server: String, address: String, answer: Result<FullStatus, String>) -> ServerObject {
-    let (files, network) =
-        answer.as_ref().map(|answer| (answer.files, answer.network.clone())).unwrap_or_default();
+    let (files, network) = match &answer {
+        Ok(answer) => (answer.files, answer.network.clone()),
+        Err(_) => (None, None),
+    };
     let answer = answer.map(|answer| answer.status);
+
+    // Prefer the name that the server reports, since the given one may be only an address.
     let server = answer.as_ref().map_or(server, |status| status.server.to_string());
     ServerObject { server: ServerReport::of(server, address, answer, now_ms()), files, network }
 }
 
+/// The lines about a server's site, the traffic on its links, and its clock.
 fn format_network(paint: Paint, network: &NetworkStatus) -> String {
-    let mut text =
-        network.site.as_ref().map(|site| format!("\n  at the site {site}")).unwrap_or_default();
-    for LinkDetails { server, site, away_since_ms, sent_bytes, received_bytes, to_send, .. } in
-        &network.links
-    {
-        let mut line = format!("\n  {server}");
-        if *site != network.site {
-            line += &format!(" at {}", site.as_ref().map_or(MAIN_SITE, |site| site.as_str()));
-        }
-
-        line += &format!(
-            ": {} sent, {} received",
-            format_size(*sent_bytes),
-            format_size(*received_bytes)
-        );
-        if *to_send > 0 {
-            line += &format!(", {} to send", printer::count(*to_send, "event", "events"));
-        }
-        line.extend(away_since_ms.map(|ms| format!(", away since {}", utc_minute(ms))));
-        text += &paint.dim(&line);
+    let mut text = String::new();
+    if let Some(site) = &network.site {
+        text += &format!("\n  at the site {site}");
+    }
+    for details in &network.links {
+        text += &paint.dim(&format_traffic(details, network));
     }
 
     let offset_ms = network.clock_offset_ms;
     if offset_ms.unsigned_abs() > CLOCK_OFFSET_MS {
+        let amount = span(offset_ms.unsigned_abs() / 1000);
         let side = if offset_ms > 0 { "behind" } else { "ahead" };
-        text += &paint.text(
-            "33",
-            &format!(
-                "\n  its clock is {} {side}, which it corrects",
-                span(offset_ms.unsigned_abs() / 1000)
-            ),
-        );
+        text +=
+            &paint.text(YELLOW, &format!("\n  its clock is {amount} {side}, which it corrects"));
     }
     text
+}
+
+/// The line about one link. It names the other server's site if that is a different one.
+fn format_traffic(details: &LinkDetails, network: &NetworkStatus) -> String {
+    let mut line = format!("\n  {}", details.server);
+    if details.site != network.site {
+        let site = details.site.as_ref().map_or(MAIN_SITE, |site| site.as_str());
+        line += &format!(" at {site}");
+    }
+
+    let sent = format_size(details.sent_bytes);
+    let received = format_size(details.received_bytes);
+    line += &format!(": {sent} sent, {received} received");
+    if details.to_send > 0 {
+        line += &format!(", {} to send", printer::count(details.to_send, "event", "events"));
+    }
+    if let Some(since_ms) = details.away_since_ms {
+        line += &format!(", away since {}", utc_minute(since_ms));
+    }
+    line
 }
 
 /// A line such as `12 files (34 MB), 2 still to fetch`.
@@ -225,7 +239,7 @@ fn format_files(paint: Paint, files: &FileStatus) -> String {
     let count = printer::count(files.count, "file", "files");
     let mut text = format!("\n  {count} ({})", format_size(files.bytes));
     if files.to_fetch > 0 {
-        text += &paint.text("33", &format!(", {} still to fetch", files.to_fetch));
+        text += &paint.text(YELLOW, &format!(", {} still to fetch", files.to_fetch));
     }
     if files.incomplete > 0 {
         text += &format!(", {} not complete on any reachable server", files.incomplete);
@@ -236,9 +250,9 @@ fn format_files(paint: Paint, files: &FileStatus) -> String {
 fn format_server(paint: Paint, object: &ServerReport) -> String {
     let ServerReport { server, address, state, reason, report } = object;
     let colour = match state.as_str() {
-        READY => "32",
-        DOWN => "31",
-        _ => "33",
+        READY => GREEN,
+        DOWN => RED,
+        _ => YELLOW,
     };
     let mut text = format!("{server:<8} {address:<22} {}", paint.text(colour, state));
     if let Some(reason) = reason {
@@ -267,7 +281,7 @@ fn format_server(paint: Paint, object: &ServerReport) -> String {
                 "it does not count toward the majority until it is wiped and rejoins as a new server"
             }
         };
-        text += &paint.text("31", &format!("\n  disk is {}: {what}", report.standing));
+        text += &paint.text(RED, &format!("\n  disk is {}: {what}", report.standing));
     }
 
     let (up, not_up): (Vec<_>, Vec<_>) = report.links.iter().partition(|link| link.state == UP);
@@ -277,12 +291,12 @@ fn format_server(paint: Paint, object: &ServerReport) -> String {
     }
 
     for LinkReport { server, state, .. } in not_up {
-        text += &paint.text("31", &format!("\n  link to {server} is {state}"));
+        text += &paint.text(RED, &format!("\n  link to {server} is {state}"));
     }
     text
 }
 
-/// `s2 (0.40 ms, 3 behind)`.
+/// Describes a working link, such as `s2 (0.40 ms, 3 behind)`.
 fn link(LinkReport { server, rtt_ms, behind, .. }: &LinkReport) -> String {
     match behind {
         0 => format!("{server} ({rtt_ms:.2} ms)"),
@@ -292,7 +306,7 @@ fn link(LinkReport { server, rtt_ms, behind, .. }: &LinkReport) -> String {
 
 /// Describes when a certificate expires, more prominently the sooner that is.
 fn certificate(paint: Paint, days: i64) -> String {
-    let urgent = |left: &str| paint.text("31", &format!("{left}: renew it now"));
+    let urgent = |left: &str| paint.text(RED, &format!("{left}: renew it now"));
     match days {
         ..0 => urgent("certificate has expired"),
         0 => urgent("certificate expires within a day"),
@@ -300,7 +314,7 @@ fn certificate(paint: Paint, days: i64) -> String {
             urgent(&format!("certificate expires in {}", self::days(days)))
         }
         CERTIFICATE_URGENT_DAYS..CERTIFICATE_DAYS => {
-            paint.text("33", &format!("certificate expires in {days} days: renew it"))
+            paint.text(YELLOW, &format!("certificate expires in {days} days: renew it"))
         }
         NEVER_EXPIRES_DAYS.. => paint.dim("certificate does not expire"),
         _ => paint.dim(&format!("certificate valid for {days} days")),
@@ -311,6 +325,7 @@ fn days(days: i64) -> String {
     if days == 1 { "1 day".into() } else { format!("{days} days") }
 }
 
+/// Formats a duration in the largest unit of which it has at least two.
 fn span(seconds: u64) -> String {
     match seconds {
         0..120 => format!("{seconds} s"),

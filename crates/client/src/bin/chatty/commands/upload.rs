@@ -24,7 +24,7 @@ use crate::output::json::{FileObject, milliseconds};
 use crate::output::printer;
 use crate::output::progress::TransferBar;
 
-/// While a pipe is copied, the limits are checked after each this many bytes.
+/// How many bytes of a stream are copied between checks of the upload limits.
 const SPOOL_STEP_BYTES: u64 = 16 << 20;
 /// How long a failed or cancelled upload tries to delete its message.
 const CLEANUP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -49,7 +49,7 @@ pub struct Arguments {
     extras: ExtrasArgs,
 }
 
-/// The receipt of a file.
+/// The JSON output for a finished upload.
 #[derive(Serialize)]
 struct UploadedObject<'a> {
     #[serde(rename = "type")]
@@ -71,6 +71,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
     let input = Input::open(&arguments.file)?;
     let chat = context.connect_for_transfer().await?;
     let extras = resolve_extras(chat, &to, &arguments.extras).await?;
+
     let mut file = match input {
         Input::File(file) => file,
         Input::Stream(stream, name) => spool(chat, stream, &name).await?,
@@ -84,6 +85,7 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
     let upload = Upload { chat, room: &arguments.room, source: &source };
     let message = upload.send_message(&mut stop, to, caption, extras).await?;
     let uploaded = upload.send_bytes(&mut stop, message).await?;
+
     let file = source.attachment();
     let object = UploadedObject {
         kind: "uploaded",
@@ -102,7 +104,9 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
         let mid = paint.dim(&object.mid);
         format!("uploaded {name} ({size}), {} ({} on disk) {mid}", object.level, object.replicas)
     })?;
-    new_room.iter().for_each(|warning| printer::note(warning));
+    if let Some(warning) = &new_room {
+        printer::note(warning);
+    }
     Ok(())
 }
 
@@ -121,16 +125,23 @@ impl Input {
             return Ok(Self::Stream(Box::new(io::stdin()), "stdin".into()));
         }
 
-        // Files in `/proc` claim to be empty.
-        if path.metadata().is_ok_and(|metadata| {
-            !metadata.is_dir() && (!metadata.is_file() || metadata.len() == 0)
-        }) {
+        if is_stream(path) {
             let failed = |error| Trouble::Say(format!("can't read {}: {error}", path.display()));
             let stream = File::open(path).map_err(failed)?;
             return Ok(Self::Stream(Box::new(stream), path.to_string_lossy().into_owned()));
         }
         LocalFile::open(path).map(Self::File).map_err(Trouble::Say)
     }
+}
+
+/// Whether the size of what is at `path` can only be found by reading it, as for a pipe.
+fn is_stream(path: &Path) -> bool {
+    let Ok(metadata) = path.metadata() else { return false };
+    if metadata.is_file() {
+        // Files in `/proc` claim to be empty.
+        return metadata.len() == 0;
+    }
+    !metadata.is_dir()
 }
 
 /// Copies a stream to a temporary file without a name, because the message needs its hash, and
@@ -151,6 +162,7 @@ async fn spool(
 
     let mut size = 0;
     loop {
+        // The blocking task takes the stream and the file, and hands them back for the next step.
         let step = move || {
             let copied = io::copy(&mut stream.by_ref().take(SPOOL_STEP_BYTES), &mut file)?;
             Ok((stream, file, copied))
@@ -172,6 +184,7 @@ pub async fn delete_unfinished(chat: &Chat, message: MessageId) -> bool {
     matches!(timeout(CLEANUP_TIMEOUT, chat.delete_message(message)).await, Ok(Ok(())))
 }
 
+/// An upload has two steps: sending the message that describes the file, then sending its bytes.
 struct Upload<'a> {
     chat: &'a Chat,
     /// The conversation as the user typed it.
@@ -189,16 +202,25 @@ impl Upload<'_> {
     ) -> Result<MessageId, Trouble> {
         let sending = self.chat.send_file_with(to, self.source.attachment(), caption, extras);
         tokio::pin!(sending);
-        let unsure = || format!("the message was not acknowledged{}", self.chat.troubles());
-        match stop.unless_stopped(timeout(ACK_TIMEOUT, &mut sending)).await {
-            Some(Ok(sent)) => Ok(sent?),
-            Some(Err(_)) => Err(Trouble::Say(unsure())),
-            // The message is on its way, and can only be deleted once it has arrived.
-            None => match stop.unless_stopped(timeout(CLEANUP_TIMEOUT, sending)).await {
-                Some(Ok(sent)) => Err(self.abandon(stop, sent?, CANCELLED).await),
-                Some(Err(_)) | None => Err(Trouble::Say(format!("{CANCELLED}; {}", unsure()))),
-            },
+        if let Some(in_time) = stop.unless_stopped(timeout(ACK_TIMEOUT, &mut sending)).await {
+            return match in_time {
+                Ok(sent) => Ok(sent?),
+                Err(_) => Err(Trouble::Say(self.describe_unacknowledged())),
+            };
         }
+
+        // The user cancelled. The message is on its way, and can only be deleted once it has
+        // arrived.
+        match stop.unless_stopped(timeout(CLEANUP_TIMEOUT, sending)).await {
+            Some(Ok(sent)) => Err(self.abandon(stop, sent?, CANCELLED).await),
+            Some(Err(_)) | None => {
+                Err(Trouble::Say(format!("{CANCELLED}; {}", self.describe_unacknowledged())))
+            }
+        }
+    }
+
+    fn describe_unacknowledged(&self) -> String {
+        format!("the message was not acknowledged{}", self.chat.troubles())
     }
 
     async fn send_bytes(
@@ -224,13 +246,12 @@ impl Upload<'_> {
 
     /// Deletes the message, and describes the outcome.
     async fn abandon(&self, stop: &mut StopSignals, message: MessageId, reason: &str) -> Trouble {
-        Trouble::Say(match stop.unless_stopped(delete_unfinished(self.chat, message)).await {
-            Some(true) => format!("{reason}; its message is deleted"),
-            _ => format!(
-                "{reason}; to remove its message: `chatty delete-message {} {}`",
-                shell_quote(self.room),
-                message.mid
-            ),
-        })
+        let is_deleted = stop.unless_stopped(delete_unfinished(self.chat, message)).await;
+        if is_deleted == Some(true) {
+            return Trouble::Say(format!("{reason}; its message is deleted"));
+        }
+
+        let command = format!("chatty delete-message {} {}", shell_quote(self.room), message.mid);
+        Trouble::Say(format!("{reason}; to remove its message: `{command}`"))
     }
 }

@@ -22,6 +22,7 @@ const AGREEMENT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The interval between comparisons.
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
+/// The JSON output for the check of one server's disk.
 #[derive(Serialize)]
 struct DiskObject<'a> {
     #[serde(rename = "type")]
@@ -35,6 +36,7 @@ struct DiskObject<'a> {
     files: Option<FileStatus>,
 }
 
+/// The JSON output for the comparison of the servers.
 #[derive(Serialize)]
 struct AgreeObject<'a> {
     #[serde(rename = "type")]
@@ -62,40 +64,39 @@ struct Verdict {
 impl Verdict {
     /// Describes the problems, given the total number of servers. Returns `None` if there are none.
     fn describe(&self, servers: usize) -> Option<String> {
-        let listed = |names: Vec<&str>| names.join(", ");
-        let mut what = Vec::new();
+        let mut problems = Vec::new();
         if self.difference.is_some() {
-            what.push("the servers' data differs".to_owned());
+            problems.push("the servers' data differs".to_owned());
         }
 
         if self.unreachable.len() == servers {
-            what.push("not verified: no server of the cluster answers".to_owned());
+            problems.push("not verified: no server of the cluster answers".to_owned());
         } else if !self.unreachable.is_empty() {
-            let names = listed(self.unreachable.keys().map(String::as_str).collect());
-            what.push(format!("not verified: no answer from {names}"));
+            let names: Vec<&str> = self.unreachable.keys().map(String::as_str).collect();
+            problems.push(format!("not verified: no answer from {}", names.join(", ")));
         }
 
         if !self.damaged.is_empty() {
-            let names = listed(self.damaged.iter().map(String::as_str).collect());
-            what.push(format!("not verified: the disk of {names}"));
+            let names = self.damaged.join(", ");
+            problems.push(format!("not verified: the disk of {names}"));
         }
-        (!what.is_empty()).then(|| what.join("; "))
+        if problems.is_empty() { None } else { Some(problems.join("; ")) }
     }
 }
 
 /// Compares the servers' data, then makes each reread its disk.
-pub async fn run(cluster: &Cluster, to: Printer) -> Result<(), Trouble> {
+pub async fn run(cluster: &Cluster, out: Printer) -> Result<(), Trouble> {
     let mut routes = Routes::default();
-    let mut verdict = agreement(cluster, to, &mut routes).await?;
+    let mut verdict = agreement(cluster, out, &mut routes).await?;
     for (name, addr) in targets(cluster) {
         let mut scan_progress = ScanProgress::default();
         let verified = match verdict.unreachable.get(&name) {
             Some(cause) => Err(cause.clone()),
             None => {
                 let progress = |events| scan_progress.report(&name, events);
-                let (route, limit) =
+                let (route, timeout) =
                     routes.through(&name).unwrap_or((Route::Direct(&addr), TIMEOUT));
-                query::verify_by(cluster, route, limit, progress).await
+                query::verify_by(cluster, route, timeout, progress).await
             }
         };
 
@@ -107,7 +108,7 @@ pub async fn run(cluster: &Cluster, to: Printer) -> Result<(), Trouble> {
         let files = verdict.files.get(&name).copied();
         let object =
             DiskObject { kind: "disk", server: &name, events, sound: is_healthy, reason, files };
-        to.print(&object, |_| match reason {
+        out.print(&object, |_| match reason {
             None => format!("{name}: {}", describe_intact(events, files)),
             Some(cause) => format!("{name}: {}", sanitize::one_line(cause)),
         })?;
@@ -115,7 +116,11 @@ pub async fn run(cluster: &Cluster, to: Printer) -> Result<(), Trouble> {
             verdict.damaged.push(name);
         }
     }
-    verdict.describe(targets(cluster).len()).map_or(Ok(()), |cause| Err(Trouble::Say(cause)))
+
+    match verdict.describe(targets(cluster).len()) {
+        Some(problems) => Err(Trouble::Say(problems)),
+        None => Ok(()),
+    }
 }
 
 fn describe_intact(events: u64, files: Option<FileStatus>) -> String {
@@ -130,19 +135,21 @@ fn describe_intact(events: u64, files: Option<FileStatus>) -> String {
 
 /// Names the servers that lack files which others have.
 fn missing_files(files: &BTreeMap<String, FileStatus>) -> Option<String> {
-    let lacks = |(name, files): (&String, &FileStatus)| {
-        format!("{name} has yet to fetch {}", printer::count(files.to_fetch, "file", "files"))
-    };
-    let all: Vec<String> =
-        files.iter().filter(|(_, status)| status.to_fetch > 0).map(lacks).collect();
-    (!all.is_empty()).then(|| all.join(", "))
+    let mut missing = Vec::new();
+    for (name, status) in files {
+        if status.to_fetch > 0 {
+            let count = printer::count(status.to_fetch, "file", "files");
+            missing.push(format!("{name} has yet to fetch {count}"));
+        }
+    }
+    if missing.is_empty() { None } else { Some(missing.join(", ")) }
 }
 
 /// The progress that was reported for a server that is still reading.
 #[derive(Default)]
 struct ScanProgress {
     events: u64,
-    rooms: bool,
+    has_reported_rooms: bool,
 }
 
 impl ScanProgress {
@@ -151,31 +158,31 @@ impl ScanProgress {
         if events > self.events {
             self.events = events;
             printer::note(&format!("{name}: {events} events read"));
-        } else if !std::mem::replace(&mut self.rooms, true) {
+        } else if !self.has_reported_rooms {
+            self.has_reported_rooms = true;
             printer::note(&format!("{name}: checking the rooms and files"));
         }
     }
 }
 
+/// The name and address of each server to check. If no server's name is known, the seed addresses
+/// stand in for the names.
 fn targets(cluster: &Cluster) -> Vec<(String, String)> {
-    let named = cluster.servers.iter().map(|s| (s.name.to_string(), s.addr.clone()));
-    let seeds = cluster.seeds.iter().map(|addr| (addr.clone(), addr.clone()));
-    let mut all: Vec<_> = named.collect();
-    if all.is_empty() {
-        all.extend(seeds);
+    if cluster.servers.is_empty() {
+        return cluster.seeds.iter().map(|addr| (addr.clone(), addr.clone())).collect();
     }
-    all
+    cluster.servers.iter().map(|server| (server.name.to_string(), server.addr.clone())).collect()
 }
 
 /// Checks whether all reachable servers agree at some point within [`AGREEMENT_TIMEOUT`] of the
 /// first comparison. A server that doesn't answer is not asked again.
 async fn agreement(
     cluster: &Cluster,
-    to: Printer,
+    out: Printer,
     routes: &mut Routes,
 ) -> Result<Verdict, Trouble> {
     let mut verdict = Verdict::default();
-    let mut until = None;
+    let mut deadline = None;
     loop {
         let mut all = Vec::new();
         verdict.files.clear();
@@ -184,15 +191,17 @@ async fn agreement(
                 continue;
             }
 
-            let (route, limit) = routes.through(&name).unwrap_or((Route::Direct(&addr), TIMEOUT));
-            let response = query::full_status(cluster, route, limit);
+            let (route, timeout) = routes.through(&name).unwrap_or((Route::Direct(&addr), TIMEOUT));
+            let response = query::full_status(cluster, route, timeout);
             match waiting::with_notice(&format!("{name} does not answer yet"), response).await {
                 Ok(answer) => {
                     if routes.through(&name).is_none() {
                         routes.learn(&addr, &answer);
                     }
                     all.push(answer.status);
-                    verdict.files.extend(answer.files.map(|files| (name, files)));
+                    if let Some(files) = answer.files {
+                        verdict.files.insert(name, files);
+                    }
                 }
                 Err(error) => {
                     verdict.unreachable.insert(name, error);
@@ -201,18 +210,19 @@ async fn agreement(
         }
 
         let now = tokio::time::Instant::now();
-        let until = *until.get_or_insert(now + AGREEMENT_TIMEOUT);
+        let deadline = *deadline.get_or_insert(now + AGREEMENT_TIMEOUT);
         verdict.difference = first_difference(&all).or_else(|| missing_files(&verdict.files));
-        if verdict.difference.is_some() && now < until {
+        if verdict.difference.is_some() && now < deadline {
             tokio::time::sleep(POLL_INTERVAL).await;
             continue;
         }
 
-        print_agreement(&verdict, &all, to)?;
+        print_agreement(&verdict, &all, out)?;
         return Ok(verdict);
     }
 }
 
+/// The summary for servers that have the same data.
 fn same(servers: usize, rooms: usize) -> String {
     // Rooms that a server doesn't name to anyone are compared as one entry.
     let rooms = match rooms {
@@ -231,13 +241,15 @@ fn rooms_of(status: &Status) -> usize {
     status.rooms.iter().filter(|room| room.room != DIRECT_MESSAGES).count()
 }
 
-fn print_agreement(verdict: &Verdict, all: &[Status], to: Printer) -> Result<(), Trouble> {
+fn print_agreement(verdict: &Verdict, all: &[Status], out: Printer) -> Result<(), Trouble> {
     let servers = all.len();
     let rooms = all.first().map_or(0, rooms_of);
-    let silent = |(name, cause): (&String, &String)| format!("{name} does not answer: {cause}");
-    let wrong: Vec<String> =
-        verdict.difference.iter().cloned().chain(verdict.unreachable.iter().map(silent)).collect();
-    let reason = (!wrong.is_empty()).then(|| wrong.join("; "));
+
+    let mut problems: Vec<String> = verdict.difference.iter().cloned().collect();
+    for (name, cause) in &verdict.unreachable {
+        problems.push(format!("{name} does not answer: {cause}"));
+    }
+    let reason = if problems.is_empty() { None } else { Some(problems.join("; ")) };
     let object = AgreeObject {
         kind: "agreement",
         equal: reason.is_none(),
@@ -246,9 +258,9 @@ fn print_agreement(verdict: &Verdict, all: &[Status], to: Printer) -> Result<(),
         reason: reason.as_deref(),
     };
 
-    to.print(&object, |_| {
-        let mut lines: Vec<_> = wrong.iter().map(|cause| sanitize::one_line(cause)).collect();
-        if verdict.difference.is_none() && (servers > 1 || wrong.is_empty()) {
+    out.print(&object, |_| {
+        let mut lines: Vec<_> = problems.iter().map(|cause| sanitize::one_line(cause)).collect();
+        if verdict.difference.is_none() && (servers > 1 || problems.is_empty()) {
             lines.insert(0, same(servers, rooms));
         }
         lines.join("\n")
@@ -259,33 +271,46 @@ fn print_agreement(verdict: &Verdict, all: &[Status], to: Printer) -> Result<(),
 /// Describes the first difference between two servers.
 fn first_difference(all: &[Status]) -> Option<String> {
     let (first, rest) = all.split_first()?;
-    let rooms = |status: &Status| -> BTreeMap<String, (u64, u64)> {
-        status.rooms.iter().map(|r| (r.room.clone(), (r.messages, r.digest))).collect()
-    };
-    let ours = rooms(first);
+    let first_rooms = room_contents(first);
     for other in rest {
-        let theirs = rooms(other);
-        for room in ours.keys().chain(theirs.keys()) {
-            let a = ours.get(room);
-            let b = theirs.get(room);
-            if a != b {
-                let describe = |held: Option<&(u64, u64)>| match held {
-                    Some((count, digest)) => {
-                        format!("{} ({digest:016x})", printer::messages(*count))
-                    }
-                    None => "nothing".into(),
-                };
+        let other_rooms = room_contents(other);
+        for room in first_rooms.keys().chain(other_rooms.keys()) {
+            let in_first = first_rooms.get(room);
+            let in_other = other_rooms.get(room);
+            if in_first != in_other {
                 return Some(format!(
                     "room {room} differs: {} has {}, {} has {}",
                     first.server,
-                    describe(a),
+                    describe_contents(in_first),
                     other.server,
-                    describe(b)
+                    describe_contents(in_other)
                 ));
             }
         }
     }
     None
+}
+
+/// What one server has of a room.
+#[derive(PartialEq, Eq)]
+struct RoomContents {
+    messages: u64,
+    digest: u64,
+}
+
+/// A server's rooms, by name.
+fn room_contents(status: &Status) -> BTreeMap<String, RoomContents> {
+    let mut rooms = BTreeMap::new();
+    for room in &status.rooms {
+        let contents = RoomContents { messages: room.messages, digest: room.digest };
+        rooms.insert(room.room.clone(), contents);
+    }
+    rooms
+}
+
+fn describe_contents(contents: Option<&RoomContents>) -> String {
+    let Some(RoomContents { messages, digest }) = contents else { return "nothing".into() };
+    format!("{} ({digest:016x})", printer::messages(*messages))
 }
 
 #[cfg(test)]

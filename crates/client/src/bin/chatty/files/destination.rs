@@ -42,21 +42,23 @@ impl Destination {
     pub fn create(wanted: Option<&Path>, name: &str, overwrite: Overwrite) -> io::Result<Self> {
         let is_folder = |path: &Path| path.is_dir() || path.to_string_lossy().ends_with('/');
         let (path, conflict) = match wanted {
-            // The user's own symbolic link is followed, but not one that the sender's name matches.
-            Some(path) if path.is_symlink() && !path.is_dir() => {
-                (path.canonicalize().map_err(|error| about(path, &error))?, Conflict::Fail)
-            }
+            // A symbolic link that the user named is followed. One that merely has the name that
+            // the sender chose is not.
+            Some(path) if path.is_symlink() && !path.is_dir() => (
+                path.canonicalize().map_err(|error| error_with_path(path, &error))?,
+                Conflict::Fail,
+            ),
             Some(path) if !is_folder(path) => (path.to_owned(), Conflict::Fail),
             folder => (folder.unwrap_or(Path::new("")).join(safe_name(name)), Conflict::Number),
         };
         let conflict = if overwrite == Overwrite::Allowed { Conflict::Replace } else { conflict };
         if conflict == Conflict::Fail && path.symlink_metadata().is_ok() {
-            return Err(about(&path, &io::ErrorKind::AlreadyExists.into()));
+            return Err(error_with_path(&path, &io::ErrorKind::AlreadyExists.into()));
         }
 
         let random = chatty_client::chat::seed().map_err(io::Error::other)?;
         let temporary = path.with_file_name(format!(".chatty-{random:016x}.part"));
-        let file = File::create_new(&temporary).map_err(|error| about(&path, &error))?;
+        let file = File::create_new(&temporary).map_err(|error| error_with_path(&path, &error))?;
         Ok(Self { file, temporary, path, conflict })
     }
 
@@ -67,7 +69,8 @@ impl Destination {
 
     /// Syncs the file and gives it its final name, which is returned.
     pub async fn finish(self) -> io::Result<PathBuf> {
-        let finish = move || self.sync_and_rename().map_err(|error| about(&self.path, &error));
+        let finish =
+            move || self.sync_and_rename().map_err(|error| error_with_path(&self.path, &error));
         tokio::task::spawn_blocking(finish).await?
     }
 
@@ -76,27 +79,35 @@ impl Destination {
         let path = match self.conflict {
             Conflict::Replace => self.path.clone(),
             Conflict::Fail => reserve(self.path.clone())?,
-            Conflict::Number => (1..=NUMBERS_MAX)
-                .map(|number| reserve(numbered(&self.path, number)))
-                .find(
-                    |reserved| !matches!(reserved, Err(error) if error.kind() == io::ErrorKind::AlreadyExists),
-                )
-                .ok_or(io::ErrorKind::AlreadyExists)??,
+            Conflict::Number => reserve_numbered(&self.path)?,
         };
-        fs::rename(&self.temporary, &path).map(|()| path)
+        fs::rename(&self.temporary, &path)?;
+        Ok(path)
     }
 }
 
 impl Drop for Destination {
     fn drop(&mut self) {
-        // It is gone if it was renamed.
+        // After a successful rename this fails, because the temporary file no longer exists.
         let _ = fs::remove_file(&self.temporary);
     }
 }
 
-/// Takes a free name atomically. Unlike a hard link, this works on every file system.
+/// Takes a free name atomically, by creating an empty file. Unlike a hard link, this works on every
+/// file system.
 fn reserve(path: PathBuf) -> io::Result<PathBuf> {
     File::create_new(&path).map(|_| path)
+}
+
+/// Takes the first free name among `path` and its numbered variants.
+fn reserve_numbered(path: &Path) -> io::Result<PathBuf> {
+    for number in 1..=NUMBERS_MAX {
+        match reserve(numbered(path, number)) {
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+            result => return result,
+        }
+    }
+    Err(io::ErrorKind::AlreadyExists.into())
 }
 
 /// `deck.jpg` for the first number, then `deck (2).jpg` and so on.
@@ -110,7 +121,8 @@ fn numbered(path: &Path, number: u32) -> PathBuf {
     path.with_file_name(format!("{stem} ({number}){extension}"))
 }
 
-fn about(path: &Path, error: &io::Error) -> io::Error {
+/// Rewords an error so that it names the path, and keeps its kind.
+fn error_with_path(path: &Path, error: &io::Error) -> io::Error {
     let text = match error.kind() {
         io::ErrorKind::AlreadyExists => format!("{} already exists", path.display()),
         _ => format!("can't write {}: {error}", path.display()),

@@ -1,4 +1,5 @@
-//! Turns a file into a [`Source`]. A photo loses its metadata, and gains dimensions and a thumbnail.
+//! Prepares a local file for upload, as a [`Source`]. By default a photo loses its metadata. It
+//! also gains dimensions and a thumbnail.
 
 use std::fs::File;
 use std::io;
@@ -39,18 +40,19 @@ pub struct LocalFile {
 impl LocalFile {
     /// Opens a regular file. The error is a message for the user.
     pub fn open(path: &Path) -> Result<Self, String> {
-        let open = || {
-            // Opening a named pipe would block.
-            let kind = std::fs::metadata(path)?.file_type();
-            if kind.is_dir() {
-                return Err(io::Error::other("it is a folder; pack it into an archive first"));
-            }
-            if !kind.is_file() {
-                return Err(io::Error::other("it is not a regular file"));
-            }
-            Self::new(File::open(path)?, &path.to_string_lossy())
-        };
-        open().map_err(|error| format!("can't read {}: {error}", path.display()))
+        Self::open_regular(path).map_err(|error| format!("can't read {}: {error}", path.display()))
+    }
+
+    fn open_regular(path: &Path) -> io::Result<Self> {
+        // Check the type first, because opening a named pipe would block.
+        let kind = std::fs::metadata(path)?.file_type();
+        if kind.is_dir() {
+            return Err(io::Error::other("it is a folder; pack it into an archive first"));
+        }
+        if !kind.is_file() {
+            return Err(io::Error::other("it is not a regular file"));
+        }
+        Self::new(File::open(path)?, &path.to_string_lossy())
     }
 
     /// Uses a regular file that is already open.
@@ -86,7 +88,8 @@ impl LocalFile {
 
     fn read_start(&self, len: u64) -> io::Result<Vec<u8>> {
         let mut bytes = vec![0; len as usize];
-        self.file.read_exact_at(&mut bytes, 0).map(|()| bytes)
+        self.file.read_exact_at(&mut bytes, 0)?;
+        Ok(bytes)
     }
 }
 
@@ -102,9 +105,13 @@ fn prepare_image(name: &str, original: Bytes, metadata: Metadata) -> io::Result<
     if let Some(dimensions) = dimensions {
         source = source.with_dimensions(dimensions);
     }
-    Ok(thumbnail.into_iter().fold(source, Source::with_thumbnail))
+    if let Some(thumbnail) = thumbnail {
+        source = source.with_thumbnail(thumbnail);
+    }
+    Ok(source)
 }
 
+/// The error for a photo whose metadata can't be removed.
 fn unstrippable(reason: &str) -> io::Error {
     io::Error::other(format!(
         "the photo's location can't be removed, because {reason}; use --original to send it unchanged"
