@@ -77,8 +77,8 @@ impl<'a> ChangeObject<'a> {
         })
     }
 
-    /// A line in the form of other events. The new text is quoted, so that a script that looks for
-    /// `nick: text` doesn't take an edit for a new message.
+    /// The text form, which looks like a room event. The new text is quoted, so that a script that
+    /// looks for `nick: text` doesn't take an edit for a new message.
     pub fn line(&self) -> String {
         let what = match &self.action {
             ActionKeys::Edit { text } => format!("edited a message to \"{text}\""),
@@ -90,12 +90,13 @@ impl<'a> ChangeObject<'a> {
     }
 }
 
-/// Reports that messages which were printed may have changed without a report.
+/// A warning that messages may have changed since they were printed, in ways that weren't reported.
 #[derive(Serialize)]
 pub struct StaleObject<'a> {
     #[serde(rename = "type")]
     kind: &'static str,
     room: Option<&'a str>,
+    /// The account whose deletion caused this, if any.
     erased: Option<String>,
 }
 
@@ -117,17 +118,18 @@ impl<'a> StaleObject<'a> {
 pub fn marks(message: &DetailedMessage, listed: &[DetailedMessage]) -> Option<String> {
     let mut marks = Vec::new();
     if let Some(alert) = &message.alert {
-        marks.extend(match alert.state(&message.reactions) {
-            State::Firing => Some(format!("pages @{}", alert.group)),
-            State::Acknowledged => Some("acknowledged".to_owned()),
-            State::Resolved => None,
-        });
+        match alert.state(&message.reactions) {
+            State::Firing => marks.push(format!("pages @{}", alert.group)),
+            State::Acknowledged => marks.push("acknowledged".to_owned()),
+            State::Resolved => {}
+        }
     } else if message.attention.is_urgent() {
         marks.push("urgent".to_owned());
     }
 
     if let Some(reply) = message.reply {
-        marks.push(match listed.iter().find(|other| other.account == reply.parent.author) {
+        let by_parent_author = listed.iter().find(|other| other.account == reply.parent.author);
+        marks.push(match by_parent_author {
             Some(other) => {
                 format!("reply to {}", chatty_view::author_label(other.account, &other.nick))
             }
@@ -135,7 +137,7 @@ pub fn marks(message: &DetailedMessage, listed: &[DetailedMessage]) -> Option<St
         });
     }
 
-    // The edit of a call is its ending, which no user wrote.
+    // A call's message is edited when the call ends, which is not an edit by a user.
     if message.edited_ms.is_some() && message.content() != Content::Call {
         marks.push("edited".to_owned());
     }
@@ -144,14 +146,23 @@ pub fn marks(message: &DetailedMessage, listed: &[DetailedMessage]) -> Option<St
     }
 
     if let Some(poll) = message.poll() {
-        let chosen =
-            poll.options.iter().zip(&message.notes.votes).filter(|(_, votes)| votes.count() > 0);
-        marks.extend(chosen.map(|(option, votes)| format!("{} for {option}", votes.count())));
-        marks.extend(message.notes.is_closed.then(|| "closed".to_owned()));
+        for (option, votes) in poll.options.iter().zip(&message.notes.votes) {
+            if votes.count() > 0 {
+                marks.push(format!("{} for {option}", votes.count()));
+            }
+        }
+        if message.notes.is_closed {
+            marks.push("closed".to_owned());
+        }
     }
 
     marks.extend(message.buttons.iter().map(|button| format!("[{}]", button.label)));
-    let reactions = message.reactions.iter();
-    marks.extend(reactions.map(|reaction| format!("{} {}", reaction.emoji, reaction.count())));
-    (!marks.is_empty()).then(|| one_line(&format!("({})", marks.join(", "))))
+    for reaction in &message.reactions {
+        marks.push(format!("{} {}", reaction.emoji, reaction.count()));
+    }
+
+    if marks.is_empty() {
+        return None;
+    }
+    Some(one_line(&format!("({})", marks.join(", "))))
 }

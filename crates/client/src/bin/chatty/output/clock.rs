@@ -15,7 +15,7 @@ pub async fn in_days(chat: &Chat, days: u32) -> Result<u64, ConnectError> {
     Ok(chat.clock_ms().await?.saturating_add(u64::from(days) * DAY_MS))
 }
 
-/// Unix milliseconds.
+/// The local clock's time, in Unix milliseconds.
 pub fn now_ms() -> u64 {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(now.as_millis()).unwrap_or(u64::MAX)
@@ -39,14 +39,16 @@ pub fn local_zone() -> &'static TimeZone {
 }
 
 fn format_time_in(zone: &TimeZone, unix_ms: u64, now_ms: u64) -> String {
-    let at = |ms: u64| -> ZonedDateTime {
-        let at = i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
-        at.unwrap_or(Timestamp::MAX).to_zoned_datetime(zone.clone())
-    };
-    let then = at(unix_ms);
-    let now = at(now_ms);
+    let then = in_zone(zone, unix_ms);
+    let now = in_zone(zone, now_ms);
     let form = if then.date() == now.date() { "%H:%M:%S" } else { "%Y-%m-%d %H:%M:%S" };
     then.strftime(form).to_string()
+}
+
+/// A time that is out of range becomes the latest one that can be represented.
+fn in_zone(zone: &TimeZone, unix_ms: u64) -> ZonedDateTime {
+    let time = i64::try_from(unix_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+    time.unwrap_or(Timestamp::MAX).to_zoned_datetime(zone.clone())
 }
 
 #[cfg(test)]

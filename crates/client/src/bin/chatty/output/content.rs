@@ -1,4 +1,5 @@
-//! The JSON keys that only some kinds of message have. They are those of the HTTP API.
+//! The keys that `--json` prints only for some kinds of message, such as polls and alerts. The HTTP
+//! API uses the same keys.
 
 use chatty_client::DetailedMessage;
 use chatty_client::sanitize::rfc3339;
@@ -11,7 +12,30 @@ use chatty_protocol::types::poll::Poll;
 use serde_json::{Map, Value, json};
 
 pub(super) fn keys(message: &DetailedMessage) -> Map<String, Value> {
-    let content = match message.content() {
+    let mut object = Map::new();
+    if let Some((key, value)) = content_entry(message) {
+        object.insert(key.to_owned(), value);
+    }
+    if let Some(page) = &message.notes.preview {
+        object.insert("preview".to_owned(), json!(page));
+    }
+
+    let names = message.attention.groups.iter().map(|group| &group.name);
+    let groups: Vec<&String> = names.filter(|name| !name.is_empty()).collect();
+    if !groups.is_empty() {
+        object.insert("groups".to_owned(), json!(groups));
+    }
+
+    let buttons: Vec<&String> = message.buttons.iter().map(|button| &button.label).collect();
+    if !buttons.is_empty() {
+        object.insert("buttons".to_owned(), json!(buttons));
+    }
+    object
+}
+
+/// The key and value that describe a message that is not ordinary text.
+fn content_entry(message: &DetailedMessage) -> Option<(&'static str, Value)> {
+    match message.content() {
         Content::Text(_) => None,
         Content::Poll(poll) => Some(("poll", poll_object(&poll, &message.notes))),
         Content::Forward { original, comment } => {
@@ -25,18 +49,10 @@ pub(super) fn keys(message: &DetailedMessage) -> Map<String, Value> {
         }
         Content::Call => Some(("call", true.into())),
         Content::Alert { .. } => {
-            message.alert.as_ref().map(|alert| ("alert", alert_object(alert, &message.reactions)))
+            let alert = message.alert.as_ref()?;
+            Some(("alert", alert_object(alert, &message.reactions)))
         }
-    };
-
-    let preview = message.notes.preview.as_ref().map(|page| ("preview", json!(page)));
-    let groups =
-        message.attention.groups.iter().map(|group| &group.name).filter(|name| !name.is_empty());
-    let buttons = message.buttons.iter().map(|button| &button.label);
-    let list = |key, items: Vec<&String>| (!items.is_empty()).then(|| (key, json!(items)));
-    let all =
-        [content, preview, list("groups", groups.collect()), list("buttons", buttons.collect())];
-    all.into_iter().flatten().map(|(key, value)| (key.to_owned(), value)).collect()
+    }
 }
 
 fn alert_object(alert: &AlertContent, reactions: &[Reaction]) -> Value {

@@ -48,7 +48,8 @@ impl Paint {
         if !unwanted && std::io::stdout().is_terminal() { Self::Colours } else { Self::None }
     }
 
-    /// Styles text with an SGR parameter. An empty parameter leaves it unchanged.
+    /// Styles text with an SGR parameter, the number in an ANSI colour sequence. An empty parameter
+    /// leaves it unchanged.
     pub fn text(self, sgr: &str, text: &str) -> String {
         match self {
             Self::Colours if !sgr.is_empty() => format!("\x1b[{sgr}m{text}\x1b[0m"),
@@ -69,8 +70,10 @@ impl Paint {
 
 /// The SGR parameter of a name's colour, which is always the same for that name.
 pub fn colour_of(nick: &str) -> &'static str {
-    let sum = nick.bytes().fold(7u32, |sum, byte| sum.wrapping_mul(31) ^ u32::from(byte));
-    ["31", "32", "33", "34", "35", "36"][(sum % 6) as usize]
+    // Red, green, yellow, blue, magenta and cyan.
+    const COLOURS: [&str; 6] = ["31", "32", "33", "34", "35", "36"];
+    let hash = nick.bytes().fold(7u32, |hash, byte| hash.wrapping_mul(31) ^ u32::from(byte));
+    COLOURS[hash as usize % COLOURS.len()]
 }
 
 impl Printer {
@@ -120,11 +123,11 @@ impl Printer {
     /// Prints a list of messages. As text, edits, replies and reactions are marked.
     pub async fn messages(self, chat: &Chat, messages: &[DetailedMessage]) -> Result<(), Trouble> {
         let external = self.external_authors(chat, messages.iter()).await;
-        messages.iter().try_for_each(|message| {
-            self.print(&MessageObject::of(message), |paint| {
-                marked_line(paint, message, messages, &external)
-            })
-        })
+        for message in messages {
+            let object = MessageObject::of(message);
+            self.print(&object, |paint| marked_line(paint, message, messages, &external))?;
+        }
+        Ok(())
     }
 
     pub fn pinned(self, message: &DetailedMessage) -> Result<(), Trouble> {
@@ -160,7 +163,7 @@ pub fn print(line: &str) -> Result<(), Trouble> {
     })
 }
 
-/// `23:31:07 lobby ann: hello`, or with the date in front.
+/// Formats a message as `23:31:07 lobby ann: hello`. The date is added unless it is today's.
 pub fn message_line(paint: Paint, message: &Message) -> String {
     let time = paint.dim(&format_time(message.time_ms));
     let late = if message.late { paint.dim("(late) ") } else { String::new() };
@@ -170,22 +173,23 @@ pub fn message_line(paint: Paint, message: &Message) -> String {
     format!("{time} {room} {late}{nick}: {text}")
 }
 
-/// Like [`message_line`], with a summary for what was not typed, and a label if its author is among `external`.
+/// Like [`message_line`], but summarises a poll, forward or call, and labels an author who is among
+/// `external`.
 pub fn summary_line(paint: Paint, message: &DetailedMessage, external: &[AccountId]) -> String {
     let summary = summarize(&message.content(), None, usize::MAX);
     let text = match message.content() {
         Content::Text(text) => text.to_owned(),
         Content::Poll(_) => summary.into(),
         Content::Alert { .. } => plain(&message.text),
-        // Here the link at its end is the only way to the original or the call.
+        // The text ends with a link, which here is the only way to reach the original or the call.
         Content::Forward { .. } | Content::Call => {
             // A call that has ended needs no link.
             match Ending::split(&message.text) {
                 Some((_, ending)) => ending.added_to(&String::from(summary)),
-                None => format!(
-                    "{summary} {}",
-                    message.text.split_whitespace().last().unwrap_or_default()
-                ),
+                None => {
+                    let link = message.text.split_whitespace().last().unwrap_or_default();
+                    format!("{summary} {link}")
+                }
             }
         }
     };
@@ -197,6 +201,7 @@ pub fn summary_line(paint: Paint, message: &DetailedMessage, external: &[Account
     message_line(paint, &shown)
 }
 
+/// Like [`summary_line`], followed by the message's [`marks`], such as `(edited)`.
 fn marked_line(
     paint: Paint,
     message: &DetailedMessage,
@@ -210,7 +215,7 @@ fn marked_line(
     }
 }
 
-/// Describes an event.
+/// Describes a room event, such as a join. With `is_ban`, a kick is described as a ban.
 pub fn room_event_line(room_event: &Happening, is_ban: bool) -> String {
     let nick = sanitize::one_line(&author_label(room_event.account, &room_event.nick));
     let what = match &room_event.what {
@@ -258,6 +263,7 @@ pub fn closed_line(closed: &RoomClosed, rejoin: Rejoin) -> String {
     }
 }
 
+/// The reason in parentheses, or nothing if there is none.
 fn because(reason: &str) -> String {
     if reason.is_empty() { String::new() } else { format!(" ({})", sanitize::one_line(reason)) }
 }
@@ -319,15 +325,18 @@ pub fn held_line(server: &ServerName, reason: &LostWhy) -> String {
 /// Warns that a server lacks events that the client has seen elsewhere.
 pub fn stale_line(attached: &Attached) -> Option<String> {
     let missing: u64 = attached.stale.iter().map(|(_, missing)| missing).sum();
-    (missing > 0).then(|| {
-        let server = &attached.server;
-        if missing == 1 {
-            return format!("{server} is missing 1 event that was seen elsewhere; if it doesn't arrive, run `chatty health`");
-        }
-        format!(
-            "{server} is missing {missing} events that were seen elsewhere; if they don't arrive, run `chatty health`"
-        )
-    })
+    let server = &attached.server;
+    match missing {
+        0 => None,
+        1 => Some(format!(
+            "{server} is missing 1 event that was seen elsewhere; \
+             if it doesn't arrive, run `chatty health`"
+        )),
+        _ => Some(format!(
+            "{server} is missing {missing} events that were seen elsewhere; \
+             if they don't arrive, run `chatty health`"
+        )),
+    }
 }
 
 /// Explains why an answer may be incomplete.
@@ -336,7 +345,10 @@ pub fn incomplete_line(complete: bool, unreachable: &[ServerName]) -> Option<Str
         let names: Vec<_> = unreachable.iter().map(|server_name| server_name.as_str()).collect();
         return Some(format!("unreachable: {}; there may be more", names.join(", ")));
     }
-    (!complete).then(|| "incomplete: this server may be missing data that the others have".into())
+    if complete {
+        return None;
+    }
+    Some("incomplete: this server may be missing data that the others have".into())
 }
 
 /// Warns on standard error if an answer may be incomplete.
@@ -348,10 +360,13 @@ pub fn note_complete(complete: bool, unreachable: &[ServerName]) {
 
 /// Explains what happens to `count` unacknowledged messages, of which `saved` are in the outbox.
 pub fn unacknowledged(count: usize, saved: usize) -> String {
-    let next = match count.saturating_sub(saved) {
-        _ if saved == 0 => String::new(),
-        0 => "; they are sent at the next start".to_owned(),
-        lost => format!("; all but {lost} are sent at the next start, resend the last {lost}"),
+    let lost = count.saturating_sub(saved);
+    let next = if saved == 0 {
+        String::new()
+    } else if lost == 0 {
+        "; they are sent at the next start".to_owned()
+    } else {
+        format!("; all but {lost} are sent at the next start, resend the last {lost}")
     };
     format!("{count} of your messages were not acknowledged{next}")
 }
@@ -373,7 +388,7 @@ pub fn describe_retention(retention: Retention) -> String {
     match (age, count) {
         (None, None) => "everything".into(),
         (Some(age), Some(count)) => format!("{age}, and {count} at most"),
-        (one, other) => one.or(other).unwrap_or_default(),
+        (Some(limit), None) | (None, Some(limit)) => limit,
     }
 }
 
