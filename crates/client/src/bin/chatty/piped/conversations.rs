@@ -1,7 +1,7 @@
-//! Tracks the open rooms and the active conversation, which receives messages.
+//! Tracks a piped session's open rooms, and its active conversation, to which messages are sent.
 //!
-//! Only a command changes the active conversation. A room that closed or could not be joined stays active, so that
-//! messages for it are rejected and never go elsewhere.
+//! Only a command changes the active conversation. A room that closed or could not be joined stays
+//! active, so that messages for it are rejected and never go elsewhere.
 
 use chatty_client::{Failure, Target, sanitize};
 use chatty_protocol::id::{AccountId, RoomId};
@@ -16,7 +16,7 @@ const NO_ROOM: &str = "you are in no room; /join ROOM first";
 enum Active {
     None,
     Room(String, Access),
-    /// The user's current nickname, and their account once the lookup has finished.
+    /// The other user's current nickname, and their account once the lookup has finished.
     Direct(String, Option<Result<AccountId, Failure>>),
 }
 
@@ -76,21 +76,32 @@ impl Conversations {
         room
     }
 
-    /// The open room known by this name. Of two, the more recently active wins: the other must have been renamed.
+    /// The open room known by this name. Of two, the more recently active wins: the other must have
+    /// been renamed.
     fn find_open(&self, name: &str) -> Option<RoomId> {
-        let released = RoomId::public(name);
+        // Prefer a name from which the same ID is derived, as in the first release.
+        let derived = RoomId::public(name);
+        if let Some(room) = self.latest_open(|known| RoomId::public(known) == derived) {
+            return Some(room);
+        }
+
         let folded = fold(name);
-        let find = |is_it: &dyn Fn(&str) -> bool| {
-            self.rooms.iter().rev().find(|(_, known)| is_it(known)).map(|(id, _)| *id)
-        };
-        let found = find(&|known| RoomId::public(known) == released);
-        found.or_else(|| find(&|known| fold(known) == folded))
+        self.latest_open(|known| fold(known) == folded)
     }
 
-    /// The name to send to servers. An open room is qualified with its ID, because it may have been renamed and
-    /// another room may have its old name.
+    /// The most recently active of the open rooms whose names match.
+    fn latest_open(&self, is_match: impl Fn(&str) -> bool) -> Option<RoomId> {
+        let (id, _) = self.rooms.iter().rev().find(|(_, name)| is_match(name))?;
+        Some(*id)
+    }
+
+    /// The name to send to servers. An open room is qualified with its ID, because it may have been
+    /// renamed and another room may have its old name.
     pub fn qualified(&self, name: &str) -> String {
-        self.find_open(name).map_or_else(|| name.to_owned(), |room| by_id(room, name))
+        match self.find_open(name) {
+            Some(room) => by_id(room, name),
+            None => name.to_owned(),
+        }
     }
 
     /// Records the new name of an open room.
@@ -120,8 +131,8 @@ impl Conversations {
     /// The account of the active direct conversation, once known.
     pub fn account(&self) -> Option<AccountId> {
         match &self.active {
-            Active::Direct(_, found) => found.as_ref()?.as_ref().ok().copied(),
-            Active::None | Active::Room(..) => None,
+            Active::Direct(_, Some(Ok(account))) => Some(*account),
+            Active::None | Active::Room(..) | Active::Direct(..) => None,
         }
     }
 
@@ -211,6 +222,7 @@ impl Conversations {
         let is_active = self.is_active(id);
         let mut was_open = self.remove(id).is_some();
         if is_active {
+            // A room that is still being joined is not in `rooms` yet, but counts as open.
             was_open |= matches!(self.active, Active::Room(_, Access::Open));
             self.active = match self.rooms.last() {
                 Some((_, name)) => Active::Room(name.clone(), Access::Open),
@@ -264,9 +276,11 @@ impl Conversations {
         self.rooms.iter().any(|(room, _)| *room == id)
     }
 
+    /// Removes a room from the open ones, and returns its name.
     fn remove(&mut self, id: RoomId) -> Option<String> {
         let at = self.rooms.iter().position(|(room, _)| *room == id)?;
-        Some(self.rooms.remove(at).1)
+        let (_, name) = self.rooms.remove(at);
+        Some(name)
     }
 }
 

@@ -1,7 +1,8 @@
-//! Parses an input line into a command or a message.
+//! Parses an input line of piped mode into a command or a message.
 //!
-//! This is the released grammar that scripts depend on, and it differs from `chatty_view::grammar`: a lone `#tea` is
-//! a message, `/etc` is an unknown command, trailing spaces are kept, and `/history` exists.
+//! This is the released grammar that scripts depend on, and it differs from `chatty_view::grammar`:
+//! a lone `#tea` is a message, `/etc` is an unknown command, trailing spaces are kept, and
+//! `/history` exists.
 
 use chatty_view::commands::grammar::split;
 
@@ -14,9 +15,11 @@ pub enum Command {
     Text(String),
     Join(String),
     Leave(Option<String>),
+    /// `/dm`, with the nickname and the text, if any.
     Direct(String, Option<String>),
     Who(Option<String>),
     Pins,
+    /// A command that acts on one message, such as `/reply`.
     OnMessage(Which, Action),
     Upload(Upload),
     Search(String),
@@ -24,6 +27,7 @@ pub enum Command {
     History(u64),
     Nick(String),
     Topic(Option<String>),
+    /// `/kick`, with the nickname and the reason, which may be empty.
     Kick(String, String),
     Op(String),
     Deop(String),
@@ -33,7 +37,8 @@ pub enum Command {
     Empty,
     /// An invalid command, with the error message.
     Invalid(String),
-    /// `/join` or `/dm` without an argument. The following lines must not go to the previous conversation.
+    /// `/join` or `/dm` without an argument. The following lines must not go to the previous
+    /// conversation.
     MissingTarget(String),
 }
 
@@ -67,7 +72,7 @@ pub const HELP: &[(&str, &str)] = &[
 pub const USAGE_COLUMNS: usize = 24;
 
 /// The default argument of `/history`.
-const HISTORY: u64 = 20;
+const HISTORY_DEFAULT: u64 = 20;
 
 pub fn parse(line: &str) -> Command {
     let Some(command) = line.strip_prefix('/') else {
@@ -81,9 +86,16 @@ pub fn parse(line: &str) -> Command {
         return Command::Text(command.to_owned());
     }
 
-    let (command, rest) = split(command);
+    parse_command(command)
+}
+
+/// Parses what follows the slash.
+fn parse_command(text: &str) -> Command {
+    // `rest` is everything after the command's name, and `more` everything after its first
+    // argument.
+    let (command, rest) = split(text);
     let (first, more) = split(rest);
-    let some = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+
     let missing = |what: &str| format!("/{command} wants {what}; see /help");
     let invalid = |what: &str| Command::Invalid(missing(what));
     let on_message = |action: Option<Action>, usage: &str| match Which::parse(first).zip(action) {
@@ -91,43 +103,45 @@ pub fn parse(line: &str) -> Command {
         None => Command::Invalid(format!("usage: /{command} MID|last{usage}")),
     };
 
-    let emoji = some(more.trim_end());
+    let emoji = non_empty(more.trim_end());
     match (command, first) {
         ("join" | "j", name) => match room(name) {
             "" => Command::MissingTarget(missing("a room")),
             room => Command::Join(room.to_owned()),
         },
-        ("leave" | "part", name) => Command::Leave(some(name).map(|name| room(&name).to_owned())),
+        ("leave" | "part", name) => {
+            Command::Leave(non_empty(name).map(|name| room(&name).to_owned()))
+        }
         ("dm" | "msg", "" | "@") => Command::MissingTarget(missing("a nick")),
         ("dm" | "msg", nick) => {
-            Command::Direct(nick.strip_prefix('@').unwrap_or(nick).to_owned(), some(more))
+            Command::Direct(nick.strip_prefix('@').unwrap_or(nick).to_owned(), non_empty(more))
         }
-        ("who" | "names", name) => Command::Who(some(name).map(|name| room(&name).to_owned())),
+        ("who" | "names", name) => Command::Who(non_empty(name).map(|name| room(&name).to_owned())),
         ("search", "") => invalid("words"),
         ("search", _) => Command::Search(rest.to_owned()),
-        ("reply", _) => on_message(some(more).map(Action::Reply), " TEXT"),
-        ("edit", _) => on_message(some(more).map(Action::Edit), " TEXT"),
+        ("reply", _) => on_message(non_empty(more).map(Action::Reply), " TEXT"),
+        ("edit", _) => on_message(non_empty(more).map(Action::Edit), " TEXT"),
         ("delete-message", _) => on_message(Some(Action::Delete), ""),
         ("react", _) => on_message(emoji.map(Action::React), " EMOJI"),
         ("unreact", _) => on_message(emoji.map(Action::RemoveReaction), " EMOJI"),
-        ("upload", _) => Upload::parse(rest).map_or_else(
-            || Command::Invalid("usage: /upload [--original] PATH [TEXT]".into()),
-            Command::Upload,
-        ),
+        ("upload", _) => match Upload::parse(rest) {
+            Some(upload) => Command::Upload(upload),
+            None => Command::Invalid("usage: /upload [--original] PATH [TEXT]".into()),
+        },
         ("save", _) => {
-            let path = some(more.trim_end().trim_matches('"')).map(Into::into);
+            let path = non_empty(more.trim_end().trim_matches('"')).map(Into::into);
             on_message(Some(Action::Save(path)), " [PATH]")
         }
         ("pins", _) => Command::Pins,
         ("rooms" | "list", _) => Command::Rooms,
-        ("history", "") => Command::History(HISTORY),
+        ("history", "") => Command::History(HISTORY_DEFAULT),
         ("history", count) => match count.parse() {
             Ok(count) => Command::History(count),
             Err(_) => invalid("a number"),
         },
         ("nick", "") => invalid("a name"),
         ("nick", nick) => Command::Nick(nick.to_owned()),
-        ("topic", _) => Command::Topic(some(rest)),
+        ("topic", _) => Command::Topic(non_empty(rest)),
         ("kick", "") => invalid("a nick"),
         ("kick", nick) => Command::Kick(nick.to_owned(), more.to_owned()),
         ("op" | "deop", "") => invalid("a nick"),
@@ -138,6 +152,10 @@ pub fn parse(line: &str) -> Command {
         ("quit" | "q" | "exit" | "bye", _) => Command::Quit,
         _ => Command::Invalid(format!("there is no /{command}; see /help")),
     }
+}
+
+fn non_empty(text: &str) -> Option<String> {
+    if text.is_empty() { None } else { Some(text.to_owned()) }
 }
 
 /// Strips a leading `#`, which no room name has.

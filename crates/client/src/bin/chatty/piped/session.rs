@@ -1,4 +1,5 @@
-//! The state of a piped session. It turns commands into requests, and responses and events into output lines.
+//! The state of a piped session: `chatty` reading lines from a script. It turns commands into
+//! requests, and responses and events into output lines.
 //!
 //! It does no terminal I/O: the caller prints [`Session::output`].
 
@@ -31,8 +32,8 @@ use super::users::{User, Users};
 use crate::commands::tail::Marks;
 use crate::output::printer;
 
-/// Backpressure: reading pauses at this many unacknowledged messages. That is twice the number in flight to a
-/// server, and half of what `echoes.rs` remembers.
+/// Backpressure: reading pauses at this many unacknowledged messages. That is twice the number in
+/// flight to a server, and half of what `echoes.rs` remembers.
 const UNACKNOWLEDGED_MAX: usize = 500;
 
 /// Numbers the outgoing messages of a session.
@@ -40,15 +41,19 @@ type MessageId = u64;
 
 /// The result of a background request.
 enum Outcome {
+    /// The name that was typed, and the result of joining that room.
     Joined(String, Result<RoomOpened, Failure>),
     /// The room to leave, for a name that matches no open room.
     Resolved(Result<String, Failure>),
     Left(String, Result<(), Failure>),
     /// Lines to print.
     Lines(Result<Vec<Vec<Span>>, Failure>),
-    /// The name to switch to, and the new name of the open room that had it, if that was renamed.
+    /// The name of the room to switch to. If the open room of that name has been renamed, its ID
+    /// and new name follow.
     Refreshed(String, Option<RoomName>),
+    /// A message was handed to the client, which identifies it by a ticket from now on.
     Submitted(MessageId, Result<Ticket, Failure>),
+    /// The lookup of the other user of a direct conversation has finished.
     Found(Result<User, Failure>),
     /// A reply or a file was not sent.
     SendFailed(Failure),
@@ -57,8 +62,8 @@ enum Outcome {
     Uploaded(Result<(), String>),
 }
 
-/// A command that waits for the earlier messages to be acknowledged. Otherwise `last` could mean an older message, and
-/// a reply or a file could overtake them.
+/// A command that waits for the earlier messages to be acknowledged. Otherwise `last` could mean an
+/// older message, and a reply or a file could overtake them.
 enum Deferred {
     OnMessage(Which, Action),
     Upload(Upload),
@@ -76,7 +81,7 @@ pub struct Rejected {
     pub count: u64,
     /// The reason for the first rejection.
     pub reason: String,
-    /// Whether that reason is that the user was in no room.
+    /// Whether the first message was rejected because the user was in no room.
     pub lacked_room: bool,
 }
 
@@ -97,11 +102,13 @@ pub struct Session {
     pub output: VecDeque<Vec<Span>>,
     pub conversations: Conversations,
     users: Users,
+    /// Both ends of the channel on which background requests report their results.
     outcomes: (mpsc::UnboundedSender<Outcome>, mpsc::UnboundedReceiver<Outcome>),
     /// Messages are submitted one at a time, in input order.
     outgoing: mpsc::UnboundedSender<(MessageId, Target, String)>,
     last_id: MessageId,
     echoes: Echoes,
+    /// The ID of each submitted message, by its ticket.
     sent: BTreeMap<Ticket, MessageId>,
     /// Acknowledgements that arrived before their ticket was known.
     early: BTreeMap<Ticket, MessageState>,
@@ -109,6 +116,7 @@ pub struct Session {
     /// Unacknowledged messages restored from the outbox.
     restored: BTreeSet<Ticket>,
     pub rejected: Rejected,
+    /// The number of background requests in progress. Submitting a message doesn't count as one.
     pending: usize,
     /// A command that waits, and since when.
     deferred: Option<(Instant, Deferred)>,
@@ -116,6 +124,7 @@ pub struct Session {
     pub allows_files: bool,
     /// The message whose file is being uploaded.
     pub uploading: Option<Identity>,
+    /// The server that was lost and the reason, until the session has attached again.
     lost: Option<(String, LostWhy)>,
     late: LateMessages,
     outage: Outage,
@@ -184,6 +193,10 @@ impl Session {
         self.output.push_back(line);
     }
 
+    fn report_failure(&mut self, failure: &Failure) {
+        self.line(error(sanitize::one_line(&failure.to_string())));
+    }
+
     /// Reports messages restored from the outbox, and warns if there is no outbox.
     pub fn report_outbox(&mut self) {
         match self.chat.left().len() {
@@ -208,6 +221,7 @@ impl Session {
 
     fn on_outcome(&mut self, outcome: Outcome) {
         match outcome {
+            // These two return early, because submissions are not counted in `pending`.
             Outcome::Submitted(id, Ok(ticket)) => {
                 self.sent.insert(ticket, id);
                 if let Some(state) = self.early.remove(&ticket) {
@@ -226,21 +240,18 @@ impl Session {
                     Failure::Refused(..) => self.conversations.forbid(id),
                     _ => self.conversations.closed(id),
                 }
-                self.line(error(sanitize::one_line(&failure.to_string())));
+                self.report_failure(&failure);
             }
-            Outcome::Resolved(found) => match found {
-                Ok(room) => self.leave(room),
-                Err(failure) => self.line(error(sanitize::one_line(&failure.to_string()))),
-            },
+            Outcome::Resolved(Ok(room)) => self.leave(room),
             Outcome::Left(room, Ok(())) => {
                 let (id, name) = id_and_name(&room);
                 let id = id.unwrap_or_else(|| self.conversations.id_of(name));
                 self.conversations.left(id);
                 self.line(info(format!("you left {}", room_name(&room))));
             }
-            Outcome::Refreshed(name, called) => {
-                if let Some((room, name)) = called {
-                    self.conversations.rename_room(room, &name);
+            Outcome::Refreshed(name, renamed) => {
+                if let Some((room, new_name)) = renamed {
+                    self.conversations.rename_room(room, &new_name);
                 }
                 self.enter(name);
             }
@@ -249,7 +260,7 @@ impl Session {
                 self.remember(user.account, None, &user.nick);
             }
             Outcome::Found(Err(failure)) => {
-                self.line(error(sanitize::one_line(&failure.to_string())));
+                self.report_failure(&failure);
                 self.conversations.set_account(Err(failure));
             }
             Outcome::SendFailed(failure) => {
@@ -266,19 +277,23 @@ impl Session {
             }
             Outcome::Uploaded(uploaded) => {
                 self.uploading = None;
-                if let Err(reason) = uploaded.map_err(|reason| sanitize::one_line(&reason)) {
+                if let Err(reason) = uploaded {
+                    let reason = sanitize::one_line(&reason);
                     self.line(error(&reason));
                     self.rejected.add(reason);
                 }
             }
             Outcome::Lines(Ok(lines)) => self.output.extend(lines),
-            Outcome::Left(_, Err(failure)) | Outcome::Lines(Err(failure)) => {
-                self.line(error(sanitize::one_line(&failure.to_string())));
+            Outcome::Resolved(Err(failure))
+            | Outcome::Left(_, Err(failure))
+            | Outcome::Lines(Err(failure)) => {
+                self.report_failure(&failure);
             }
         }
         self.pending -= 1;
     }
 
+    /// Records that a room is open, and prints its recent messages, its topic and its pins.
     fn joined(&mut self, opened: &RoomOpened) {
         let room = opened.room.name.clone();
         let was_open = self.conversations.is_open(opened.room.id);
@@ -300,6 +315,7 @@ impl Session {
         let chat = self.chat.clone();
         let joined = self.conversations.qualified(&room);
         self.lines(async move { queries::pins_on_joining(&chat, &joined).await });
+
         let room = sanitize::one_line(&room);
         self.line(info(match opened.room.topic.as_str() {
             "" => format!("you are in {room}"),
@@ -312,7 +328,8 @@ impl Session {
 
     /// Records a user's nickname at a timeline position, or their current one.
     fn remember(&mut self, account: AccountId, at: Option<Key>, nick: &str) {
-        // Room creation events have no nickname. A webhook or an imported user doesn't hold theirs.
+        // Room creation events have no nickname. A webhook or an imported user shows a nickname
+        // without owning it.
         if !nick.is_empty() && chatty_view::author_tag(account).is_none() {
             self.users.learn(account, at, nick);
         }
@@ -329,12 +346,12 @@ impl Session {
 
         let state = self.chat.state();
         let cluster = &self.cluster;
-        let tried = || {
+        let tried_addresses = || {
             let named = cluster.servers.iter().chain(&state.servers).map(|server| &server.addr);
             let all: BTreeSet<_> = named.chain(&cluster.seeds).map(String::as_str).collect();
             all.into_iter().collect::<Vec<_>>().join(", ")
         };
-        if let Some(news) = self.outage.poll(Instant::now(), &state, tried) {
+        if let Some(news) = self.outage.poll(Instant::now(), &state, tried_addresses) {
             self.line(info(sanitize::one_line(&news)));
         }
         self.marks.report(&self.chat);
@@ -349,10 +366,11 @@ impl Session {
             count => format!("{count} earlier messages arrived after a disconnect:"),
         };
         self.line(info(head));
-        lines.into_iter().for_each(|line| self.line(line));
+        self.output.extend(lines);
     }
 }
 
+/// Submits the typed messages one at a time, so that they keep their order.
 async fn send_in_order(
     chat: Chat,
     mut typed: mpsc::UnboundedReceiver<(MessageId, Target, String)>,

@@ -1,4 +1,5 @@
-//! Tracks the current nickname of each account. A nickname can move from one account to another.
+//! Tracks the current nickname of each account that a piped session has seen. A nickname can move
+//! from one account to another.
 
 use std::collections::BTreeMap;
 
@@ -13,38 +14,51 @@ const USERS_MAX: usize = 2000;
 
 /// The latest known nickname of each user, and the timeline position where it was seen.
 #[derive(Debug, Default)]
-pub struct Users(BTreeMap<AccountId, (Option<Key>, String)>);
+pub struct Users(BTreeMap<AccountId, KnownName>);
+
+#[derive(Debug)]
+struct KnownName {
+    nick: String,
+    /// `None` if the user is only known from a lookup.
+    seen_at: Option<Key>,
+}
 
 impl Users {
-    /// Records a nickname seen at position `at`, or a current one if `None`. Older information is ignored.
+    /// Records a nickname seen at position `at`, or a current one if `None`. Older information is
+    /// ignored.
     pub fn learn(&mut self, account: AccountId, at: Option<Key>, nick: &str) {
-        if let Some((known, name)) = self.0.get_mut(&account) {
-            if at.is_some() && at < *known {
+        if let Some(known) = self.0.get_mut(&account) {
+            if at.is_some() && at < known.seen_at {
                 return;
             }
-            *known = at.or(*known);
-            if *name == nick {
+            known.seen_at = at.or(known.seen_at);
+            if known.nick == nick {
                 return;
             }
         }
 
-        let is_later = |(other, (seen, name)): (&AccountId, &(Option<Key>, String))| {
-            *other != account && *name == nick && *seen > at
-        };
-        if at.is_some() && self.0.iter().any(is_later) {
+        if at.is_some() && self.has_later_holder(account, at, nick) {
             return;
         }
 
-        // The previous holder's new nickname is unknown.
-        self.0.retain(|other, (_, name)| *other == account || *name != nick);
+        // Forget the previous holder, because their new nickname is unknown.
+        self.0.retain(|other, known| *other == account || known.nick != nick);
         if self.0.len() >= USERS_MAX && !self.0.contains_key(&account) {
             self.0.pop_first();
         }
-        self.0.entry(account).or_insert((at, String::new())).1 = nick.to_owned();
+        let known = self.0.entry(account).or_insert(KnownName { nick: String::new(), seen_at: at });
+        known.nick = nick.to_owned();
+    }
+
+    /// Whether another account was seen with this nickname after position `at`.
+    fn has_later_holder(&self, account: AccountId, at: Option<Key>, nick: &str) -> bool {
+        self.0
+            .iter()
+            .any(|(other, known)| *other != account && known.nick == nick && known.seen_at > at)
     }
 
     pub fn name(&self, account: AccountId) -> Option<&str> {
-        self.0.get(&account).map(|(_, name)| name.as_str())
+        self.0.get(&account).map(|known| known.nick.as_str())
     }
 }
 
@@ -68,13 +82,13 @@ pub async fn find(chat: &Chat, nick: &str) -> Result<User, Failure> {
 async fn find_in_history(chat: &Chat, nick: &str) -> Result<User, Failure> {
     let page = chat.page(Target::Nick(nick.to_owned()), None, 1).await?;
     let me = chat.state().account.unwrap_or_default();
-    let account = page.lines.last().and_then(|message| other(message, me)).ok_or_else(|| {
+    let Some(account) = page.lines.last().and_then(|message| other(message, me)) else {
         let reason = format!(
             "nothing was said between {nick} and you yet, and this server is too old to tell who that \
              is; begin with /dm {nick} TEXT"
         );
-        Failure::Refused(Code::Unknown, reason)
-    })?;
+        return Err(Failure::Refused(Code::Unknown, reason));
+    };
     Ok(User { account, nick: nick.to_owned() })
 }
 
