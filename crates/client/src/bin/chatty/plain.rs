@@ -1,6 +1,7 @@
 //! Interactive `chatty --plain`: a line-by-line front end for screen readers and simple terminals.
 //!
-//! It uses the same view as the full-screen interface, so the commands are the same. The terminal does the line
+//! The view (`chatty_view`) holds the chat's state, takes actions and returns snapshots to show.
+//! The full-screen interface uses it too, so the commands are the same. The terminal does the line
 //! editing, and output is append-only.
 
 mod changes;
@@ -51,7 +52,8 @@ const NOTIFICATIONS_MAX: usize = 100;
 const HISTORY_DEFAULT: usize = 20;
 const HISTORY_MAX: usize = 1000;
 
-/// Activity would move replies out of the transcript, and the other two need it.
+/// The view's capabilities that are switched off. `Activity` would move replies out of the
+/// transcript, and the other two depend on it.
 const EXCLUDED: [Capability; 3] = [Capability::Activity, Capability::Plans, Capability::Reports];
 
 const GREETING: &str = "Type /help for commands, /history for earlier messages, or /quit to exit.";
@@ -102,6 +104,7 @@ struct Session {
     /// A line entered before the first conversation opened. Reading pauses until it is handled.
     early_line: Option<String>,
     history: Option<HistoryRequest>,
+    /// The last entry that was reported to the view as read.
     marked_read: Option<EntryId>,
     last_input: Instant,
     /// Whether the user has entered nothing for so long that new messages stay unread.
@@ -111,7 +114,8 @@ struct Session {
     is_quitting: bool,
 }
 
-/// A `/history` command that is waiting for older entries. It replaces scrolling, which the view leaves to front ends.
+/// A `/history` command that is waiting for older entries. It replaces scrolling, which the view
+/// leaves to front ends.
 struct HistoryRequest {
     count: usize,
     /// The number of loaded messages when the last page was requested.
@@ -160,7 +164,8 @@ impl Session {
                 },
             }
 
-            if self.quit_deadline.is_some_and(|at| self.view.is_all_sent() || at <= Instant::now())
+            if let Some(deadline) = self.quit_deadline
+                && (self.view.is_all_sent() || deadline <= Instant::now())
             {
                 self.quit_deadline = None;
                 self.view.act(Action::Quit);
@@ -176,10 +181,11 @@ impl Session {
         }
 
         self.print()?;
-        match self.early_line.take() {
-            Some(line) => self.on_line(line).and_then(|()| self.print()),
-            None => Ok(()),
+        if let Some(line) = self.early_line.take() {
+            self.on_line(line)?;
+            self.print()?;
         }
+        Ok(())
     }
 
     fn quit(&mut self) {
@@ -192,8 +198,11 @@ impl Session {
     /// The view asks for a password by leaving a draft that ends where the password starts.
     fn password_prompt(&self) -> Option<Prompt> {
         let draft = self.view.draft();
+        if !draft.ends_with(' ') {
+            return None;
+        }
+
         match parse(draft) {
-            _ if !draft.ends_with(' ') => None,
             ParsedInput::Account(AccountCommand::Verify(None)) => Some(Prompt::Code),
             ParsedInput::Register(_, None) => Some(Prompt::NewPassword),
             ParsedInput::Login(_, None) | ParsedInput::Account(AccountCommand::Password(None)) => {
@@ -220,7 +229,8 @@ impl Session {
                 if password_at(&line).is_some() && !lacks_password(&parse(&line)) {
                     input::erase_echo(&line)?;
                 }
-                // Output for the current conversation must come before the line switches to another.
+                // Output for the current conversation must come before the line switches to
+                // another.
                 self.print()?;
                 self.on_line(line)
             }
@@ -258,6 +268,8 @@ impl Session {
             return self.finish_edit(line);
         }
 
+        // The view keeps a line as the draft while it asks for confirmation. An empty line or the
+        // same line again confirms it, and anything else cancels it.
         let draft = self.view.draft().to_owned();
         if (needs_confirmation(&draft) || self.view.is_confirming()) && line != draft {
             if command == ParsedInput::Nothing {
@@ -267,9 +279,9 @@ impl Session {
             printer::print("Cancelled.")?;
 
             // An answer such as "no" is not a message, but a corrected message is.
-            if !line.starts_with('/')
-                && (needs_confirmation(&draft) || line.trim().eq_ignore_ascii_case("no"))
-            {
+            let is_answer = !line.starts_with('/')
+                && (needs_confirmation(&draft) || line.trim().eq_ignore_ascii_case("no"));
+            if is_answer {
                 return Ok(());
             }
         }
@@ -281,25 +293,37 @@ impl Session {
         match command {
             ParsedInput::Nothing => Ok(()),
             command if lacks_password(&command) => {
+                // The trailing space makes `password_prompt` ask for the password.
                 self.view.act(Action::SetDraft(format!("{} ", line.trim_end())));
                 Ok(())
             }
-            ParsedInput::Message(command) => {
-                if let Some(is_accepted) = self.transfers.run(&mut self.view, &command, None) {
-                    let status = self.transfers.status(&self.view).filter(|_| is_accepted);
-                    return status.map_or(Ok(()), |status| printer::print(&one_line(&status)));
-                }
-
-                self.prepare_for(&command);
-                self.submit(line)?;
-                if self.is_editing() {
-                    printer::print(&format!("Editing: {}", one_line(self.view.draft())))?;
-                    printer::print("Type the new text, or press Enter to cancel.")?;
-                }
-                Ok(())
-            }
+            ParsedInput::Message(command) => self.on_message_command(&command, line),
             _ => self.submit(line),
         }
+    }
+
+    /// Runs a command about messages or files. `line` is the command as it was typed.
+    fn on_message_command(
+        &mut self,
+        command: &MessageCommand,
+        line: String,
+    ) -> Result<(), Trouble> {
+        if let Some(is_accepted) = self.transfers.run(&mut self.view, command, None) {
+            if let Some(status) = self.transfers.status(&self.view)
+                && is_accepted
+            {
+                printer::print(&one_line(&status))?;
+            }
+            return Ok(());
+        }
+
+        self.prepare_for(command);
+        self.submit(line)?;
+        if self.is_editing() {
+            printer::print(&format!("Editing: {}", one_line(self.view.draft())))?;
+            printer::print("Type the new text, or press Enter to cancel.")?;
+        }
+        Ok(())
     }
 
     /// Prepares to print what a command is about to load.
@@ -341,7 +365,9 @@ impl Session {
         // Without an open thread, this is an ordinary submit.
         self.view.act(Action::SubmitInThread);
         self.print()?;
-        if line.is_empty() || self.view.draft() != line || self.password_prompt().is_some() {
+
+        let is_still_draft = !line.is_empty() && self.view.draft() == line;
+        if !is_still_draft || self.password_prompt().is_some() {
             return Ok(());
         }
         if self.view.is_confirming() {
@@ -371,18 +397,16 @@ impl Session {
 
     /// Requests another page if `/history` needs one. Returns whether a page is on its way.
     fn load_history(&mut self, snapshot: &Snapshot) -> bool {
-        let (Some(request), Some(active)) = (&mut self.history, &snapshot.active) else {
-            return false;
-        };
+        let Some(request) = &mut self.history else { return false };
+        let Some(active) = &snapshot.active else { return false };
         let loaded = active.entries.iter().filter(|entry| entry.author.is_some()).count();
         if loaded >= request.count || snapshot.connection != ConnectionState::Connected {
             return false;
         }
 
         // A page that added nothing is not requested again.
-        if active.history == HistoryState::Unloaded
-            && request.loaded.replace(loaded) != Some(loaded)
-        {
+        if active.history == HistoryState::Unloaded && request.loaded != Some(loaded) {
+            request.loaded = Some(loaded);
             self.view.act(Action::LoadOlder);
             return true;
         }
@@ -401,7 +425,10 @@ impl Session {
 
         let history = self.history.take().map(|request| request.count);
         let mut notifications = std::mem::take(&mut self.notifications);
-        notifications.iter_mut().for_each(|notification| self.view.label_author(notification));
+        for notification in &mut notifications {
+            self.view.label_author(notification);
+        }
+
         let mut lines = self.transcript.update(&snapshot, &notifications, history);
         let entries = snapshot.active.as_ref().map(|active| active.entries.as_slice());
         let is_deleted = |link: &str| self.view.is_deleted(link);
@@ -411,17 +438,26 @@ impl Session {
             printer::print(&line)?;
         }
 
-        // After a jump, reporting the last entry would load page after page up to the newest.
-        let is_in_past = |active: &ActiveConversation| {
-            self.transcript.is_jumping || (active.has_unloaded_newer && active.focus.is_some())
-        };
-        let active = snapshot.active.filter(|active| !is_in_past(active));
-        let last = active.and_then(|active| active.entries.last().map(|entry| entry.id));
-        if let Some(last) = last.filter(|last| self.marked_read != Some(*last)) {
-            self.marked_read = Some(last);
-            self.view.act(Action::MarkRead(last));
+        if let Some(active) = &snapshot.active {
+            self.mark_read(active);
         }
         Ok(())
+    }
+
+    /// Reports the conversation's last entry as read, unless that has been done already.
+    fn mark_read(&mut self, active: &ActiveConversation) {
+        // After a jump, reporting the last entry would load page after page up to the newest.
+        let is_in_past =
+            self.transcript.is_jumping || (active.has_unloaded_newer && active.focus.is_some());
+        if is_in_past {
+            return;
+        }
+
+        let Some(last) = active.entries.last() else { return };
+        if self.marked_read != Some(last.id) {
+            self.marked_read = Some(last.id);
+            self.view.act(Action::MarkRead(last.id));
+        }
     }
 }
 

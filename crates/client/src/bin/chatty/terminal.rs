@@ -1,9 +1,11 @@
 //! The full-screen terminal interface: it reads input and draws the view's snapshots.
 //!
-//! It holds only terminal-specific state: the composer's cursor, the scroll position, the selected
-//! message and the open panel. Everything else comes from the view on each frame.
+//! The view (`chatty_view`) holds the chat's state and is shared with the other front ends. This
+//! module holds only terminal-specific state: the composer's cursor, the scroll position, the
+//! selected message and the open panel. Everything else comes from the view on each frame.
 
-/// Builds a `#[non_exhaustive]` struct from a literal. Omitted fields come from `..base`, or from `Default`.
+/// Builds a `#[non_exhaustive]` struct from a literal. Omitted fields come from `..base`, or from
+/// `Default`.
 #[cfg(test)]
 macro_rules! fixture {
     ($name:ident { $($field:ident $(: $value:expr)?),* $(,)? }) => {
@@ -96,14 +98,14 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     let mut options = args.options(Answers::Anywhere, REQUEST_TIMEOUT)?;
     options.direct = Direct::Take;
 
-    // These would raise the count of Activity, and no screen here lists them.
+    // These would raise the count shown for Activity, but no screen here lists their items.
     let excluded = [Capability::Plans, Capability::Reports];
     let mut view = ViewSession::start_with_all_except(cluster, options, &excluded).await?;
     view.rest_while_hidden();
     view.act(Action::SetUtcOffset(utc_offset_minutes()));
     let zone = LocalZone::system();
-    let name = zone.0.iana_name().unwrap_or_default().to_owned();
-    view.act(Action::Attention(AttentionAction::SetTimeZone(name, zone.offsets(now_ms()))));
+    let zone_name = zone.0.iana_name().unwrap_or_default().to_owned();
+    view.act(Action::Attention(AttentionAction::SetTimeZone(zone_name, zone.offsets(now_ms()))));
 
     let mut signals = Signals::new()?;
     let tty = Tty::enter()?;
@@ -113,6 +115,8 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     let options = TerminalOptions { viewport: ratatui::Viewport::Fixed(area) };
     let screen = CrosstermBackend::new(BufWriter::with_capacity(FRAME_BYTES, std::io::stdout()));
     let terminal = Terminal::with_options(screen, options)?;
+
+    // Ask the terminal for its background colour. The answer arrives among the key presses.
     if !theme.names.is_empty() && theme.links == HyperlinkMode::Osc8 {
         write_raw(platform::background::QUERY)?;
     }
@@ -157,11 +161,11 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     let TerminalApp { view, tty, .. } = session;
     drop(tty);
 
-    let (unanswered, saved) = view.unacknowledged();
+    let (count, saved) = view.unacknowledged();
     view.close().await;
     match ended? {
         Some(reason) => Err(Trouble::Say(reason)),
-        None if unanswered > 0 => Err(Trouble::Say(unacknowledged(unanswered, saved))),
+        None if count > 0 => Err(Trouble::Say(unacknowledged(count, saved))),
         None => Ok(()),
     }
 }
@@ -197,13 +201,15 @@ struct TerminalApp {
     scroll_position: Option<ScrollPosition>,
     /// What `/clear` hides while the view follows the newest entry.
     cleared: Option<Cleared>,
-    /// The wheel's scroll offset in the conversation list, valid while this conversation is active.
+    /// How far the mouse wheel has scrolled the conversation list. The offset applies only while
+    /// the given conversation is active.
     list_from: Option<(ConversationId, usize)>,
     reading: ReadReporter,
     /// Whether to scroll to the first unread entry once it is loaded.
     seeks_unread: bool,
     /// The first unread entry, once it has been on the screen.
     shown_unread: Option<EntryId>,
+    /// Where things were placed in the last frame.
     drawn: FrameLayout,
     drawn_at: Instant,
     /// Set when the user quits. Their messages may still be acknowledged until then.
@@ -239,13 +245,13 @@ impl TerminalApp {
             }
 
             let wait = if due == RedrawUrgency::Soon { FRAME_INTERVAL } else { TICK };
-            let mut at = self.drawn_at + wait;
-            if let Some(goes_at) = self.quit_deadline {
-                if self.view.is_all_sent() || goes_at <= Instant::now() {
+            let mut wake_at = self.drawn_at + wait;
+            if let Some(deadline) = self.quit_deadline {
+                if self.view.is_all_sent() || deadline <= Instant::now() {
                     self.view.act(Action::Quit);
                     self.quit_deadline = None;
                 } else {
-                    at = at.min(goes_at);
+                    wake_at = wake_at.min(deadline);
                 }
             }
 
@@ -267,12 +273,15 @@ impl TerminalApp {
                     self.transfers.advance(&mut self.view);
                     due = due.max(RedrawUrgency::Soon);
                 }
-                news = self.view.next() => {
-                    let mut next = Some(news);
+                update = self.view.next() => {
+                    let mut next = Some(update);
                     for _ in 0..UPDATES_PER_BATCH {
                         match next {
                             Some(Update::Ended(reason)) => return Ok(reason),
-                            Some(Update::Notification(mut notification)) => { self.view.label_author(&mut notification); self.notify(&notification)?; }
+                            Some(Update::Notification(mut notification)) => {
+                                self.view.label_author(&mut notification);
+                                self.notify(&notification)?;
+                            }
                             Some(Update::Changed) => {
                                 self.view.offer_password();
                                 due = due.max(RedrawUrgency::Soon);
@@ -283,7 +292,7 @@ impl TerminalApp {
                         next = self.view.next_ready();
                     }
                 }
-                () = sleep_until(at.into()) => {
+                () = sleep_until(wake_at.into()) => {
                     self.view.tick();
                     due = RedrawUrgency::Now;
                 }
@@ -293,29 +302,22 @@ impl TerminalApp {
 
     fn notify(&mut self, notification: &chatty_view::Notification) -> Result<(), Trouble> {
         let active = self.snapshot(0).active.map(|active| active.id);
-        let title = match notification.conversation {
-            ConversationId::Room(_) => format!("{} in {}", notification.author, notification.name),
-            ConversationId::Person(_) => notification.author.clone(),
-        };
-        let title = match notification.round {
-            _ if !notification.is_urgent => title,
-            0 => format!("Urgent: {title}"),
-            _ => format!("Urgent, not acknowledged: {title}"),
-        };
+        let title = notification_title(notification);
 
-        // Someone who has taken over a duty is paged for messages that left no mark in their sidebar.
+        // Someone who has taken over a duty is paged for messages that left no mark in their
+        // sidebar.
         if notification.is_urgent && active != Some(notification.conversation) {
             self.view.show_info(format!("{title}: {}", notification.text));
         }
 
-        let notification = platform::notifications::Alert {
+        let alert = platform::notifications::Alert {
             is_urgent: notification.is_urgent,
             conv: notification.conversation,
             active,
             title: &title,
             text: &notification.text,
         };
-        match self.notifier.notify(Instant::now(), &notification) {
+        match self.notifier.notify(Instant::now(), &alert) {
             Some(text) => write_raw(&text),
             None => Ok(()),
         }
@@ -387,14 +389,18 @@ impl TerminalApp {
         let switcher = self.switcher.as_ref().map(state::SwitcherView::of);
         let switcher = switcher.or_else(|| self.picker.as_ref().map(EmojiPicker::view));
         let emoji = input::emoji::completions(&self.editor);
-        let first_new = screen.active.as_ref().and_then(|active| active.first_unread);
+
+        let first_unread = screen.active.as_ref().and_then(|active| active.first_unread);
         let is_all_read = screen.activity.is_some()
             && screen.active.as_ref().is_some_and(|active| active.unread == 0);
+        let has_shown_unread =
+            is_all_read || (first_unread.is_some() && first_unread == self.shown_unread);
+
         let active = screen.active.as_ref().map(|active| active.id);
         let list_from = self.list_from.filter(|(conv, _)| Some(*conv) == active);
 
         let activity = open_panel(&screen).map(|panel| self.activity.sync(panel));
-        let own = UiState {
+        let ui_state = UiState {
             composer: self.composer_layout(&screen),
             emoji: &emoji,
             switcher: switcher.as_ref(),
@@ -403,8 +409,7 @@ impl TerminalApp {
             focus: self.focus,
             quit_prompt: self.quit_prompt,
             rows_below: self.scroll_position.map_or(0, |position| position.rows_below),
-            has_shown_unread: is_all_read
-                || (first_new.is_some() && first_new == self.shown_unread),
+            has_shown_unread,
             has_skipped_unread: self.reading.is_paused(),
             zone: &self.zone,
             sidebars: self.sidebars,
@@ -416,14 +421,21 @@ impl TerminalApp {
         let mut drawn = FrameLayout::default();
         self.terminal.backend_mut().write_all(BEGIN_FRAME)?;
         self.terminal.draw(|frame| {
-            drawn = draw::draw(area, frame.buffer_mut(), &screen, &own, &self.theme);
+            drawn = draw::draw(area, frame.buffer_mut(), &screen, &ui_state, &self.theme);
             if let Some(Position { x, y }) = drawn.cursor {
                 frame.set_cursor_position((x, y));
             }
         })?;
-
         self.terminal.backend_mut().write_all(END_FRAME)?;
         std::io::Write::flush(self.terminal.backend_mut())?;
+
+        self.remember_frame(drawn);
+        self.report_visible(&screen);
+        Ok(())
+    }
+
+    /// Records what the frame that was just drawn shows.
+    fn remember_frame(&mut self, drawn: FrameLayout) {
         if let UnreadPosition::Here(entry) = drawn.unread {
             self.shown_unread = Some(entry);
         }
@@ -433,8 +445,6 @@ impl TerminalApp {
 
         self.drawn = drawn;
         self.drawn_at = Instant::now();
-        self.report_visible(&screen);
-        Ok(())
     }
 
     /// Reports the visible entries to the view, and prefetches older ones before the user reaches
@@ -446,12 +456,29 @@ impl TerminalApp {
         }
         let Some(active) = &screen.active else { return };
         let first = active.entries.first().map(|entry| entry.id);
+        let is_first_visible = first.is_some() && first == self.drawn.highest;
 
         // On a cleared screen, the older entries are already loaded.
-        if first.is_some() && first == self.drawn.highest && active.history != HistoryState::Loaded
-        {
+        if is_first_visible && active.history != HistoryState::Loaded {
             self.load_older();
         }
+    }
+}
+
+fn notification_title(notification: &chatty_view::Notification) -> String {
+    let sender = match notification.conversation {
+        ConversationId::Room(_) => format!("{} in {}", notification.author, notification.name),
+        ConversationId::Person(_) => notification.author.clone(),
+    };
+    if !notification.is_urgent {
+        return sender;
+    }
+
+    let is_reminder = notification.round > 0;
+    if is_reminder {
+        format!("Urgent, not acknowledged: {sender}")
+    } else {
+        format!("Urgent: {sender}")
     }
 }
 
@@ -463,7 +490,7 @@ fn window() -> Rect {
 
 /// Writes control sequences directly to the terminal.
 fn write_raw(text: &str) -> Result<(), Trouble> {
-    let mut to = std::io::stdout().lock();
-    to.write_all(text.as_bytes())?;
-    Ok(to.flush()?)
+    let mut stdout = std::io::stdout().lock();
+    stdout.write_all(text.as_bytes())?;
+    Ok(stdout.flush()?)
 }

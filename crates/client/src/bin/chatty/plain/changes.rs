@@ -1,4 +1,5 @@
-//! Reports edits, deletions, reactions and uploads, by comparing each message with its previous state.
+//! Reports edits, deletions, reactions and uploads in `chatty --plain`, by comparing each message
+//! with its previous state.
 
 use std::collections::BTreeMap;
 
@@ -11,8 +12,9 @@ use crate::transfers::{RESUME_HINT, percent};
 
 /// How many characters of a message identify it in another line.
 const EXCERPT_CHARS: usize = 40;
-/// The progress of an upload of at least this size is reported, in steps of this many percent.
+/// The smallest upload whose progress is reported.
 const PROGRESS_BYTES_MIN: u64 = 10_000_000;
+/// Progress is reported in steps of this many percent.
 const PROGRESS_STEP: u64 = 25;
 
 /// The loaded messages of the active conversation as last seen, by link.
@@ -53,6 +55,7 @@ impl Changes {
     }
 }
 
+/// Adds a line for each difference between two states of a message.
 fn compare(old: &TimelineEntry, new: &TimelineEntry, lines: &mut Vec<String>) {
     let text = details::text(new);
     if let Some(poll) = new.poll.as_ref().map(details::poll_text)
@@ -65,7 +68,12 @@ fn compare(old: &TimelineEntry, new: &TimelineEntry, lines: &mut Vec<String>) {
         lines.push(format!("{} edited a message: {text}", nick(new)));
     }
 
-    lines.extend(old.file.as_ref().zip(new.file.as_ref()).and_then(|(a, b)| file_change(a, b)));
+    if let Some(old_file) = &old.file
+        && let Some(new_file) = &new.file
+    {
+        lines.extend(file_change(old_file, new_file));
+    }
+
     let message = format!("{}'s \"{}\"", nick(new), excerpt(new.summary.as_ref().unwrap_or(&text)));
     let buttons = details::buttons(new);
     if buttons != details::buttons(old) {
@@ -78,6 +86,7 @@ fn compare(old: &TimelineEntry, new: &TimelineEntry, lines: &mut Vec<String>) {
         }
     }
 
+    // With the two states swapped, the users who were gained are those who removed a reaction.
     for reaction in &old.reactions {
         if let Some(who) = gained(&new.reactions, reaction) {
             lines.push(format!("{who} removed {} from {message}", reaction.emoji));
@@ -88,7 +97,8 @@ fn compare(old: &TimelineEntry, new: &TimelineEntry, lines: &mut Vec<String>) {
 fn file_change(old: &FileSummary, new: &FileSummary) -> Option<String> {
     use FileStatus::{Incomplete, Replicated, Stored, Unknown, Uploading};
     let name = &new.name;
-    let step = |sent_bytes| percent(sent_bytes, new.size) / PROGRESS_STEP * PROGRESS_STEP;
+
+    // Without an upload from this client, only the file's state can be reported.
     let Some(before) = &old.upload else {
         return match (old.state, new.state) {
             (Uploading | Incomplete, Stored | Replicated) => {
@@ -104,16 +114,26 @@ fn file_change(old: &FileSummary, new: &FileSummary) -> Option<String> {
     let Some(upload) = &new.upload else {
         return (new.state == Replicated).then(|| format!("Uploaded {name}."));
     };
-    if let Some(reason) = upload.error.as_ref().filter(|_| before.error.is_none()) {
+    if before.error.is_none()
+        && let Some(reason) = &upload.error
+    {
         return Some(format!("! The upload of {name} failed: {reason}; {RESUME_HINT}."));
     }
 
-    let has_advanced = step(before.sent_bytes) < step(upload.sent_bytes);
-    (has_advanced && new.size >= PROGRESS_BYTES_MIN)
-        .then(|| format!("Uploading {name} {}%", step(upload.sent_bytes)))
+    let progress = rounded_percent(upload.sent_bytes, new.size);
+    let has_advanced = rounded_percent(before.sent_bytes, new.size) < progress;
+    if has_advanced && new.size >= PROGRESS_BYTES_MIN {
+        return Some(format!("Uploading {name} {progress}%"));
+    }
+    None
 }
 
-/// The users who are in `reaction` but not in the one of `others` with the same emoji.
+/// An upload's progress, rounded down to a multiple of [`PROGRESS_STEP`].
+fn rounded_percent(sent_bytes: u64, size: u64) -> u64 {
+    percent(sent_bytes, size) / PROGRESS_STEP * PROGRESS_STEP
+}
+
+/// Names the users who have this `reaction`, but don't have the same emoji in `others`.
 fn gained(others: &[ReactionSummary], reaction: &ReactionSummary) -> Option<String> {
     let none = ReactionSummary::default();
     let other = others.iter().find(|other| other.emoji == reaction.emoji).unwrap_or(&none);
@@ -123,9 +143,13 @@ fn gained(others: &[ReactionSummary], reaction: &ReactionSummary) -> Option<Stri
     }
 
     let names = reaction.names.iter().filter(|name| !other.names.contains(name));
-    match names.map(String::as_str).collect::<Vec<_>>().as_slice() {
-        [] => (reaction.count > other.count).then(|| "Someone".to_owned()),
-        names => Some(names.join(", ")),
+    let names: Vec<&str> = names.map(String::as_str).collect();
+    if !names.is_empty() {
+        Some(names.join(", "))
+    } else if reaction.count > other.count {
+        Some("Someone".to_owned())
+    } else {
+        None
     }
 }
 

@@ -1,6 +1,7 @@
-//! Puts into words what other front ends draw: polls, forwards, buttons, link previews and urgency.
+//! Puts into words, for `chatty --plain`, what other front ends draw: polls, forwards, buttons,
+//! link previews and urgency.
 
-use chatty_view::{Author, PollOption, PollSummary, Quotation, TextSpan, TimelineEntry};
+use chatty_view::{Author, PollOption, PollSummary, Quotation, TextSpan, TimelineEntry, Urgency};
 
 use crate::output::printer::count;
 
@@ -24,50 +25,52 @@ pub fn text(entry: &TimelineEntry) -> String {
     }
 }
 
-/// `Poll: Which day? 1. Monday, 1 vote: ann. 2. Tuesday, 0 votes.`
+/// Describes a poll, such as `Poll: Which day? 1. Monday, 1 vote: ann. 2. Tuesday, 0 votes.`
 pub fn poll_text(poll: &PollSummary) -> String {
-    let option = |(number, option): (usize, &PollOption)| {
-        let votes = count(option.count.into(), "vote", "votes");
-        let colon = if option.voters.is_empty() { "" } else { ": " };
-        let more = if option.voters.len() < option.count as usize { " and others" } else { "" };
-        format!(" {number}. {}, {votes}{colon}{}{more}.", option.text, names(&option.voters))
-    };
     let label = if poll.is_closed { "Closed poll" } else { "Poll" };
-    format!(
-        "{label}: {}{}",
-        TextSpan::plain_text(&poll.question),
-        (1..).zip(&poll.options).map(option).collect::<String>()
-    )
+    let mut text = format!("{label}: {}", TextSpan::plain_text(&poll.question));
+    for (index, option) in poll.options.iter().enumerate() {
+        text += &option_text(index + 1, option);
+    }
+    text
 }
 
-/// Its buttons, and how to press one.
+fn option_text(number: usize, option: &PollOption) -> String {
+    let votes = count(option.count.into(), "vote", "votes");
+    let colon = if option.voters.is_empty() { "" } else { ": " };
+    let more = if option.voters.len() < option.count as usize { " and others" } else { "" };
+    format!(" {number}. {}, {votes}{colon}{}{more}.", option.text, names(&option.voters))
+}
+
+/// Lists a message's buttons and explains how to press one. Returns `None` if it has no buttons.
 pub fn buttons(entry: &TimelineEntry) -> Option<String> {
-    let labels: Vec<_> =
-        entry.app.as_ref()?.buttons.iter().map(|button| button.label.as_str()).collect();
-    Some(format!("buttons: {}; type /click {}", labels.join(", "), labels.first()?))
+    let app = entry.app.as_ref()?;
+    let labels: Vec<_> = app.buttons.iter().map(|button| button.label.as_str()).collect();
+    let example = labels.first()?;
+    Some(format!("buttons: {}; type /click {example}", labels.join(", ")))
 }
 
-/// The notes that follow its text.
+/// The notes that follow a message's text.
 pub fn notes(entry: &TimelineEntry) -> impl Iterator<Item = String> {
-    let urgency = entry.urgency.as_ref().map(|urgency| match urgency.waiting.as_slice() {
-        _ if entry.alert.is_some() => match urgency.acknowledged.as_slice() {
-            _ if urgency.needs_my_acknowledgement => {
-                "alert; type /react white_check_mark to acknowledge it".to_owned()
-            }
-            [] => "alert".to_owned(),
-            users => format!("alert, acknowledged by {}", names(users)),
-        },
-        _ if urgency.needs_my_acknowledgement => {
-            "urgent; type /react white_check_mark to acknowledge it".to_owned()
-        }
-        [] => "urgent".to_owned(),
-        waiting => format!("urgent, waiting for {}", names(waiting)),
-    });
-
+    let urgency = entry.urgency.as_ref().map(|urgency| urgency_note(entry, urgency));
     let preview = entry.preview.as_ref().map(|page| format!("link: {}, {}", page.title, page.site));
-    let private =
-        entry.app.as_ref().filter(|app| app.is_private).map(|_| "only you can see this".to_owned());
+    let is_private = entry.app.as_ref().is_some_and(|app| app.is_private);
+    let private = is_private.then(|| "only you can see this".to_owned());
     [urgency, preview, buttons(entry), private].into_iter().flatten()
+}
+
+fn urgency_note(entry: &TimelineEntry, urgency: &Urgency) -> String {
+    let is_alert = entry.alert.is_some();
+    let kind = if is_alert { "alert" } else { "urgent" };
+    if urgency.needs_my_acknowledgement {
+        format!("{kind}; type /react white_check_mark to acknowledge it")
+    } else if is_alert && !urgency.acknowledged.is_empty() {
+        format!("alert, acknowledged by {}", names(&urgency.acknowledged))
+    } else if !is_alert && !urgency.waiting.is_empty() {
+        format!("urgent, waiting for {}", names(&urgency.waiting))
+    } else {
+        kind.to_owned()
+    }
 }
 
 fn names(people: &[Author]) -> String {

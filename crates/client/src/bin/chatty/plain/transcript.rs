@@ -1,4 +1,8 @@
-//! Turns successive snapshots into append-only lines, by printing only what has changed. It does no I/O.
+//! Turns successive snapshots of the view into the append-only output of `chatty --plain`, by
+//! returning lines only for what has changed. It does no I/O.
+//!
+//! A jump is a `/goto` to an old message. It loads the entries around that message, which must not
+//! be printed as new ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,7 +38,7 @@ pub struct Transcript {
     server: Option<String>,
     /// The errors reported in the current outage, once it has been announced.
     outage: Option<BTreeSet<String>>,
-    /// Whether the last notice about the server's contact with the others said that it is lost.
+    /// Whether the user was last told that the server is cut off from the others.
     is_cut_off: bool,
     /// Whether `/goto` is loading old messages, which are not printed as new ones.
     pub is_jumping: bool,
@@ -54,8 +58,26 @@ struct Printed {
     /// The user's messages whose failure has been reported.
     failed: BTreeSet<EntryId>,
     had_unread: bool,
-    /// Whether the unread messages have been announced. A notification can arrive before they are counted.
+    /// Whether the unread messages have been announced. A notification can arrive before they are
+    /// counted.
     is_unread_announced: bool,
+}
+
+impl Printed {
+    /// Records that all the loaded entries have been handled.
+    fn advance(&mut self, active: &ActiveConversation) {
+        let stored = active.entries.iter().filter(|entry| is_stored(entry));
+        let latest_ms = stored.map(|entry| entry.time_ms).max();
+        if let Some(latest_ms) = latest_ms
+            && !active.has_unloaded_newer
+        {
+            self.latest_ms = self.latest_ms.max(latest_ms);
+            self.is_reloading = false;
+        }
+
+        let newest = active.entries.iter().map(|entry| entry.id).max();
+        self.newest = self.newest.max(newest);
+    }
 }
 
 /// What has been announced about the active conversation. Its topic and pins arrive after it opens.
@@ -81,7 +103,8 @@ impl Transcript {
         }
     }
 
-    /// Returns the lines to print. With `history`, they include that many recent entries, even if printed before.
+    /// Returns the lines to print. With `history`, they include that many recent entries, even if
+    /// printed before.
     pub fn update(
         &mut self,
         snapshot: &Snapshot,
@@ -104,19 +127,24 @@ impl Transcript {
         }
 
         self.other_conversations(snapshot, notifications, &mut lines);
-        if let Some(last) = lines.last_mut().filter(|_| !notifications.is_empty()) {
+        if !notifications.is_empty()
+            && let Some(last) = lines.last_mut()
+        {
             last.push(BELL);
         }
         lines
     }
 
+    /// Reports an outage, its end, and a move to another server.
     fn connection(&mut self, snapshot: &Snapshot, lines: &mut Vec<String>) {
         match &snapshot.connection {
             ConnectionState::Connected => {
                 let current = snapshot.servers.iter().find(|server| server.is_current);
                 let Some(name) = current.map(|server| server.name.to_string()) else { return };
-                let has_moved = self.server.replace(name.clone()).is_some_and(|old| old != name);
-                if self.outage.take().is_some() || has_moved {
+                let previous = self.server.replace(name.clone());
+                let has_moved = previous.is_some_and(|previous| previous != name);
+                let had_outage = self.outage.take().is_some();
+                if had_outage || has_moved {
                     lines.push(format!("Connected to {name}."));
                 }
             }
@@ -152,8 +180,9 @@ impl Transcript {
         })
     }
 
+    /// Announces a newly active conversation, and its topic and pins once they are known.
     fn heading(&mut self, active: &ActiveConversation, lines: &mut Vec<String>) {
-        // A room that is joined by name may turn out to have another ID.
+        // Compare labels, because a room that is joined by name may turn out to have another ID.
         self.active
             .take_if(|heading| label(heading.id, &heading.name) != label(active.id, &active.name));
 
@@ -165,14 +194,18 @@ impl Transcript {
             }
             Heading { id: active.id, name: active.name.clone(), has_topic: false, has_pins: false }
         });
-        if !active.topic.is_empty() && !std::mem::replace(&mut heading.has_topic, true) {
+
+        if !active.topic.is_empty() && !heading.has_topic {
+            heading.has_topic = true;
             lines.push(format!("Topic: {}", one_line(&active.topic)));
         }
-        if active.pins > 0 && !std::mem::replace(&mut heading.has_pins, true) {
+        if active.pins > 0 && !heading.has_pins {
+            heading.has_pins = true;
             lines.push(format!("Pinned messages: {}. Type /pins to read them.", active.pins));
         }
     }
 
+    /// Prints the active conversation's new entries, and reports messages that failed to send.
     fn entries(
         &mut self,
         active: &ActiveConversation,
@@ -182,26 +215,27 @@ impl Transcript {
         let printed = self.conversations.entry(active.id).or_default();
         let mut entries = active.entries.as_slice();
         if let Some(count) = history {
-            let authored = entries.iter().enumerate().filter(|(_, entry)| entry.author.is_some());
-            let first = authored.rev().take(count).last().map(|(index, _)| index);
-            entries = &entries[first.unwrap_or_default()..];
-            lines.push(if first.is_some() { "History:" } else { "No messages yet." }.to_owned());
+            match start_of_last_messages(entries, count) {
+                Some(start) => {
+                    entries = &entries[start..];
+                    lines.push("History:".to_owned());
+                }
+                None => lines.push("No messages yet.".to_owned()),
+            }
         }
 
         let mut failed = BTreeSet::new();
         let is_in_past = active.has_unloaded_newer && (self.is_jumping || active.focus.is_some());
         printed.is_reloading |= self.is_jumping;
 
-        let is_stored = |entry: &TimelineEntry| {
-            entry.author.is_some() && entry.delivery != DeliveryState::Sending
-        };
-
         for entry in entries {
             let is_old = is_in_past || (printed.is_reloading && entry.time_ms <= printed.latest_ms);
             let is_new = Some(entry.id) > printed.newest && !(is_old && is_stored(entry));
 
             // A jump that fails ends with an error.
-            self.is_jumping &= !(is_new && entry.kind == EntryKind::Error);
+            if is_new && entry.kind == EntryKind::Error {
+                self.is_jumping = false;
+            }
             if is_new || (history.is_some() && entry.author.is_some()) {
                 lines.extend(render(entry, self.paint));
             }
@@ -218,22 +252,18 @@ impl Transcript {
         }
 
         printed.failed = failed;
-        let jump = active.focus.map(|focus| focus.serial).filter(|_| self.is_jumping);
-        if jump > self.last_jump {
+        printed.advance(active);
+
+        // A jump that succeeds ends when the view focuses on its message.
+        let jump = active.focus.map(|focus| focus.serial);
+        if self.is_jumping && jump > self.last_jump {
             self.last_jump = jump;
             self.is_jumping = false;
         }
-
-        let latest =
-            active.entries.iter().filter(|entry| is_stored(entry)).map(|entry| entry.time_ms).max();
-        if let Some(latest) = latest.filter(|_| !active.has_unloaded_newer) {
-            printed.latest_ms = printed.latest_ms.max(latest);
-            printed.is_reloading = false;
-        }
-        printed.newest = printed.newest.max(active.entries.iter().map(|entry| entry.id).max());
     }
 
-    /// Prints mentions and direct messages in full. Other unread messages are announced once per conversation.
+    /// Prints mentions and direct messages in full. Other unread messages are announced once per
+    /// conversation.
     fn other_conversations(
         &mut self,
         snapshot: &Snapshot,
@@ -257,8 +287,9 @@ impl Transcript {
             if summary.is_active || (had_unread && !has_unread) {
                 printed.is_unread_announced = false;
             } else if summary.id.is_group_conversation() && summary.group.is_none() {
-                // Its members, who give it its name, are on their way.
-            } else if has_unread && !std::mem::replace(&mut printed.is_unread_announced, true) {
+                // Wait until the group's members have loaded, because it is named after them.
+            } else if has_unread && !printed.is_unread_announced {
+                printed.is_unread_announced = true;
                 let location = label(summary.id, &summary.name);
                 lines
                     .push(format!("New activity in {location}. Type /join {location} to read it."));
@@ -267,7 +298,19 @@ impl Transcript {
     }
 }
 
-/// `#room` or `@nick`.
+/// The index at which the last `count` messages start, or `None` if there are no messages.
+fn start_of_last_messages(entries: &[TimelineEntry], count: usize) -> Option<usize> {
+    let messages = entries.iter().enumerate().filter(|(_, entry)| entry.author.is_some());
+    let (index, _) = messages.rev().take(count).last()?;
+    Some(index)
+}
+
+/// Whether the entry is a message that is no longer being sent.
+fn is_stored(entry: &TimelineEntry) -> bool {
+    entry.author.is_some() && entry.delivery != DeliveryState::Sending
+}
+
+/// Names a conversation: `#room`, `@nick`, or a group's title.
 pub fn label(id: ConversationId, name: &str) -> String {
     match id {
         // No room's name has a space, but the title of an imported group does.
@@ -279,20 +322,24 @@ pub fn label(id: ConversationId, name: &str) -> String {
     }
 }
 
-/// A user's message is always one line, so that it can't imitate other output.
+/// The lines for an entry. A user's message is always one line, so that it can't imitate other
+/// output.
 pub fn render(entry: &TimelineEntry, paint: Paint) -> Vec<String> {
     let text = details::text(entry) + &notes(entry);
-    let time = paint.dim(&format_time(if entry.time_ms == 0 { now_ms() } else { entry.time_ms }));
+    let time_ms = if entry.time_ms == 0 { now_ms() } else { entry.time_ms };
+    let time = paint.dim(&format_time(time_ms));
     let nick = entry.author.as_ref().map(chatty_view::Author::label);
     let nick = paint.nick(nick.as_deref().filter(|nick| !nick.is_empty()).unwrap_or("you"));
-    vec![match entry.kind {
+
+    let line = match entry.kind {
         EntryKind::Info => return text.lines().map(one_line).collect(),
         EntryKind::Error => format!("! {}", one_line(&text)),
         EntryKind::Event => format!("{time} {}", paint.dim(&one_line(&text))),
         EntryKind::Emote => format!("{time} * {nick} {}", one_line(&text)),
         EntryKind::Notice => format!("{time} Notice from {nick}: {}", one_line(&text)),
         _ => format!("{time} {nick}{}: {}", one_line(&replying_to(entry)), one_line(&text)),
-    }]
+    };
+    vec![line]
 }
 
 /// What follows the author's name in a reply.
@@ -306,19 +353,20 @@ fn replying_to(entry: &TimelineEntry) -> String {
 
 /// What follows a message: ` (edited) (👍 ann, bob) (2 replies)`.
 fn notes(entry: &TimelineEntry) -> String {
-    let edited = entry.is_edited.then(|| "edited".to_owned());
-    let reactions = entry
-        .reactions
-        .iter()
-        .map(|reaction| format!("{} {}", reaction.emoji, reactor_names(reaction)));
-    let replies =
-        (entry.reply_count > 0).then(|| count(entry.reply_count.into(), "reply", "replies"));
-    details::notes(entry)
-        .chain(edited)
-        .chain(reactions)
-        .chain(replies)
-        .flat_map(|note| [" (".into(), note, ")".into()])
-        .collect()
+    let mut text = String::new();
+    for note in details::notes(entry) {
+        text += &format!(" ({note})");
+    }
+    if entry.is_edited {
+        text += " (edited)";
+    }
+    for reaction in &entry.reactions {
+        text += &format!(" ({} {})", reaction.emoji, reactor_names(reaction));
+    }
+    if entry.reply_count > 0 {
+        text += &format!(" ({})", count(entry.reply_count.into(), "reply", "replies"));
+    }
+    text
 }
 
 #[cfg(test)]
