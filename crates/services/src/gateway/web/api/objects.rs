@@ -189,16 +189,20 @@ struct Reaction {
 }
 
 fn reactions(all: Vec<message::Reaction>) -> Vec<Reaction> {
-    let reaction = |reaction: message::Reaction| Reaction {
-        count: reaction.count(),
-        emoji: reaction.emoji,
-        nicks: reaction.users.into_iter().map(|(_, nick)| nick).collect(),
-    };
-    all.into_iter().map(reaction).collect()
+    all.into_iter()
+        .map(|reaction| Reaction {
+            count: reaction.count(),
+            emoji: reaction.emoji,
+            nicks: reaction.users.into_iter().map(|(_, nick)| nick).collect(),
+        })
+        .collect()
 }
 
 impl Message {
-    /// `None` if the entry is not a message. `room` is not used for a direct message.
+    /// Converts a timeline entry, or returns `None` if the entry is not a message.
+    ///
+    /// For a direct message, `room` is ignored. The conversation is named after the user with whom
+    /// `reader` is talking.
     pub(super) fn of(message: &Line, room: &str, reader: AccountId) -> Option<Self> {
         let event = &message.event;
         let (room, nick, to, text) = match event.body()? {
@@ -233,32 +237,40 @@ impl Message {
         });
 
         let content = event.content()?;
+        let alert = details.extensions.alert().map(|alert| Alert::new(alert, &state.reactions));
+        let forward = match content {
+            Content::Forward { original, comment } => Some(Original {
+                link: message_link::format(original),
+                mid: original.mid.to_string(),
+                author: original.account.to_string(),
+                comment: comment.to_owned(),
+            }),
+            Content::Text(_) | Content::Poll(_) | Content::Call | Content::Alert { .. } => None,
+        };
+
+        let poll = Poll::of(event, &state.notes);
+        let preview = state.notes.preview.map(|page| Preview {
+            link: page.link,
+            site: page.site,
+            title: page.title,
+            description: page.description,
+        });
+
+        let group_names = attention.groups.iter().map(|group| group.name.clone());
+        let groups = group_names.filter(|name| !name.is_empty()).collect();
+        let room_mention = attention
+            .room_mention
+            .map(|mention| if mention == RoomMention::Here { "here" } else { "channel" });
+        let edited_ms = state.edit.and_then(|edit| edit.edited_ms());
+
         Some(Self {
             call: content == Content::Call,
-            alert: details.extensions.alert().map(|alert| Alert::new(alert, &state.reactions)),
-            forward: match content {
-                Content::Forward { original, comment } => Some(Original {
-                    link: message_link::format(original),
-                    mid: original.mid.to_string(),
-                    author: original.account.to_string(),
-                    comment: comment.to_owned(),
-                }),
-                Content::Text(_) | Content::Poll(_) | Content::Call | Content::Alert { .. } => None,
-            },
+            alert,
+            forward,
             buttons: details.buttons.into_iter().map(|button| button.label).collect(),
-            poll: Poll::of(event, &state.notes),
-            preview: state.notes.preview.map(|page| Preview {
-                link: page.link,
-                site: page.site,
-                title: page.title,
-                description: page.description,
-            }),
-            groups: attention
-                .groups
-                .iter()
-                .map(|group| group.name.clone())
-                .filter(|name| !name.is_empty())
-                .collect(),
+            poll,
+            preview,
+            groups,
             room,
             mid: event.mid.to_string(),
             key: message.key().to_string(),
@@ -268,7 +280,7 @@ impl Message {
             time: Timestamp(event.wall_ms).to_string(),
             late: false,
             account: event.actor.to_string(),
-            edited: state.edit.and_then(|edit| Some(Timestamp(edit.edited_ms()?).to_string())),
+            edited: edited_ms.map(|ms| Timestamp(ms).to_string()),
             reply_to: reply.map(|reply| reply.parent.mid.to_string()),
             reactions: reactions(state.reactions),
             reply_to_author: reply.map(|reply| reply.parent.author.to_string()),
@@ -279,9 +291,7 @@ impl Message {
             bot: event.actor.is_bot(),
             imported: event.actor.is_imported(),
             thread_only: attention.is_thread_only,
-            room_mention: attention
-                .room_mention
-                .map(|mention| if mention == RoomMention::Here { "here" } else { "channel" }),
+            room_mention,
             urgent: attention.is_urgent(),
             urgent_for,
         })
@@ -317,10 +327,12 @@ pub(super) struct Change {
 }
 
 impl Change {
-    /// `None` if the update has no action to report.
+    /// Converts an update, or returns `None` if it is not an edit, a deletion or a reaction.
     pub(super) fn of(update: MessageUpdate, room: String) -> Option<Self> {
         let cause = update.cause?;
         let state = update.annotations;
+
+        // A deletion has only the fields that all changes share, so the other kinds start from it.
         let deletion = Self {
             r#type: "delete",
             room,

@@ -1,4 +1,4 @@
-//! The OpenAPI description, generated from the table of routes.
+//! The OpenAPI description of the HTTP API, generated from the table of routes.
 
 use std::sync::LazyLock;
 
@@ -12,6 +12,7 @@ use super::parameters::path_parameter;
 use super::route::{Route, placeholder};
 use super::routes::ROUTES;
 
+/// The description as JSON text.
 pub(super) static DOCUMENT: LazyLock<String> = LazyLock::new(|| document().to_string());
 
 fn document() -> Value {
@@ -19,17 +20,7 @@ fn document() -> Value {
         .with(|settings| settings.definitions_path = "/components/schemas".into());
     let mut inputs = settings.clone().for_deserialize().into_generator();
     let mut outputs = settings.for_serialize().into_generator();
-    let content = json!({"application/json": {"schema": outputs.subschema_for::<ApiError>()}});
-    let mut errors = Map::new();
-    for (status, description) in error::STATUSES {
-        let mut response = json!({"description": description, "content": content});
-        if error::is_temporary(*status) {
-            let description = "The seconds to wait before trying this server again.";
-            let header = json!({"description": description, "required": true, "schema": {"type": "integer"}});
-            response["headers"] = json!({"Retry-After": header});
-        }
-        errors.insert(status.as_str().to_owned(), response);
-    }
+    let errors = error_responses(&mut outputs);
 
     let mut paths = json!({});
     for route in ROUTES.iter() {
@@ -72,36 +63,69 @@ fn document() -> Value {
     })
 }
 
+/// Describes the error responses that all routes share, by status code.
+fn error_responses(outputs: &mut SchemaGenerator) -> Map<String, Value> {
+    let content = json!({"application/json": {"schema": outputs.subschema_for::<ApiError>()}});
+    let mut errors = Map::new();
+    for (status, description) in error::STATUSES {
+        let mut response = json!({"description": description, "content": content});
+        if error::is_temporary(*status) {
+            let description = "The seconds to wait before trying this server again.";
+            let header = json!({
+                "description": description, "required": true, "schema": {"type": "integer"},
+            });
+            response["headers"] = json!({"Retry-After": header});
+        }
+        errors.insert(status.as_str().to_owned(), response);
+    }
+    errors
+}
+
+/// Describes the parameters of a route: those in its path, those in its query, and its header.
 fn parameters(route: &Route, generator: &mut SchemaGenerator) -> Vec<Value> {
-    let mut all: Vec<Value> = Vec::new();
+    let mut parameters: Vec<Value> = Vec::new();
     for name in route.path.split('/').filter_map(placeholder) {
         let (description, schema) = path_parameter(name, generator);
-        all.push(json!({
-            "name": name, "in": "path", "required": true, "description": description, "schema": schema,
+        parameters.push(json!({
+            "name": name,
+            "in": "path",
+            "required": true,
+            "description": description,
+            "schema": schema,
         }));
     }
 
     let query = (route.query)(generator).to_value();
     for (name, schema) in query["properties"].as_object().into_iter().flatten() {
         let mut schema = schema.clone();
-        // An optional parameter is left out, and is never null.
+        // An `Option` has a type such as `["string", "null"]`. Only the first applies here, because
+        // an optional parameter is left out, and is never null.
         if let Some(kind) = schema["type"].get(0).cloned() {
             schema["type"] = kind;
         }
 
         let description = schema.as_object_mut().and_then(|schema| schema.remove("description"));
         let is_required =
-            query["required"].as_array().is_some_and(|all| all.contains(&json!(name)));
-        all.push(json!({
-            "name": name, "in": "query", "required": is_required, "description": description, "schema": schema,
+            query["required"].as_array().is_some_and(|names| names.contains(&json!(name)));
+        parameters.push(json!({
+            "name": name,
+            "in": "query",
+            "required": is_required,
+            "description": description,
+            "schema": schema,
         }));
     }
 
-    all.extend(route.header.map(|header| {
+    if let Some(header) = route.header {
         let schema = json!({"type": "string", "pattern": header.pattern});
-        json!({"name": header.name, "in": "header", "description": header.description, "schema": schema})
-    }));
-    all
+        parameters.push(json!({
+            "name": header.name,
+            "in": "header",
+            "description": header.description,
+            "schema": schema,
+        }));
+    }
+    parameters
 }
 
 #[cfg(test)]

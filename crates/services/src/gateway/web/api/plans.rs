@@ -1,4 +1,5 @@
-//! Scheduled messages and reminders.
+//! The HTTP API's handlers for scheduled messages and reminders, which together are called a
+//! user's plans.
 
 use std::time::Duration;
 
@@ -92,14 +93,19 @@ pub(super) async fn schedule(
     Json(new): Json<NewScheduled>,
 ) -> Result<Json<ScheduledReceipt>, ApiError> {
     let to = Destination::of(&mut call, new.reply_to, new.reply_to_author).await?;
-    let mid = to.key.map_or_else(|| call.new_mid(), |key| Ok(key.mid(call.now_ms())))?;
+    let mid = match to.key {
+        Some(idempotency_key) => idempotency_key.mid(call.now_ms()),
+        None => call.new_mid()?,
+    };
+
     let request =
         ScheduleMessage::new(to.conversation.target, new.text, new.at.0, to.reply, new.thread_only)
             .marked_as_text();
     let items = call.feature_as(mid, request).await?;
     let scheduled = response_to::<ScheduleMessage>(&items)?;
-    let end = ScheduleMessage::extra_among(&items);
-    let warning = end.and_then(|end| end.warning(new.at.0)).map(String::from);
+
+    let access_end = ScheduleMessage::extra_among(&items);
+    let warning = access_end.and_then(|end| end.warning(new.at.0)).map(String::from);
     let level =
         if call.level_after(items).await == Level::Stored { "stored" } else { "replicated" };
     Ok(Json(ScheduledReceipt { mid: scheduled.message.mid.to_string(), level, warning }))
@@ -130,11 +136,13 @@ pub(super) async fn cancel(
     (): (),
 ) -> Result<Json<Cancelled>, ApiError> {
     let MessageId(mid) = MessageId::try_from(call.path_value("mid")).map_err(ApiError::invalid)?;
-    let found =
-        list(&mut call).await?.scheduled.into_iter().find(|scheduled| scheduled.message.mid == mid);
+    let waiting = list(&mut call).await?.scheduled;
+    let found = waiting.into_iter().find(|scheduled| scheduled.message.mid == mid);
     let found = found.ok_or_else(|| {
         ApiError::not_found("no-such-message", "no such message waits; it may have been sent")
     })?;
+
+    // Repeat the request until every server that could send the message has the cancellation.
     let request = CancelScheduled::new(found.message, found.content.site);
     for pause_ms in CONFIRMATION_PAUSES_MS {
         tokio::time::sleep(Duration::from_millis(pause_ms)).await;
@@ -150,19 +158,17 @@ pub(super) async fn reminders(
     _: NoQuery,
     (): (),
 ) -> Result<Json<Vec<Reminder>>, ApiError> {
-    let all = list(&mut call).await?.reminders.into_iter().filter_map(|reminder| {
-        let message = Message::of(
-            &reminder.line,
-            reminder.room_name.as_deref().unwrap_or_default(),
-            call.account(),
-        )?;
-        Some(Reminder {
+    let mut reminders = Vec::new();
+    for reminder in list(&mut call).await?.reminders {
+        let room = reminder.room_name.as_deref().unwrap_or_default();
+        let Some(message) = Message::of(&reminder.line, room, call.account()) else { continue };
+        reminders.push(Reminder {
             at: Timestamp(reminder.at_ms).to_string(),
             due: reminder.at_ms <= call.now_ms(),
             message,
-        })
-    });
-    Ok(Json(all.collect()))
+        });
+    }
+    Ok(Json(reminders))
 }
 
 pub(super) async fn remind(

@@ -1,4 +1,4 @@
-//! Polls.
+//! Polls in the HTTP API: their JSON, and the handlers that create, vote in and close them.
 
 use chatty_core::chat::features::timeline::polls::{
     self, ClosePoll, ListVoters, OPTIONS_MAX, Vote,
@@ -37,22 +37,21 @@ struct PollOption {
 }
 
 impl Poll {
-    /// `None` if the message is not a poll.
+    /// Combines a poll's options with the votes in `notes`. Returns `None` for any other message.
     pub(super) fn of(message: &Event, notes: &Notes) -> Option<Self> {
         let Content::Poll(poll) = message.content()? else { return None };
-        let option = |(nth, text): (usize, &&str)| PollOption {
-            text: (*text).to_owned(),
-            votes: notes.votes.get(nth).map_or(0, |votes| votes.count()),
-            nicks: notes
-                .votes
-                .get(nth)
-                .iter()
-                .flat_map(|votes| &votes.users)
-                .map(|(_, nick)| nick.clone())
-                .collect(),
-        };
 
-        let options = poll.options.iter().enumerate().map(option).collect();
+        let mut options = Vec::with_capacity(poll.options.len());
+        for (index, text) in poll.options.iter().enumerate() {
+            let votes = notes.votes.get(index);
+            let voters = votes.into_iter().flat_map(|votes| &votes.users);
+            options.push(PollOption {
+                text: (*text).to_owned(),
+                votes: votes.map_or(0, |votes| votes.count()),
+                nicks: voters.map(|(_, nick)| nick.clone()).collect(),
+            });
+        }
+
         Some(Self {
             question: poll.question.into(),
             multiple: poll.is_multiple,
@@ -90,6 +89,7 @@ pub(super) async fn create(
     let text = polls::Poll::text(&new.question, &new.options, new.multiple)
         .map_err(|reason| ApiError::invalid(reason.to_string()))?;
     check_text(&text).map_err(ApiError::invalid)?;
+
     let to = Destination::of(&mut call, None, None).await?;
     let sent = to.post(&mut call, &text, &Extras::default().of_kind(Kind::Poll)).await?;
     Ok(Json(Receipt::new(to.conversation.name, &sent)))
@@ -111,6 +111,7 @@ pub(super) async fn close(mut call: Call, query: MessageQuery, (): ()) -> Result
     call.change(ClosePoll::new(message)).await
 }
 
+/// Responds with a poll that names more voters for each option than its message does.
 pub(super) async fn voters(
     mut call: Call,
     query: MessageQuery,

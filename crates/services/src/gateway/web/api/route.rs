@@ -1,4 +1,7 @@
-//! A route: a typed handler, with what dispatch and the OpenAPI description need to know of it.
+//! One route of the HTTP API: a method, a path and a typed handler.
+//!
+//! The handler's types determine both how a request is parsed and how the OpenAPI description
+//! presents the route.
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -24,10 +27,12 @@ pub(super) struct Route {
     pub(super) method: Method,
     /// The path after the API's base.
     pub(super) path: &'static str,
+    /// The `operationId` in the OpenAPI description.
     pub(super) id: &'static str,
     pub(super) summary: &'static str,
     /// The optional request header that it reads.
     pub(super) header: Option<&'static Header>,
+    /// This function and the next two generate the parts of the OpenAPI description.
     pub(super) query: fn(&mut SchemaGenerator) -> Schema,
     pub(super) request_body: fn(&mut SchemaGenerator) -> Option<Value>,
     pub(super) responses: fn(&mut SchemaGenerator) -> Value,
@@ -35,6 +40,7 @@ pub(super) struct Route {
 }
 
 impl Route {
+    /// Wraps a handler that takes the query `Q` and the body `I`, and responds with `O`.
     pub(super) fn new<Q, I, O, F>(
         method: Method,
         path: &'static str,
@@ -74,6 +80,7 @@ impl Route {
         Self { header: Some(header), ..self }
     }
 
+    /// Returns the values of the placeholders, if the whole of `path` matches this route's.
     pub(super) fn match_path(&self, path: &str) -> Option<PathValues> {
         let mut values = PathValues::new();
         let mut segments = path.split('/');
@@ -85,7 +92,11 @@ impl Route {
                 _ => return None,
             }
         }
-        segments.next().is_none().then_some(values)
+
+        if segments.next().is_some() {
+            return None;
+        }
+        Some(values)
     }
 }
 
@@ -94,8 +105,9 @@ pub(super) fn placeholder(segment: &str) -> Option<&str> {
     segment.strip_prefix('{')?.strip_suffix('}')
 }
 
-/// Percent-decodes a path segment, in which the separators of a form stand for themselves.
+/// Percent-decodes a path segment.
 fn decode(segment: &str) -> String {
+    // The decoder is meant for forms, where these characters are special. In a path they are not.
     let escaped = segment.replace('+', "%2B").replace('&', "%26").replace('=', "%3D");
     form_urlencoded::parse(escaped.as_bytes()).map(|(text, _)| text).collect()
 }

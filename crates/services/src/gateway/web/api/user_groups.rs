@@ -1,4 +1,5 @@
-//! User groups, for tools that keep a rota.
+//! The HTTP API's handlers for user groups. They let a tool that keeps a rota list the groups and
+//! replace a group's members.
 
 use chatty_core::chat::features::members::user_groups::{
     ListUserGroups, MEMBERS_MAX, SetUserGroup,
@@ -49,10 +50,10 @@ pub(super) async fn set_members(
     _: NoQuery,
     Json(new): Json<NewMembers>,
 ) -> Result<Level, ApiError> {
-    let members = new
-        .members
-        .into_iter()
-        .map(|user| user.parse().map_or(UserRef::Nick(user), UserRef::Account));
+    let members = new.members.into_iter().map(|user| match user.parse() {
+        Ok(account) => UserRef::Account(account),
+        Err(_) => UserRef::Nick(user),
+    });
     let name = call.path_value("group");
     call.change(SetUserGroup::new(name, Some(members.collect()), None)).await
 }
