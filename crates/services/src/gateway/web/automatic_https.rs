@@ -4,6 +4,10 @@
 //! `"acme"`, or the root that signs each server's own certificate with `"private"`. Each announces
 //! its [`Status`], takes over a better credential from the others, and gets a new one only when it
 //! is its turn ([`election`]).
+//!
+//! A credential's subject is a text that says what the credential is for. Only servers that need
+//! the same subject share one. With `"acme"`, a server runs one [`AutomaticHttps`] task for each
+//! [`Scope`], that is, for each origin at which it can be opened.
 
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
@@ -34,9 +38,9 @@ use crate::system::hosts::is_private;
 
 /// The file of the certificate from an ACME authority. A removed server deletes all `.key` files.
 const ACME_FILE: &str = "web-certificate.key";
-/// The same for the direct origin.
+/// The file of the ACME certificate for the direct origin, which leads to this server alone.
 const DIRECT_FILE: &str = "web-direct-certificate.key";
-/// The same for the previous public name.
+/// The file of the ACME certificate for the previous public name.
 const PREVIOUS_FILE: &str = "web-previous-certificate.key";
 /// The file of the private root.
 const ROOT_FILE: &str = "web-root.key";
@@ -55,10 +59,11 @@ struct Status {
     /// Only sent while a linked server needs the same subject.
     credential: Option<Credential>,
     is_ordering: bool,
-    /// The challenge of its order.
+    /// The ACME challenge of the sender's own order.
     challenge: Option<Challenge>,
-    /// The challenge that it answers.
+    /// The challenge that the sender answers, which may belong to another server's order.
     answering: Option<Challenge>,
+    /// The sender's failed attempts since the credential became due.
     failures: u32,
     /// Why its last attempt failed.
     error: Option<String>,
@@ -71,24 +76,28 @@ pub(super) struct AutomaticHttps {
     mode: Https,
     scope: Scope,
     renewal: RenewalAdvice,
-    /// The cluster's authority. A credential from another cluster or from before new keys is dropped.
+    /// The cluster's authority. It is part of the subject, so a credential from another cluster, or
+    /// from before the cluster got new keys, is dropped.
     authority: Fingerprint,
     cluster: ClusterWatch,
     site: SiteWatch,
     announcements: Announcements,
     certificates: Certificates,
-    /// Until when it waits for other servers that it has not heard from.
+    /// When this server stops waiting for servers that it has not heard from.
     wait_until: Instant,
-    /// The host of this server's origin, and the subject that it needs.
+    /// The host of the origin that this task certifies. It is empty if there is no such origin.
     host: String,
+    /// The [`Credential::subject`] that this server needs.
     subject: String,
     credential: Option<Credential>,
     file: StateFile,
     /// The credential's chain and the hosts from which the current certificate was made.
     installed: Option<(String, Vec<String>)>,
-    /// At most one order.
+    /// The ACME order in progress, if any. It returns the certificate chain and the key.
     order: JoinSet<Result<(String, String), String>>,
-    requests: (mpsc::Sender<ChallengeRequest>, mpsc::Receiver<ChallengeRequest>),
+    /// The channel through which the order asks for its challenge to be answered.
+    challenge_sender: mpsc::Sender<ChallengeRequest>,
+    challenge_receiver: mpsc::Receiver<ChallengeRequest>,
     /// The order's challenge, and the signal that all linked servers answer it.
     challenge: Option<(Challenge, Option<oneshot::Sender<()>>)>,
     answering: Option<Challenge>,
@@ -97,8 +106,8 @@ pub(super) struct AutomaticHttps {
 }
 
 impl AutomaticHttps {
-    /// Installs the stored certificate, so that it is there for the first connection. Returns `None`
-    /// if `https` is not set.
+    /// Installs the stored certificate, so that it is there for the first connection. Returns
+    /// `None` if `https` is not set, or if this scope needs no task of its own.
     pub(super) fn new(
         config: &Config,
         scope: Scope,
@@ -109,17 +118,20 @@ impl AutomaticHttps {
         certificates: Certificates,
     ) -> Option<Self> {
         let mode = config.web.https.clone()?;
-        let (name, announcements, wait) = match (scope, &mode) {
+        let (file_name, announcements, wait) = match (scope, &mode) {
             (Scope::Main, Https::Private) => (ROOT_FILE, announcements, STARTUP_WAIT),
             (Scope::Main, Https::Acme(_)) => (ACME_FILE, announcements, STARTUP_WAIT),
             (Scope::Previous, Https::Acme(_)) => (PREVIOUS_FILE, announcements, STARTUP_WAIT),
+            // The main task certifies these origins with its root.
             (Scope::Direct | Scope::Previous, Https::Private) => return None,
+            // Each server has its own direct origin, so there is nothing to share or to wait for.
             (Scope::Direct, Https::Acme(_)) => {
                 (DIRECT_FILE, Announcements::default(), Duration::ZERO)
             }
         };
 
-        let (file, credential) = StateFile::open(&config.data, name);
+        let (file, credential) = StateFile::open(&config.data, file_name);
+        let (challenge_sender, challenge_receiver) = mpsc::channel(1);
         let mut this = Self {
             name: config.name.clone(),
             data: config.data.clone(),
@@ -138,7 +150,8 @@ impl AutomaticHttps {
             file,
             installed: None,
             order: JoinSet::new(),
-            requests: mpsc::channel(1),
+            challenge_sender,
+            challenge_receiver,
             challenge: None,
             answering: None,
             backoff: Backoff::default(),
@@ -158,7 +171,7 @@ impl AutomaticHttps {
             }
 
             tokio::select! {
-                Some((challenge, installed)) = self.requests.1.recv() => {
+                Some((challenge, installed)) = self.challenge_receiver.recv() => {
                     self.challenge = Some((challenge, Some(installed)));
                 }
                 Some(done) = self.order.join_next() => {
@@ -170,6 +183,7 @@ impl AutomaticHttps {
         }
     }
 
+    /// Adopts or renews the credential if necessary, installs it, and announces the result.
     fn step(&mut self) {
         self.follow_site();
         if self.host.is_empty() {
@@ -194,7 +208,8 @@ impl AutomaticHttps {
         let has_waited = self.has_waited_for(&linked);
         let validity = self.credential.as_ref().and_then(Credential::validity);
         let is_advised = self.is_renewal_advised();
-        if validity.is_some_and(|validity| !is_due(validity, SystemTime::now())) && !is_advised {
+        let is_fresh = validity.is_some_and(|validity| !is_due(validity, SystemTime::now()));
+        if is_fresh && !is_advised {
             self.backoff = Backoff::default();
             self.error = None;
         } else if self.is_own_turn(&peers) && has_waited {
@@ -205,12 +220,17 @@ impl AutomaticHttps {
             let error = Some(format!("cannot use the web app's certificate: {error}"));
             self.certificates.set_https_error(error);
         } else {
-            let elsewhere = || peers.iter().find_map(|(_, status)| status.error.clone());
-            self.certificates.set_https_error(self.error.clone().or_else(elsewhere));
+            let peer_error = || peers.iter().find_map(|(_, status)| status.error.clone());
+            self.certificates.set_https_error(self.error.clone().or_else(peer_error));
         }
 
         self.answer_challenge(&peers);
-        let status = Status {
+        self.announcements.publish(topic, &self.status(&peers));
+    }
+
+    /// The status to announce. `peers` are the linked servers that need the same subject.
+    fn status(&self, peers: &[(&ServerName, &Status)]) -> Status {
+        Status {
             subject: self.subject.clone(),
             is_serving: self.is_serving(),
             has_credential: self.credential.is_some(),
@@ -220,10 +240,10 @@ impl AutomaticHttps {
             answering: self.answering,
             failures: self.backoff.own_failures,
             error: self.error.clone(),
-        };
-        self.announcements.publish(topic, &status);
+        }
     }
 
+    /// Whether the ACME authority advises renewing the certificate now.
     fn is_renewal_advised(&mut self) -> bool {
         let (Https::Acme(authority), Some(credential)) = (&self.mode, &self.credential) else {
             return false;
@@ -233,7 +253,7 @@ impl AutomaticHttps {
     }
 
     fn acme_order(&self, authority: &Acme) -> AcmeOrder {
-        // The tasks run at the same time, so they don't share a file.
+        // The tasks of the scopes run at the same time, so each has its own account file.
         let account_file = match self.scope {
             Scope::Main => "acme-account.key",
             Scope::Direct => "acme-direct-account.key",
@@ -244,7 +264,7 @@ impl AutomaticHttps {
             data: self.data.clone(),
             account_file,
             host: self.host.clone(),
-            challenges: self.requests.0.clone(),
+            challenges: self.challenge_sender.clone(),
         }
     }
 
@@ -264,34 +284,37 @@ impl AutomaticHttps {
             Https::Private => root_subject(self.authority),
         };
 
-        if subject != self.subject {
-            // When the public name changes, its certificate moves from one task to the other.
-            let stored = [ACME_FILE, PREVIOUS_FILE]
-                .into_iter()
-                .filter_map(|file| StateFile::open(&self.data, file).1);
-            self.credential = self
-                .credential
-                .take()
-                .into_iter()
-                .chain(stored)
-                .find(|candidate| candidate.subject == subject && candidate.is_intact());
-
-            self.order = JoinSet::new();
-            self.challenge = None;
-            self.backoff = Backoff::default();
-            self.error = None;
-            self.subject = subject;
+        if subject == self.subject {
+            return;
         }
+
+        // When the public name changes, its certificate moves from one task to the other.
+        let stored = [ACME_FILE, PREVIOUS_FILE]
+            .into_iter()
+            .filter_map(|file| StateFile::open(&self.data, file).1);
+        let current = self.credential.take();
+        self.credential = current
+            .into_iter()
+            .chain(stored)
+            .find(|candidate| candidate.subject == subject && candidate.is_intact());
+
+        self.order = JoinSet::new();
+        self.challenge = None;
+        self.backoff = Backoff::default();
+        self.error = None;
+        self.subject = subject;
     }
 
-    /// Takes another server's credential if it is better: the newest certificate, but the oldest
-    /// root, which devices have installed, in its version with the most names.
+    /// Takes another server's credential if it is better.
+    ///
+    /// Of two ACME certificates, the newer is better. Of two roots, the older is better, because
+    /// devices have installed it. Of two versions of one root, the one with more names is better.
     fn adopt(&mut self, peer: &ServerName, status: &Status) {
         let is_root = self.mode == Https::Private;
         let rank = |credential: &Credential| {
-            let age =
+            let time_rank =
                 if is_root { u64::MAX - credential.created_ms } else { credential.created_ms };
-            (age, credential.names.len(), credential.chain.clone())
+            (time_rank, credential.names.len(), credential.chain.clone())
         };
         if let Some(theirs) = &status.credential
             && theirs.subject == self.subject
@@ -307,20 +330,27 @@ impl AutomaticHttps {
         self.cluster.borrow().status == MemberStatus::Member(Stage::Full)
     }
 
+    /// Whether this server is the one that should get a new credential now.
     fn is_own_turn(&mut self, peers: &[(&ServerName, &Status)]) -> bool {
-        let serving = peers.iter().filter(|(_, status)| status.is_serving);
-        let own = self.is_serving().then_some((&self.name, self.backoff.own_failures));
-        let candidates: Vec<Candidate> = serving
-            .map(|(name, status)| (*name, status.failures))
-            .chain(own)
-            .map(|(name, failures)| Candidate { name: name.clone(), failures })
-            .collect();
-        let may_provide = |(_, status): &(&ServerName, &Status)| {
-            status.is_ordering || status.has_credential && status.credential.is_none()
-        };
+        let mut candidates = Vec::new();
+        for &(name, status) in peers {
+            if status.is_serving {
+                candidates.push(Candidate { name: name.clone(), failures: status.failures });
+            }
+        }
+        if self.is_serving() {
+            let failures = self.backoff.own_failures;
+            candidates.push(Candidate { name: self.name.clone(), failures });
+        }
+
+        // A peer may be ordering a credential, or have one that it has not sent yet.
+        let peer_may_provide = peers.iter().any(|(_, status)| {
+            status.is_ordering || (status.has_credential && status.credential.is_none())
+        });
+
         self.backoff.allows(&candidates, Instant::now())
             && self.order.is_empty()
-            && !peers.iter().any(may_provide)
+            && !peer_may_provide
             && election::choose(&self.subject, &candidates) == Some(&self.name)
     }
 
@@ -332,6 +362,7 @@ impl AutomaticHttps {
         let has_answered =
             |name: &ServerName| find(name).is_some_and(|peer| peer.document.is_some());
         let is_present = |name: &ServerName| *name == self.name || find(name).is_some();
+
         let now = Instant::now();
         if cluster.members.others().all(|server| has_answered(&server.name)) {
             self.wait_until = now;
@@ -340,6 +371,7 @@ impl AutomaticHttps {
             && (self.mode != Https::Private || cluster.members.is_quorum(is_present))
     }
 
+    /// Starts an ACME order, or creates the private root.
     fn obtain(&mut self) {
         match &self.mode {
             Https::Acme(authority) => {
@@ -374,7 +406,7 @@ impl AutomaticHttps {
         let validity = validity.ok_or("the authority sent an unusable certificate")?;
         self.credential = Some(Credential { created_ms: unix_ms(validity.not_before()), ..new });
 
-        // Counting this as a failure prevents a loop of orders.
+        // Counting a certificate that is already due as a failure prevents a loop of orders.
         if is_due(validity, SystemTime::now()) {
             return Err("the new one is already due for renewal; check this machine's clock".into());
         }
@@ -391,56 +423,45 @@ impl AutomaticHttps {
     /// Presents the credential to browsers, or a certificate that it signs.
     fn install(&mut self) -> Result<(), String> {
         let Some(credential) = &mut self.credential else { return Ok(()) };
-        let mut hosts = vec![self.host.clone()];
         let now = SystemTime::now();
         let is_root = self.mode == Https::Private;
+
+        // The hosts of the main certificate, and those that get a separate certificate each.
+        let mut hosts = vec![self.host.clone()];
         let mut others = Vec::new();
         if is_root {
-            // Any other name would make devices with an earlier root reject the whole certificate.
             let site = self.site.borrow().clone();
-            let own = bare(&site.host);
-            if is_private(&own) {
-                hosts.extend(Some(own).filter(|own| *own != self.host));
+            let own_host = bare(&site.host);
+            // Only a private host is added to the main certificate. Any other name would make
+            // devices with an earlier version of the root reject the whole certificate.
+            if is_private(&own_host) {
+                if own_host != self.host {
+                    hosts.push(own_host);
+                }
             } else if site.direct.is_some() {
-                others.push((Scope::Direct, own));
+                others.push((Scope::Direct, own_host));
+            }
+            if let Some(previous) = &site.previous {
+                others.push((Scope::Previous, bare(origin_host(previous))));
             }
 
-            others.extend(
-                site.previous.as_deref().map(|origin| (Scope::Previous, bare(origin_host(origin)))),
-            );
-            for host in others.iter().map(|(_, host)| host).chain([&self.host]) {
-                if !private_root::covers(credential, host) {
-                    *credential = private_root::extend(credential, host)?;
-                    tracing::warn!("devices must install the root certificate again to use {host}");
-                }
+            for (_, host) in &others {
+                extend_root_to(credential, host)?;
             }
+            extend_root_to(credential, &self.host)?;
         }
 
-        let is_outdated = |credential| is_due(credential, now) || now < credential.not_before();
+        let is_outdated = |validity| is_due(validity, now) || now < validity.not_before();
         let needs_reissue = is_root && self.certificates.validity().is_none_or(is_outdated);
-        let source = (
-            credential.chain.clone(),
-            hosts.iter().chain(others.iter().map(|(_, host)| host)).cloned().collect(),
-        );
+        let other_hosts = others.iter().map(|(_, host)| host);
+        let all_hosts: Vec<String> = hosts.iter().chain(other_hosts).cloned().collect();
+        let source = (credential.chain.clone(), all_hosts);
         if self.installed.as_ref() == Some(&source) && !needs_reissue {
             return Ok(());
         }
 
         if is_root {
-            // It may have been dropped.
-            self.certificates.of(Scope::Previous, "");
-            for (scope, host) in &others {
-                let (leaf, key) = private_root::issue(credential, std::slice::from_ref(host), now)
-                    .map_err(|error| error.to_string())?;
-                self.certificates.of(*scope, host).set_for_browsers(&leaf, &key, None)?;
-            }
-
-            let issued = private_root::issue(credential, &hosts, now);
-            let (leaf, key) = issued.map_err(|error| error.to_string())?;
-            let root = chain(&credential.chain)?.swap_remove(0);
-            let fingerprint = private_root::fingerprint(&root);
-            tracing::info!("the web app's root certificate has the fingerprint {fingerprint}");
-            self.certificates.set_for_browsers(&leaf, &key, Some(root))?;
+            issue_from_root(&self.certificates, credential, &hosts, &others, now)?;
         } else {
             self.certificates.set_for_browsers(&credential.chain, &credential.key, None)?;
         }
@@ -461,6 +482,7 @@ impl AutomaticHttps {
             self.answering = wanted;
         }
 
+        // This server's order may go on once all peers answer its challenge.
         if let Some((_, installed)) = &mut self.challenge
             && peers.iter().all(|(_, status)| status.answering == own)
             && let Some(installed) = installed.take()
@@ -469,6 +491,39 @@ impl AutomaticHttps {
             let _ = installed.send(());
         }
     }
+}
+
+/// Adds a host to the private root, unless the root already covers it.
+fn extend_root_to(root: &mut Credential, host: &str) -> Result<(), String> {
+    if !private_root::covers(root, host) {
+        *root = private_root::extend(root, host)?;
+        tracing::warn!("devices must install the root certificate again to use {host}");
+    }
+    Ok(())
+}
+
+/// Issues one certificate for `hosts` and one for each of `others`, and presents them to browsers.
+fn issue_from_root(
+    certificates: &Certificates,
+    root: &Credential,
+    hosts: &[String],
+    others: &[(Scope, String)],
+    now: SystemTime,
+) -> Result<(), String> {
+    // Clear the previous public name, which may have been dropped. If not, the loop sets it again.
+    certificates.of(Scope::Previous, "");
+    for (scope, host) in others {
+        let issued = private_root::issue(root, std::slice::from_ref(host), now);
+        let (leaf, key) = issued.map_err(|error| error.to_string())?;
+        certificates.of(*scope, host).set_for_browsers(&leaf, &key, None)?;
+    }
+
+    let issued = private_root::issue(root, hosts, now);
+    let (leaf, key) = issued.map_err(|error| error.to_string())?;
+    let root_certificate = chain(&root.chain)?.swap_remove(0);
+    let fingerprint = private_root::fingerprint(&root_certificate);
+    tracing::info!("the web app's root certificate has the fingerprint {fingerprint}");
+    certificates.set_for_browsers(&leaf, &key, Some(root_certificate))
 }
 
 /// A host as certificates name it: an IPv6 address has no brackets.
@@ -482,10 +537,16 @@ fn root_subject(authority: Fingerprint) -> String {
 
 /// The fingerprint of the private root that a server uses, once it has one.
 pub fn root_fingerprint(config: &Config) -> Option<String> {
-    let authority = chain(&files::read(&config.authority).ok()?).ok()?;
+    let authority_pem = files::read(&config.authority).ok()?;
+    let authority = chain(&authority_pem).ok()?;
     let subject = root_subject(Fingerprint::of(authority.first()?));
-    let (_, root) = StateFile::open::<Credential>(&config.data, ROOT_FILE);
-    let root =
-        root.filter(|root| root.subject == subject && config.web.https == Some(Https::Private))?;
-    Some(private_root::fingerprint(chain(&root.chain).ok()?.first()?))
+
+    let (_, stored) = StateFile::open::<Credential>(&config.data, ROOT_FILE);
+    let root = stored?;
+    if root.subject != subject || config.web.https != Some(Https::Private) {
+        return None;
+    }
+
+    let certificates = chain(&root.chain).ok()?;
+    Some(private_root::fingerprint(certificates.first()?))
 }

@@ -18,17 +18,18 @@ use rustls::pki_types::CertificateDer;
 use super::credential::Credential;
 use crate::system::hosts::{PRIVATE, is_private, is_within, network};
 
-/// The maximum number of other names in a root.
+/// The most names that a root may have besides the private networks.
 const NAMES_MAX: usize = 256;
 /// The lifetime of a browser certificate. Apple's devices refuse long ones.
 const LIFETIME: Duration = Duration::from_hours(397 * 24);
-/// The part of it that lies in the past, because clocks drift without the internet.
+/// How much of that lifetime has already passed when a certificate is issued. This allows for
+/// clocks that drift without the internet.
 const BACKDATE: Duration = Duration::from_hours(30 * 24);
 
 /// Creates a root that covers this host.
 pub(super) fn create(subject: &str, host: &str, now: SystemTime) -> Result<Credential, String> {
     let key = KeyPair::generate().map_err(|error| error.to_string())?;
-    let names = Some(host.to_owned()).filter(|host| !is_private(host)).into_iter().collect();
+    let names = if is_private(host) { Vec::new() } else { vec![host.to_owned()] };
     sign_root(subject, &key, names, unix_ms(now)).map_err(|error| error.to_string())
 }
 
@@ -49,34 +50,31 @@ pub(super) fn covers(root: &Credential, host: &str) -> bool {
     is_private(host) || root.names.iter().any(|name| is_within(host, name))
 }
 
+/// Creates a self-signed root that is valid for the private networks and for `names`.
 fn sign_root(
     subject: &str,
     key: &KeyPair,
     names: Vec<String>,
     created_ms: u64,
 ) -> Result<Credential, rcgen::Error> {
-    let subtree = |text: &str| match network(text) {
-        Some(net) => {
-            GeneralSubtree::IpAddress(CidrSubnet::from_addr_prefix(net.addr(), net.prefix_len()))
-        }
-        None => GeneralSubtree::DnsName(text.to_owned()),
-    };
     let permitted = PRIVATE.into_iter().chain(names.iter().map(String::as_str));
-    let id = blake3::hash(key.public_key_raw());
+    let key_hash = blake3::hash(key.public_key_raw());
     let mut params = CertificateParams::default();
     params.distinguished_name =
-        common_name(&format!("chatty {}", hex::encode(&id.as_bytes()[..4])));
+        common_name(&format!("chatty {}", hex::encode(&key_hash.as_bytes()[..4])));
 
-    // Browsers refuse two certificates with the same issuer and serial number.
-    let version = blake3::keyed_hash(id.as_bytes(), names.join(" ").as_bytes());
+    // Browsers refuse two certificates with the same issuer and serial number, so each version of
+    // the root derives its serial number from its names.
+    let version = blake3::keyed_hash(key_hash.as_bytes(), names.join(" ").as_bytes());
     params.serial_number = Some(SerialNumber::from_slice(&version.as_bytes()[..16]));
+
     params.not_before = date_time_ymd(2000, 1, 1);
     params.not_after = date_time_ymd(9999, 12, 31);
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
     params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
     params.name_constraints = Some(NameConstraints {
-        permitted_subtrees: permitted.map(subtree).collect(),
+        permitted_subtrees: permitted.map(name_constraint).collect(),
         excluded_subtrees: Vec::new(),
     });
 
@@ -90,6 +88,16 @@ fn sign_root(
     })
 }
 
+/// Converts a network or a DNS name into an entry of a root's name constraints.
+fn name_constraint(text: &str) -> GeneralSubtree {
+    match network(text) {
+        Some(net) => {
+            GeneralSubtree::IpAddress(CidrSubnet::from_addr_prefix(net.addr(), net.prefix_len()))
+        }
+        None => GeneralSubtree::DnsName(text.to_owned()),
+    }
+}
+
 /// Issues a browser certificate for these hosts, and returns it with its key.
 pub(super) fn issue(
     root: &Credential,
@@ -99,7 +107,7 @@ pub(super) fn issue(
     let issuer = Issuer::from_ca_cert_pem(&root.chain, KeyPair::from_pem(&root.key)?)?;
     let mut params = CertificateParams::new(hosts)?;
 
-    // With a space in it, no verifier checks it against the name constraints.
+    // The common name has a space, so that no verifier checks it against the name constraints.
     params.distinguished_name = common_name("chatty web app");
     params.not_before = (now - BACKDATE).into();
     params.not_after = (now - BACKDATE + LIFETIME).into();

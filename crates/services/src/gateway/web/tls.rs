@@ -1,6 +1,8 @@
-//! TLS for the TCP gateway. Browsers and IRC clients get the web app's certificate, if there is one.
-//! Native clients get the cluster's certificate, the only one they accept. An ACME authority gets the
-//! answer to its challenge.
+//! TLS for the TCP gateway: holds the current certificates, and chooses one for each handshake.
+//!
+//! Browsers and IRC clients get the web app's certificate, if there is one. Native clients get the
+//! cluster's certificate, the only one they accept. An ACME authority gets the answer to its
+//! challenge.
 
 use std::io;
 use std::net::IpAddr;
@@ -38,9 +40,10 @@ const ALPN_ACME: &[u8] = b"acme-tls/1";
 /// Which origin a certificate is for.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Scope {
-    /// The one that users open. With a private root, its task also certifies the others.
+    /// The origin that users open. With a private root, the task that certifies this origin also
+    /// certifies the other two.
     Main,
-    /// The direct origin, for which each server places its own orders.
+    /// The origin that leads to this server alone. Each server orders its own certificate for it.
     Direct,
     /// The previous public name.
     Previous,
@@ -51,6 +54,7 @@ pub(super) enum Scope {
 pub(crate) struct Certificates(Arc<Inner>);
 
 struct Inner {
+    /// The paths of the web app's certificate and key, if the operator provides them.
     files: Option<Certificate>,
     configs: RwLock<TlsConfigs>,
     /// The certificates of this server's other origins.
@@ -61,14 +65,14 @@ struct Inner {
 struct TlsConfigs {
     native: Option<Arc<ServerConfig>>,
     web: Option<WebConfigs>,
-    /// The last loaded contents of its files.
-    read: Option<(String, String)>,
+    /// The certificate chain and the key, as they were last loaded from the operator's files.
+    loaded_files: Option<(String, String)>,
     /// The answer to the current ACME challenge.
     challenge: Option<Arc<ServerConfig>>,
     /// The private root that signed the certificate for browsers.
     root: Option<Arc<CertificateDer<'static>>>,
     https_error: Option<String>,
-    /// The host of another origin, in its certificates.
+    /// The host that these configurations are for. It only matters in [`Inner::others`].
     host: String,
 }
 
@@ -84,7 +88,7 @@ struct WebConfigs {
 pub(super) enum TlsClient {
     /// A browser or another HTTP client.
     Browser(Box<TlsStream<TcpStream>>),
-    /// The same, over HTTP/2.
+    /// An HTTP client that uses HTTP/2.
     Http2(Box<TlsStream<TcpStream>>),
     /// A native chatty client.
     Native(Box<TlsStream<TcpStream>>),
@@ -98,12 +102,10 @@ impl Certificates {
     /// Loads the certificates at startup. If the web certificate is unusable, the error is logged
     /// and the server runs without it.
     pub(crate) fn new(files: Option<Certificate>, credentials: &ServerCredentials) -> Self {
-        let with =
-            |files, others| Self(Arc::new(Inner { files, configs: RwLock::default(), others }));
-        let this = with(
-            files,
-            [Scope::Direct, Scope::Previous].map(|scope| (scope, with(None, Vec::new()))).into(),
-        );
+        let others =
+            [Scope::Direct, Scope::Previous].map(|scope| (scope, Self::unloaded(None, Vec::new())));
+        let this = Self::unloaded(files, others.into());
+
         this.set_cluster_certificate(credentials);
         if let Err(error) = this.reload() {
             tracing::error!("{error}");
@@ -111,18 +113,14 @@ impl Certificates {
         this
     }
 
+    fn unloaded(files: Option<Certificate>, others: Vec<(Scope, Self)>) -> Self {
+        Self(Arc::new(Inner { files, configs: RwLock::default(), others }))
+    }
+
     /// Presents this cluster certificate to native clients from now on.
     pub(crate) fn set_cluster_certificate(&self, credentials: &ServerCredentials) {
-        let authorities = CertificateDer::pem_slice_iter(credentials.authority_pem.as_bytes());
-        let chain =
-            CertificateDer::pem_slice_iter(credentials.credentials.cert_pem.as_bytes()).take(1);
-        let chain = chain.chain(authorities).collect::<Result<Vec<_>, _>>();
-        let shown = chain.map_err(|_| "no certificate".to_owned()).and_then(|chain| {
-            certified(chain, &credentials.credentials.key_pem)
-                .and_then(|key| config(key, &[ALPN_NATIVE, ALPN_TRANSFER]))
-        });
-        match shown {
-            Ok(config) => self.change(|shown| shown.native = Some(config)),
+        match for_native_clients(credentials) {
+            Ok(config) => self.change(|configs| configs.native = Some(config)),
             // Unlikely, since the QUIC endpoint just accepted it.
             Err(error) => tracing::error!("cannot offer TLS over TCP to native clients: {error}"),
         }
@@ -134,29 +132,31 @@ impl Certificates {
     /// The files are unusable. The previous certificate stays in use.
     pub(crate) fn reload(&self) -> Result<Option<String>, String> {
         let Some(paths) = &self.0.files else { return Ok(None) };
-        let goes_on = || {
-            let is_shown = self.configs().web.is_some();
-            if is_shown {
-                "the web app keeps its current certificate"
-            } else {
-                "the web app has no certificate"
-            }
-        };
-
-        let wrong = |what: String| format!("{what}; {}", goes_on());
-        let read = |path: &Path| files::read(path).map_err(|error| wrong(error.to_string()));
-        let read = (read(&paths.chain)?, read(&paths.key)?);
-        if self.configs().read.as_ref() == Some(&read) {
+        let read =
+            |path: &Path| files::read(path).map_err(|error| self.reload_error(error.to_string()));
+        let contents = (read(&paths.chain)?, read(&paths.key)?);
+        if self.configs().loaded_files.as_ref() == Some(&contents) {
             return Ok(None);
         }
 
-        let web = for_browsers(&read.0, &read.1)
-            .map_err(|cause| wrong(format!("{}: {cause}", paths.chain.display())))?;
-        self.change(|shown| {
-            shown.web = Some(web);
-            shown.read = Some(read);
+        let (chain_pem, key_pem) = &contents;
+        let web = for_browsers(chain_pem, key_pem)
+            .map_err(|cause| self.reload_error(format!("{}: {cause}", paths.chain.display())))?;
+        self.change(|configs| {
+            configs.web = Some(web);
+            configs.loaded_files = Some(contents);
         });
         Ok(Some("loaded a new certificate for the web app".to_owned()))
+    }
+
+    /// Adds to the cause of a failed reload what the failure means for the web app.
+    fn reload_error(&self, cause: String) -> String {
+        let consequence = if self.configs().web.is_some() {
+            "the web app keeps its current certificate"
+        } else {
+            "the web app has no certificate"
+        };
+        format!("{cause}; {consequence}")
     }
 
     /// Returns the validity of the certificate for browsers, if there is one.
@@ -172,37 +172,31 @@ impl Certificates {
             .or_else(|| self.0.others.iter().find_map(|(_, other)| other.https_error()))
     }
 
-    /// The certificates for another origin of this server, which has this host. They are separate, so that a
-    /// failure to get or to trust them does not affect the public name.
+    /// Returns the certificates of a scope, and records that they are for `host`. If the scope has
+    /// no separate ones, it uses `self`.
+    ///
+    /// The other origins have separate certificates, so that a failure to get or to trust them does
+    /// not affect the public name.
     pub(super) fn of(&self, scope: Scope, host: &str) -> Self {
-        let other = self
-            .0
-            .others
-            .iter()
-            .find(|(other_scope, _)| *other_scope == scope)
-            .map_or(self, |(_, other)| other);
-        other.change(|shown| host.clone_into(&mut shown.host));
+        let found = self.0.others.iter().find(|(other_scope, _)| *other_scope == scope);
+        let other = found.map_or(self, |(_, other)| other);
+        other.change(|configs| host.clone_into(&mut configs.host));
         other.clone()
     }
 
     /// What to present in a handshake with this server name.
     fn configs_for(&self, name: Option<&str>) -> TlsConfigs {
-        let mut shown = self.configs();
-        if let Some(other) = self
-            .0
-            .others
-            .iter()
-            .map(|(_, other)| other.configs())
-            .find(|configs| is_for_host(name, &configs.host))
-        {
-            shown.web = other.web.or(shown.web);
-            shown.challenge = other.challenge;
+        let mut configs = self.configs();
+        let mut others = self.0.others.iter().map(|(_, other)| other.configs());
+        if let Some(other) = others.find(|other| is_for_host(name, &other.host)) {
+            configs.web = other.web.or(configs.web);
+            configs.challenge = other.challenge;
         }
-        shown
+        configs
     }
 
     pub(super) fn set_https_error(&self, error: Option<String>) {
-        self.change(|shown| shown.https_error = error);
+        self.change(|configs| configs.https_error = error);
     }
 
     /// Presents this certificate to browsers from now on. `root` is the private root that signed it.
@@ -213,9 +207,9 @@ impl Certificates {
         root: Option<CertificateDer<'static>>,
     ) -> Result<(), String> {
         let web = for_browsers(chain, key)?;
-        self.change(|shown| {
-            shown.web = Some(web);
-            shown.root = root.map(Arc::new);
+        self.change(|configs| {
+            configs.web = Some(web);
+            configs.root = root.map(Arc::new);
         });
         Ok(())
     }
@@ -227,15 +221,11 @@ impl Certificates {
 
     /// Sets or clears the certificate and key that answer an ACME challenge.
     pub(super) fn set_challenge(&self, answer: Option<(String, String)>) -> Result<(), String> {
-        let answer = answer.map(|(certificate, key)| {
-            let key = provider().key_provider.load_private_key(private_key(&key)?);
-            // `certified` would reject the challenge's critical extension.
-            let key =
-                CertifiedKey::new(chain(&certificate)?, key.map_err(|error| error.to_string())?);
-            config(key, &[ALPN_ACME])
-        });
-        let answer = answer.transpose()?;
-        self.change(|shown| shown.challenge = answer);
+        let answer = match answer {
+            Some((certificate, key)) => Some(for_challenge(&certificate, &key)?),
+            None => None,
+        };
+        self.change(|configs| configs.challenge = answer);
         Ok(())
     }
 
@@ -257,17 +247,17 @@ impl Certificates {
         let offers = |wanted: &[u8]| {
             hello.client_hello().alpn().is_some_and(|mut all| all.any(|offered| offered == wanted))
         };
-        let shown = self.configs_for(hello.client_hello().server_name());
+        let configs = self.configs_for(hello.client_hello().server_name());
         let (config, client): (_, fn(_) -> TlsClient) = if offers(ALPN_NATIVE) {
-            (shown.native, TlsClient::Native)
+            (configs.native, TlsClient::Native)
         } else if offers(ALPN_TRANSFER) {
-            (shown.native, TlsClient::Transfer)
+            (configs.native, TlsClient::Transfer)
         } else if offers(ALPN_ACME) {
-            (shown.challenge, TlsClient::Validator)
+            (configs.challenge, TlsClient::Validator)
         } else if offers(ALPN_HTTP2) {
-            (shown.web.map(|web| web.browser), TlsClient::Http2)
+            (configs.web.map(|web| web.browser), TlsClient::Http2)
         } else {
-            (shown.web.map(|web| web.browser), TlsClient::Browser)
+            (configs.web.map(|web| web.browser), TlsClient::Browser)
         };
 
         let config = config.ok_or("there is no certificate for this kind of client")?;
@@ -281,15 +271,16 @@ impl Certificates {
         stream: TcpStream,
     ) -> io::Result<TlsStream<TcpStream>> {
         let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
-        // Some IRC clients send no name, although they expect the public one.
-        let shown = self.configs_for(Some(hello.client_hello().server_name().unwrap_or("*")));
-        let web = shown.web.ok_or_else(|| io::Error::other("the web app has no certificate"))?;
+        // Some IRC clients send no name, although they expect the public one. The placeholder `*`
+        // matches no other origin, so they get the main certificate.
+        let configs = self.configs_for(Some(hello.client_hello().server_name().unwrap_or("*")));
+        let web = configs.web.ok_or_else(|| io::Error::other("the web app has no certificate"))?;
         hello.into_stream(web.irc).await
     }
 }
 
-/// Whether a handshake with this server name is for a host. For an IP address, browsers send no name, and an
-/// ACME authority sends its reverse name (RFC 8738).
+/// Whether a handshake with this server name is for a host. For an IP address, browsers send no
+/// name, and an ACME authority sends its reverse name (RFC 8738).
 fn is_for_host(name: Option<&str>, host: &str) -> bool {
     match host.parse::<IpAddr>() {
         Ok(_) => {
@@ -303,7 +294,7 @@ fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-/// The certificates in a text, the server's own first.
+/// Parses the certificates in a PEM text, in which the server's own comes first.
 pub(super) fn chain(pem: &str) -> Result<Vec<CertificateDer<'static>>, String> {
     let chain = CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<Vec<_>, _>>();
     match chain {
@@ -333,6 +324,17 @@ fn private_key(pem: &str) -> Result<PrivateKeyDer<'static>, String> {
         .map_err(|_| "its key is not a PEM private key".to_owned())
 }
 
+/// Builds the TLS configuration that presents the cluster's certificate.
+fn for_native_clients(credentials: &ServerCredentials) -> Result<Arc<ServerConfig>, String> {
+    let own = CertificateDer::pem_slice_iter(credentials.credentials.cert_pem.as_bytes()).take(1);
+    let authorities = CertificateDer::pem_slice_iter(credentials.authority_pem.as_bytes());
+    let chain = own.chain(authorities).collect::<Result<Vec<_>, _>>();
+    let chain = chain.map_err(|_| "no certificate".to_owned())?;
+
+    let key = certified(chain, &credentials.credentials.key_pem)?;
+    config(key, &[ALPN_NATIVE, ALPN_TRANSFER])
+}
+
 /// Builds the TLS configurations that present the web app's certificate.
 fn for_browsers(pem: &str, key: &str) -> Result<WebConfigs, String> {
     let chain = chain(pem)?;
@@ -341,6 +343,14 @@ fn for_browsers(pem: &str, key: &str) -> Result<WebConfigs, String> {
     let clients = Arc::new(AnyCertificate(provider().signature_verification_algorithms));
     let irc = config_with(key.clone(), &[], clients)?;
     Ok(WebConfigs { browser: config(key, &[ALPN_HTTP2, ALPN_HTTP])?, irc, validity })
+}
+
+/// Builds the TLS configuration that answers an ACME challenge.
+fn for_challenge(certificate: &str, key: &str) -> Result<Arc<ServerConfig>, String> {
+    let key = provider().key_provider.load_private_key(private_key(key)?);
+    // `certified` would reject the challenge's critical extension.
+    let key = CertifiedKey::new(chain(certificate)?, key.map_err(|error| error.to_string())?);
+    config(key, &[ALPN_ACME])
 }
 
 fn config(key: CertifiedKey, protocols: &[&[u8]]) -> Result<Arc<ServerConfig>, String> {
