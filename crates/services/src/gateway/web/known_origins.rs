@@ -25,14 +25,23 @@ pub(super) struct KnownOrigins {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Record {
+    /// The ID of the server that this record is about.
     disk: ServerId,
-    /// `None` if it does not serve the web app.
+    /// `None` if the server does not serve the web app.
     origin: Option<String>,
-    /// The origin that leads to it alone, if it shares the other one.
+    /// The origin that leads to this server alone, if it shares `origin` with other servers.
     #[serde(default)]
     direct: Option<String>,
-    /// The last day on which it was seen in the roster, counted from 1970.
+    /// The last day on which the server was seen in the roster, counted from 1970.
     member_on: u64,
+}
+
+impl Record {
+    /// Origins end up in a response header, so those from other servers must be checked.
+    fn has_valid_origins(&self) -> bool {
+        let mut origins = self.origin.iter().chain(&self.direct);
+        origins.all(|origin| parse_origin(origin).as_ref() == Ok(origin))
+    }
 }
 
 impl KnownOrigins {
@@ -57,12 +66,12 @@ impl KnownOrigins {
 
     /// Adds what a linked server knows. Only a server itself can correct its origin.
     pub(super) fn merge(&mut self, peer: Announced<Self>) {
-        // Origins end up in a response header.
-        let is_valid = |origin: &String| parse_origin(origin).as_ref() == Ok(origin);
-        let records = peer.document.into_iter().flat_map(|known| known.servers).take(RECORDS_MAX);
-        for record in
-            records.filter(|record| record.origin.iter().chain(&record.direct).all(is_valid))
-        {
+        let Some(announced) = peer.document else { return };
+        for record in announced.servers.into_iter().take(RECORDS_MAX) {
+            if !record.has_valid_origins() {
+                continue;
+            }
+
             let Some(known) = self.servers.iter_mut().find(|known| known.disk == record.disk)
             else {
                 self.servers.push(record);
@@ -83,17 +92,21 @@ impl KnownOrigins {
             record.member_on = today;
         }
         self.servers.retain(|record| today.saturating_sub(record.member_on) <= REMOVED_DAYS);
+
+        // If there are too many, keep the members, and then the most recently removed servers.
         self.servers.sort_by_key(|server| {
             (!is_member(server.disk), Reverse(server.member_on), server.disk)
         });
         self.servers.truncate(RECORDS_MAX);
     }
 
-    /// A server's origin. The outer `None` means that it is not known.
+    /// A server's origin. `None` means that the server is unknown, and `Some(None)` that it does
+    /// not serve the web app.
     pub(super) fn of(&self, disk: ServerId) -> Option<Option<String>> {
         self.servers.iter().find(|known| known.disk == disk).map(|known| known.origin.clone())
     }
 
+    /// All known origins, including the direct ones.
     pub(super) fn all(&self) -> impl Iterator<Item = &str> {
         self.servers
             .iter()

@@ -1,6 +1,8 @@
-//! `Host` and `Origin` checks, and the client's address behind a proxy. Other sites must be
-//! refused, although browsers let them open sockets to this machine and their names can be pointed
-//! here (DNS rebinding).
+//! Checks the `Host` and `Origin` headers of requests, and finds a client's address behind a proxy.
+//!
+//! Other websites must not be able to use this server. Browsers let their pages open sockets to
+//! this machine, so `Origin` is checked. Their names can also be pointed at this machine (DNS
+//! rebinding), so `Host` is checked too.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
@@ -45,8 +47,10 @@ impl Origins {
             .ok_or("the request must have exactly one `Host` header")?;
         let name = host_of(host).to_ascii_lowercase();
         let local = local.ip().to_canonical();
-        let is_local = name.trim_matches(['[', ']']).parse().is_ok_and(|ip: IpAddr| ip == local);
-        if is_local || is_loopback(&name) && local.is_loopback() || self.hosts.contains(&name) {
+        let is_local_address =
+            name.trim_matches(['[', ']']).parse().is_ok_and(|ip: IpAddr| ip == local);
+        let is_over_loopback = is_loopback(&name) && local.is_loopback();
+        if is_local_address || is_over_loopback || self.hosts.contains(&name) {
             return Ok(host);
         }
 
@@ -56,7 +60,8 @@ impl Origins {
         ))
     }
 
-    /// Whether an origin belongs to the cluster or to `host`, which is this server.
+    /// Whether the origin `page` belongs to the cluster, or to `host`, the name by which the
+    /// request reached this server.
     pub(super) fn contains(&self, page: &str, host: &str) -> bool {
         let is_own = |scheme: &str| {
             let own = page.strip_prefix(scheme).and_then(|rest| rest.strip_prefix("://"));
@@ -64,7 +69,7 @@ impl Origins {
         };
         // This server serves plain HTTP only to its own machine.
         is_own("https")
-            || is_loopback_authority(host) && is_own("http")
+            || (is_loopback_authority(host) && is_own("http"))
             || self.origins.contains(&normalize(page))
     }
 
@@ -107,9 +112,9 @@ pub(super) fn client_address(peer: IpAddr, headers: &HeaderMap, trusted: &Proxie
             break;
         }
         let hop = hop.trim();
-        let alone = hop.trim_matches(['[', ']']).parse::<IpAddr>();
+        let without_port = hop.trim_matches(['[', ']']).parse::<IpAddr>();
         let with_port = hop.parse::<SocketAddr>().map(|address| address.ip());
-        let Ok(next) = alone.or(with_port) else { break };
+        let Ok(next) = without_port.or(with_port) else { break };
         client = next.to_canonical();
     }
     client
@@ -126,7 +131,10 @@ pub(super) fn is_forwarded(headers: &HeaderMap) -> bool {
 fn single_header(headers: &HeaderMap, name: impl AsHeaderName) -> Option<&str> {
     let mut values = headers.get_all(name).iter();
     let value = values.next()?.to_str().ok()?;
-    values.next().is_none().then_some(value)
+    if values.next().is_some() {
+        return None;
+    }
+    Some(value)
 }
 
 /// Whether a host, with or without a port, is loopback.
@@ -134,7 +142,7 @@ pub(super) fn is_loopback_authority(authority: &str) -> bool {
     is_loopback(&host_of(authority).to_ascii_lowercase())
 }
 
-/// Strips the port.
+/// Strips the port from `host:port`. An IPv6 address keeps its brackets.
 pub(super) fn host_of(authority: &str) -> &str {
     match authority.rsplit_once(':') {
         Some((host, port)) if !port.ends_with(']') => host,
@@ -150,7 +158,9 @@ fn normalize(page: &str) -> String {
     if !is_loopback(host) {
         return page;
     }
-    format!("{scheme}://localhost{}", authority.get(host.len()..).unwrap_or_default())
+
+    let port_suffix = authority.get(host.len()..).unwrap_or_default();
+    format!("{scheme}://localhost{port_suffix}")
 }
 
 #[cfg(test)]

@@ -1,4 +1,8 @@
-//! Where the cluster can be reached: everything that follows from the current list of servers.
+//! Works out the addresses at which this server and its cluster can be reached.
+//!
+//! The result is a [`Site`]. It follows from the configuration and the current list of servers, and
+//! [`SiteUpdater`] keeps it current. In this file, an origin (or page) is a web origin such as
+//! `https://chat.example.org`. The public name is a host name that all servers share.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -46,16 +50,18 @@ pub(super) struct Site {
     pub(super) host: String,
     /// The web origins of the serving servers, without duplicates and with this server's first.
     pub(super) pages: Vec<String>,
-    /// The origin that leads to this server alone, if `origin` has another host. A browser can't be made
-    /// to leave a silent address of a name, so it fails over to these.
+    /// The origin that leads to this server alone, if `origin` has another host. A browser can't
+    /// be made to leave an unresponsive address of a shared name, so the web app fails over to the
+    /// direct origins instead.
     pub(super) direct: Option<String>,
-    /// Those of all serving servers.
+    /// The direct origins of all serving servers.
     pub(super) direct_pages: Vec<String>,
     /// The origin of the previous public name, where browsers still have their logins.
     pub(super) previous: Option<String>,
     /// Whether other servers share this one's host name. It is assumed if fewer origins are known
     /// than servers.
     pub(super) shares_name: bool,
+    /// The values of `Host` and `Origin` that requests may have.
     pub(super) allowed: Origins,
     /// The Content Security Policy.
     pub(super) policy: HeaderValue,
@@ -74,25 +80,11 @@ impl Site {
         authority: Option<Fingerprint>,
     ) -> Self {
         let origin = own_origin(config, cluster);
-        let origin_of = |server: &ServerAddr| {
-            if server.name == config.name {
-                return origin.clone();
-            }
-            let member = roster(cluster).and_then(|roster| roster.named(&server.name));
-            member.and_then(|member| known.of(member.disk)).unwrap_or_else(|| {
-                configured_origin(config, &server.name).or_else(|| loopback_origin(&server.addr))
-            })
-        };
-        let serving = cluster.members.serving();
-        let mut web_addresses: Vec<_> =
-            serving.map(|server| (server.name.clone(), origin_of(server))).collect();
-        if !web_addresses.iter().any(|(name, _)| *name == config.name) {
-            web_addresses.push((config.name.clone(), origin.clone()));
-        }
+        let web_addresses = web_addresses(config, cluster, known, origin.as_deref());
+
         let mut pages: Vec<String> = Vec::new();
-        for page in
-            origin.iter().chain(web_addresses.iter().filter_map(|(_, address)| address.as_ref()))
-        {
+        let server_origins = web_addresses.iter().filter_map(|(_, address)| address.as_ref());
+        for page in origin.iter().chain(server_origins) {
             if !pages.contains(page) {
                 pages.push(page.clone());
             }
@@ -112,11 +104,18 @@ impl Site {
         let configured =
             config.web.address.clone().filter(|_| public.is_none() || config.web.https.is_none());
         let direct = direct_origin(config, cluster);
-        let own = || [&origin, &direct, &configured, &public, &previous].into_iter().flatten();
-        let hosts = own().map(|origin| origin_host(origin)).chain([host_of(address)]);
+
+        let own_origins = [&origin, &direct, &configured, &public, &previous].into_iter().flatten();
+        let hosts = own_origins.map(|origin| origin_host(origin)).chain([host_of(address)]);
         let origins =
             pages.iter().chain(&public).chain(&previous).map(String::as_str).chain(known.all());
         let allowed = Origins::new(config.name.clone(), hosts, origins);
+
+        let cluster_url = authority.map(|authority| match &cluster.roster {
+            Some(signed) => owner_link::cluster_url(&signed.view, &config.name, authority),
+            None => owner_link::url(&cluster.members.all, authority),
+        });
+
         Self {
             host: host_of(address).to_ascii_lowercase(),
             shares_name: pages.len() < web_addresses.len(),
@@ -125,10 +124,7 @@ impl Site {
             direct,
             previous,
             direct_pages,
-            cluster_url: authority.map(|authority| match &cluster.roster {
-                Some(signed) => owner_link::cluster_url(&signed.view, &config.name, authority),
-                None => owner_link::url(&cluster.members.all, authority),
-            }),
+            cluster_url,
             tcp_addresses: config.web.tcp_addresses(config.listen, address),
             origin,
             pages,
@@ -136,7 +132,7 @@ impl Site {
         }
     }
 
-    /// Tells the replica what it puts into links and sends to clients.
+    /// Gives the replica the addresses that it puts into links and sends to clients.
     fn inform(&self, inbox: &InboxSender) {
         for input in [
             Input::TcpAddresses(self.tcp_addresses.clone()),
@@ -146,6 +142,43 @@ impl Site {
             inbox.send(InboxEvent::Input(input));
         }
     }
+}
+
+/// Lists the origins for [`Site::web_addresses`]. `own` is this server's origin.
+fn web_addresses(
+    config: &Config,
+    cluster: &ClusterState,
+    known: &KnownOrigins,
+    own: Option<&str>,
+) -> Vec<(ServerName, Option<String>)> {
+    let mut addresses: Vec<(ServerName, Option<String>)> = Vec::new();
+    for server in cluster.members.serving() {
+        let origin = if server.name == config.name {
+            own.map(str::to_owned)
+        } else {
+            peer_origin(config, cluster, known, server)
+        };
+        addresses.push((server.name.clone(), origin));
+    }
+
+    if !addresses.iter().any(|(name, _)| *name == config.name) {
+        addresses.push((config.name.clone(), own.map(str::to_owned)));
+    }
+    addresses
+}
+
+/// Another server's origin. What that server has announced takes priority over the configuration.
+fn peer_origin(
+    config: &Config,
+    cluster: &ClusterState,
+    known: &KnownOrigins,
+    server: &ServerAddr,
+) -> Option<String> {
+    let member = roster(cluster).and_then(|roster| roster.named(&server.name));
+    if let Some(announced) = member.and_then(|member| known.of(member.disk)) {
+        return announced;
+    }
+    configured_origin(config, &server.name).or_else(|| loopback_origin(&server.addr))
 }
 
 fn roster(cluster: &ClusterState) -> Option<&Roster> {
@@ -162,7 +195,8 @@ fn own_address<'a>(config: &'a Config, cluster: &'a ClusterState) -> &'a str {
 }
 
 fn configured_origin(config: &Config, server: &ServerName) -> Option<String> {
-    config.web_addresses().find(|(name, _)| name == server)?.1
+    let (_, origin) = config.web_addresses().find(|(name, _)| name == server)?;
+    origin
 }
 
 /// The origin at which this server is opened. Where the operator provides the certificate or a
@@ -173,16 +207,22 @@ pub(crate) fn own_origin(config: &Config, cluster: &ClusterState) -> Option<Stri
     if web.https.is_none() {
         let has_tls = (web.certificate.is_some() || !web.trusted_proxies.is_empty())
             && !web.listen.is_empty();
-        let public = public.filter(|_| has_tls && web.address.is_none());
-        let public = public.map(|name| https_origin(web, name));
-        return public.or_else(|| configured_origin(config, &config.name));
+        if has_tls
+            && web.address.is_none()
+            && let Some(name) = public
+        {
+            return Some(https_origin(web, name));
+        }
+        return configured_origin(config, &config.name);
     }
 
-    // An address that just repeats the server's own host follows `set-address`.
-    let first = roster(cluster).and_then(|roster| roster.named(&config.name));
-    let first = first.map(|member| host_of(&member.first_address).to_ascii_lowercase());
+    // A configured address is ignored if it just repeats the host of the server's first address.
+    // That way, the origin follows when `set-address` moves the server.
+    let member = roster(cluster).and_then(|roster| roster.named(&config.name));
+    let first_host = member.map(|member| host_of(&member.first_address).to_ascii_lowercase());
     let configured = web.address.as_deref().map(origin_host);
-    let configured = configured.filter(|host| Some(*host) != first.as_deref());
+    let configured = configured.filter(|host| Some(*host) != first_host.as_deref());
+
     let host = public.or(configured).unwrap_or_else(|| host_of(own_address(config, cluster)));
     Some(https_origin(web, host))
 }
@@ -192,8 +232,8 @@ fn direct_origin(config: &Config, cluster: &ClusterState) -> Option<String> {
     let web = &config.web;
     let host = host_of(own_address(config, cluster));
     if let Some(direct) = &web.trusted_proxies.direct_address {
-        return Some(direct.clone())
-            .filter(|direct| Some(direct) != own_origin(config, cluster).as_ref());
+        let is_own_origin = own_origin(config, cluster).as_ref() == Some(direct);
+        return if is_own_origin { None } else { Some(direct.clone()) };
     }
 
     let can_be_certified = match &web.https {
@@ -203,26 +243,24 @@ fn direct_origin(config: &Config, cluster: &ClusterState) -> Option<String> {
             let has_proxy = !web.trusted_proxies.is_empty()
                 && web.address.is_none()
                 && public_name(cluster).is_some();
-            (web.certificate.is_some() || has_proxy)
-                && host.trim_matches(['[', ']']).parse::<IpAddr>().is_err()
+            let is_ip_address = host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
+            (web.certificate.is_some() || has_proxy) && !is_ip_address
         }
     };
+
     let origin = own_origin(config, cluster)?;
     let direct = https_origin(web, host);
-    (can_be_certified && direct != origin).then_some(direct)
+    if can_be_certified && direct != origin { Some(direct) } else { None }
 }
 
 /// The HTTPS origin with this host and the web app's public port.
 fn https_origin(web: &Web, host: &str) -> String {
+    let proxy_provides_tls =
+        web.https.is_none() && web.certificate.is_none() && !web.trusted_proxies.is_empty();
     let port = match &web.address {
         Some(address) => address.rsplit_once(':').and_then(|(_, port)| port.parse().ok()),
         // A proxy has the usual port.
-        None if web.https.is_none()
-            && web.certificate.is_none()
-            && !web.trusted_proxies.is_empty() =>
-        {
-            None
-        }
+        None if proxy_provides_tls => None,
         None => web.listen.first().map(SocketAddr::port),
     };
     let port = port.filter(|port| *port != 443).map(|port| format!(":{port}"));
@@ -275,7 +313,8 @@ impl SiteUpdater {
             StateFile::open::<Placement>(&self.config.data, PLACEMENT_FILE);
         loop {
             let cluster = self.cluster.borrow_and_update().clone();
-            // With a fixed list, the configuration says everything.
+            // Without a roster, the configuration has a fixed list of servers, and the first site
+            // stays correct.
             if let Some(roster) = roster(&cluster) {
                 for peer in announcements.read(Topic::WebOrigins) {
                     self.known.merge(peer);
@@ -286,6 +325,7 @@ impl SiteUpdater {
                 let today = unix_ms(SystemTime::now()) / DAY_MS;
                 self.known.expire(today, |disk| roster.member(disk).is_some());
                 announcements.publish(Topic::WebOrigins, &self.known);
+
                 let site = Site::new(&self.config, &cluster, &self.known, self.authority);
                 if **self.site.borrow() != site {
                     site.inform(&self.inbox);
