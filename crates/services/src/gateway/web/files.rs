@@ -1,5 +1,8 @@
 //! The routes under `/files/`, by which browsers upload and download attachments.
 //!
+//! A path starts with `/files/TICKET`, where the ticket grants access to one file's transfer. A
+//! file is uploaded in parts: its hashes, its thumbnail, and the numbered pieces of its content.
+//!
 //! The web app keeps the user's token in the same origin, so nothing served here may run as a page.
 //!
 //! - `download`: streaming a file or its thumbnail
@@ -68,7 +71,10 @@ impl Route {
     /// Returns the ticket and the route.
     fn parse<'a>(method: &Method, path: &'a str) -> Option<(&'a str, Self)> {
         let path = path.strip_prefix(PREFIX)?;
-        let (ticket, rest) = path.split_once('/').map_or((path, None), |(a, b)| (a, Some(b)));
+        let (ticket, rest) = match path.split_once('/') {
+            Some((ticket, rest)) => (ticket, Some(rest)),
+            None => (path, None),
+        };
         let route = match rest {
             _ if method == Method::PUT => Self::Upload(parse_part(rest?)?),
             None => Self::Download(Content::File),
@@ -80,6 +86,7 @@ impl Route {
     }
 }
 
+/// The name of a part in upload paths and in status responses.
 fn part_name(part: Part) -> String {
     match part {
         Part::Hashes => "hashes".to_owned(),
@@ -88,11 +95,19 @@ fn part_name(part: Part) -> String {
     }
 }
 
+/// The inverse of [`part_name`].
 fn parse_part(name: &str) -> Option<Part> {
-    let parts = [Part::Hashes, Part::Thumbnail].into_iter().chain(name.parse().map(Part::Piece));
-    parts.into_iter().find(|part| part_name(*part) == name)
+    let part = match name {
+        "hashes" => Part::Hashes,
+        "thumbnail" => Part::Thumbnail,
+        index => Part::Piece(index.parse().ok()?),
+    };
+
+    // Each piece has only one name, although `01` and `+1` also parse as numbers.
+    if part_name(part) == name { Some(part) } else { None }
 }
 
+/// Whether the query has a parameter of this name, with or without a value.
 fn has_flag(request: &Parts, flag: &str) -> bool {
     let query = request.uri.query().unwrap_or_default();
     query.split('&').any(|pair| pair.split('=').next() == Some(flag))
@@ -131,7 +146,8 @@ impl WebGateway {
             set_header(&mut response, ACCESS_CONTROL_EXPOSE_HEADERS, exposed);
         }
 
-        // Also without an origin, or a script would get the response that was cached for an image.
+        // This is needed even if the request has no `Origin`. Otherwise a script would get the
+        // response that was cached for an image, which lacks the CORS headers.
         set_header(&mut response, VARY, "origin");
         add_security_headers(&mut response, HeaderValue::from_static(POLICY));
         response
@@ -185,9 +201,8 @@ impl WebGateway {
         let admit = || self.admit_file_request(from);
         match route {
             Route::Download(content) => {
-                Download { transfer, content, permit: admit().await?, deadline }
-                    .respond(request)
-                    .await
+                let permit = admit().await?;
+                Download { transfer, content, permit, deadline }.respond(request).await
             }
             Route::Status if has_flag(request, "wait") => {
                 Ok(status_response(transfer.poll().await?))
@@ -196,6 +211,7 @@ impl WebGateway {
             Route::Upload(part) => {
                 let len = transfer.attachment().part_len(part);
                 let len = len.ok_or_else(|| invalid("the file has no such part"))?;
+
                 let _permit = admit().await?;
                 let mut bytes = Vec::with_capacity(len);
                 read_body(body, len, |data| bytes.extend_from_slice(data)).await?;

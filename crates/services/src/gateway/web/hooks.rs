@@ -1,10 +1,11 @@
-//! `POST /hooks/SECRET`: incoming webhooks, with the requests and responses of Slack's.
+//! `POST /hooks/SECRET`: incoming webhooks, which take the same requests and give the same
+//! responses as Slack's.
 //!
 //! The secret is the only credential, so `Host` and `Origin` don't matter. It is part of the path,
 //! which therefore never appears in a log, a redirect or a response.
 //!
 //! - `payload`: turning a request's body into a message
-//! - `alerts`: the same for a paging webhook
+//! - `alerts`: turning it into alerts instead, for a paging webhook, which pages a user group
 
 mod alerts;
 mod payload;
@@ -38,7 +39,7 @@ use payload::Message;
 pub(super) const PREFIX: &str = PATH_PREFIX;
 /// The largest body, in bytes.
 const BODY_BYTES_MAX: usize = 256 << 10;
-/// The same for a paging webhook.
+/// The largest body for a paging webhook, in bytes.
 const ALERTS_BYTES_MAX: usize = 4 << 20;
 /// The time for receiving a body. The core ends an unattached session after 10 idle seconds.
 const BODY_LIMIT: Duration = Duration::from_secs(8);
@@ -61,7 +62,7 @@ const DELIVERY_HEADERS: [&str; 6] = [
 #[derive(Debug, PartialEq, Eq)]
 struct HookError {
     status: StatusCode,
-    /// Slack's word for it, where Slack has one.
+    /// The error code. It is the same as Slack's, where Slack has one.
     code: &'static str,
     reason: String,
     retry_ms: u32,
@@ -89,8 +90,8 @@ impl HookError {
     }
 }
 
-/// Most senders retry after a 5xx status and give up after a 4xx, so only the reasons that another
-/// attempt can't change get one of those.
+/// Most senders retry after a 5xx status and give up after a 4xx. So a rejection gets a 5xx status
+/// unless it is listed here.
 impl From<Rejection> for HookError {
     fn from(Rejection { cause, reason, retry_ms }: Rejection) -> Self {
         let (status, code) = match cause {
@@ -125,7 +126,8 @@ impl WebGateway {
         };
 
         if error.status == StatusCode::SERVICE_UNAVAILABLE {
-            // If this server takes no clients, this sends the retry to another with the same name.
+            // If this server takes no clients and shares its name with others, `ready` closes its
+            // listeners, so that the retry reaches another server.
             let _ = self.ready().await;
         }
 
@@ -137,6 +139,7 @@ impl WebGateway {
         error.into_response()
     }
 
+    /// Checks a request, and posts its body as a message or as alerts.
     async fn post_webhook(
         &self,
         request: &Parts,
@@ -165,12 +168,13 @@ impl WebGateway {
         let mut session = LocalSession::open(&self.0.sessions, from).await?;
 
         // Check the secret first, so that strangers can't make the server hold and parse bodies.
+        // The check is a post without text. Its response also says whether the webhook pages.
         let check = PostWebhook::new(secret.clone(), String::new(), None);
         let checked = session.call_feature(Mid::default(), &check).await?;
-        if checked
-            .iter()
-            .any(|item| matches!(item, Item::Fact(update) if update.number == WebhookPages::NUMBER))
-        {
+        let is_paging = checked.iter().any(
+            |item| matches!(item, Item::Fact(update) if update.number == WebhookPages::NUMBER),
+        );
+        if is_paging {
             let body = read_body(body, ALERTS_BYTES_MAX, "send fewer alerts at once").await?;
             return post_alerts(&mut session, secret, body, &request.headers).await;
         }
@@ -189,6 +193,7 @@ impl WebGateway {
     }
 }
 
+/// Posts the alerts in the body of a request to a paging webhook.
 async fn post_alerts(
     session: &mut LocalSession,
     secret: Secret,
@@ -200,22 +205,25 @@ async fn post_alerts(
         None => random::bytes::<16>().map_err(|_| not_responding())?.to_vec(),
     };
     let reports = tokio::task::spawn_blocking(move || alerts::reports(&body, &key)).await;
+
     let posted = async {
-        for batch in alerts::batches(reports.map_err(|_| not_responding())??) {
+        let reports = reports.map_err(|_| not_responding())??;
+        for batch in alerts::batches(reports) {
             session.call_feature(Mid::default(), &PostAlerts::new(secret.clone(), batch)).await?;
         }
-        // It is answered once the linked servers have the alerts.
+        // The ping is answered once the linked servers have the alerts.
         session.call(|request| session::Request::Ping(Plain { request })).await?;
         Ok(())
     };
 
     posted.await.map_err(|error: HookError| match error.status {
-        // Alertmanager would give up.
+        // Alertmanager would give up after a 429, so it gets a 503 instead.
         StatusCode::TOO_MANY_REQUESTS => Rejection::unavailable(&error.reason).into(),
         _ => error,
     })
 }
 
+/// The value of the first of the [`DELIVERY_HEADERS`] that is present and not empty.
 fn delivery_key(headers: &HeaderMap) -> Option<&[u8]> {
     let mut keys = DELIVERY_HEADERS.iter().filter_map(|name| headers.get(*name));
     keys.find(|key| !key.is_empty()).map(|key| key.as_bytes())
@@ -229,6 +237,8 @@ async fn retry_ids(
     let Some(key) = delivery_key(headers) else { return Ok(None) };
     // IDs need only be unique within a webhook, so its account does not matter here.
     let key = IdempotencyKey::new(AccountId::default(), key);
+
+    // The IDs depend on the server's clock, which the pong reports.
     let mut items = session.call(|request| session::Request::Ping(Plain { request })).await?;
     let Some(Item::Pong(pong)) = items.pop() else { return Err(not_responding()) };
     Ok(Some(RetryIds::new(key.candidates(pong.clock_ms))))
@@ -245,6 +255,7 @@ fn secret_in(path: &str) -> Secret {
     Secret::new(if secret.len() <= SECRET_BYTES_MAX { secret } else { "" })
 }
 
+/// Reads a whole body. `advice` tells the sender what to do if the body is too large.
 async fn read_body(
     body: &mut Incoming,
     bytes_max: usize,

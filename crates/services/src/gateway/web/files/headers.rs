@@ -1,4 +1,5 @@
-//! Conditional and range requests (RFC 9110, sections 13 and 14), and file names (RFC 6266).
+//! The HTTP headers of file downloads: conditional and range requests (RFC 9110, sections 13 and
+//! 14), and file names (RFC 6266).
 
 use std::ops::Range;
 
@@ -19,10 +20,10 @@ pub(super) enum Selection {
 
 /// Evaluates a request's headers for a file with this entity tag and size.
 pub(super) fn select(headers: &HeaderMap, tag: &str, size: u64) -> Selection {
-    let cached = headers.get_all(IF_NONE_MATCH).iter().filter_map(|value| value.to_str().ok());
-    let mut cached = cached.flat_map(|value| value.split(',')).map(str::trim);
-    // Proxies that compress a response make its tag weak.
-    if cached.any(|cached| cached == "*" || cached.trim_start_matches("W/") == tag) {
+    let lists = headers.get_all(IF_NONE_MATCH).iter().filter_map(|value| value.to_str().ok());
+    let mut cached_tags = lists.flat_map(|list| list.split(',')).map(str::trim);
+    // Proxies that compress a response make its tag weak, which adds the prefix `W/`.
+    if cached_tags.any(|cached| cached == "*" || cached.trim_start_matches("W/") == tag) {
         return Selection::NotModified;
     }
 
@@ -35,23 +36,34 @@ pub(super) fn select(headers: &HeaderMap, tag: &str, size: u64) -> Selection {
     }
 }
 
-/// Returns `None` for a header that is ignored: a malformed one, or one with several ranges.
+/// Parses a `Range` header, and limits the range to a file of this size. Returns `None` for a
+/// header that is ignored: a malformed one, or one with several ranges.
 fn parse_range(header: &str, size: u64) -> Option<Range<u64>> {
-    let number = |digits: &str| {
-        let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
-        is_number.then(|| digits.parse().unwrap_or(u64::MAX))
-    };
-    let (_, range) =
-        header.split_once('=').filter(|(unit, _)| unit.eq_ignore_ascii_case("bytes"))?;
+    let (unit, range) = header.split_once('=')?;
+    if !unit.eq_ignore_ascii_case("bytes") {
+        return None;
+    }
+
     match range.trim().split_once('-')? {
-        ("", suffix) => Some(size.saturating_sub(number(suffix)?)..size),
-        (first, "") => Some(number(first)?..size),
+        ("", suffix_len) => Some(size.saturating_sub(parse_number(suffix_len)?)..size),
+        (first, "") => Some(parse_number(first)?..size),
         (first, last) => {
-            let first = number(first)?;
-            let last = number(last)?;
-            (first <= last).then(|| first..last.saturating_add(1).min(size))
+            let first = parse_number(first)?;
+            let last = parse_number(last)?;
+            if first > last {
+                return None;
+            }
+            Some(first..last.saturating_add(1).min(size))
         }
     }
+}
+
+/// Parses decimal digits without a sign. A number that is too large becomes `u64::MAX`.
+fn parse_number(digits: &str) -> Option<u64> {
+    if digits.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+    Some(digits.parse().unwrap_or(u64::MAX))
 }
 
 /// The `Content-Disposition` of a file with this name. It is printable ASCII whatever the name is.
@@ -59,11 +71,13 @@ pub(super) fn content_disposition(is_inline: bool, name: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
     let fallback: String =
         name.chars().map(|c| if is_plain(c) || c == ' ' { c } else { '_' }).collect();
+
     let encode = |byte: u8| match char::from(byte) {
         c if is_plain(c) => c.to_string(),
         _ => format!("%{byte:02X}"),
     };
     let encoded: String = name.bytes().map(encode).collect();
+
     let kind = if is_inline { "inline" } else { "attachment" };
     format!("{kind}; filename=\"{fallback}\"; filename*=UTF-8''{encoded}")
 }

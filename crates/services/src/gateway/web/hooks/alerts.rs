@@ -1,7 +1,10 @@
-//! Turns the body of a request to a paging webhook into reports.
+//! Turns the body of a request to a paging webhook into [`Report`]s. A report describes one alert,
+//! which is either firing or resolved.
 //!
-//! Alertmanager's JSON, which Grafana also sends, gives one report for each alert. Any other object gives one that only an
-//! acknowledgement ends. A sender doesn't repeat a refused request, so whatever is too long is cut instead.
+//! Alertmanager's JSON, which Grafana also sends, gives one report for each alert. Any other object
+//! gives a single report, whose alert ends only when someone acknowledges it.
+//!
+//! A sender doesn't repeat a refused request, so whatever is too long is cut instead.
 
 use std::collections::BTreeMap;
 
@@ -22,16 +25,13 @@ const LABEL_BYTES_MAX: usize = 200;
 /// The keys in which other monitoring programs have their text.
 const TEXT_KEYS: [&str; 6] = ["title", "summary", "message", "msg", "description", "body"];
 
-/// `request_key` is the same for each attempt to send one request.
+/// Parses a request's body. `request_key` identifies the alert if the body is not Alertmanager's.
+/// It should be the same for each attempt to send one request.
 pub(super) fn reports(body: &[u8], request_key: &[u8]) -> Result<Vec<Report>, HookError> {
     let payload = payload::parse(&String::from_utf8_lossy(body))?;
     let alerts = payload["alerts"].as_array().map_or(&[][..], Vec::as_slice);
-    let is_alertmanagers = alerts.iter().any(|alert| alert["labels"].is_object())
-        || (payload["receiver"].is_string() && payload.get("alerts").is_some())
-        || (payload["alerts"].as_array().is_some_and(Vec::is_empty)
-            && TEXT_KEYS.iter().chain(&["text"]).all(|key| payload.get(key).is_none()));
-    if !is_alertmanagers {
-        return Ok(vec![other(&payload, request_key)?]);
+    if !is_from_alertmanager(&payload, alerts) {
+        return Ok(vec![generic_report(&payload, request_key)?]);
     }
     if let Some(position) = alerts.iter().position(|alert| !alert.is_object()) {
         return Err(invalid(format!("alerts[{position}] is not an object; nothing was posted")));
@@ -56,12 +56,26 @@ pub(super) fn reports(body: &[u8], request_key: &[u8]) -> Result<Vec<Report>, Ho
         return Err(invalid(r#""alerts" must be a list with at least one alert"#));
     }
 
-    // If the rate limit stops the request, those that page have been stored.
+    // Firing alerts come first, so that they are stored even if the rate limit stops the rest.
     reports.sort_by_key(Report::is_resolved);
     Ok(reports)
 }
 
-/// Splits reports into what fits into one request.
+/// Whether a payload with these `alerts` is meant to be in Alertmanager's format.
+fn is_from_alertmanager(payload: &Value, alerts: &[Value]) -> bool {
+    if alerts.iter().any(|alert| alert["labels"].is_object()) {
+        return true;
+    }
+    if payload["receiver"].is_string() && payload.get("alerts").is_some() {
+        return true;
+    }
+
+    let has_empty_list = payload["alerts"].as_array().is_some_and(Vec::is_empty);
+    let has_text = TEXT_KEYS.iter().chain(&["text"]).any(|key| payload.get(key).is_some());
+    has_empty_list && !has_text
+}
+
+/// Splits reports into batches that each fit into one request to the core.
 pub(super) fn batches(reports: Vec<Report>) -> Vec<Vec<Report>> {
     let mut batches: Vec<Vec<Report>> = Vec::new();
     let mut bytes = 0;
@@ -87,6 +101,7 @@ fn hash(bytes: &[u8]) -> u64 {
     blake3::hash(bytes).as_bytes().first_chunk().copied().map_or(0, u64::from_le_bytes)
 }
 
+/// Shortens a text that has more than `bytes_max` bytes, and marks the cut with an ellipsis.
 fn cut(mut text: String, bytes_max: usize) -> String {
     if text.len() > bytes_max {
         text.truncate(text.floor_char_boundary(bytes_max - '…'.len_utf8()));
@@ -95,19 +110,20 @@ fn cut(mut text: String, bytes_max: usize) -> String {
     text
 }
 
+/// Replaces each run of whitespace and control characters with a space, and limits the length.
 fn one_line(text: &str, bytes_max: usize) -> String {
     let is_space = |character: char| character.is_whitespace() || character.is_control();
-    cut(
-        text.split(is_space).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" "),
-        bytes_max,
-    )
+    let words: Vec<_> = text.split(is_space).filter(|word| !word.is_empty()).collect();
+    cut(words.join(" "), bytes_max)
 }
 
-fn lines(text: &str) -> String {
+/// Cleans up each line of a description, and limits its total length.
+fn clean_description(text: &str) -> String {
     let lines: Vec<_> = text.trim().lines().map(|line| one_line(line, usize::MAX)).collect();
     cut(lines.join("\n"), DESCRIPTION_BYTES_MAX)
 }
 
+/// Any JSON value as text. A missing value is empty.
 fn string(value: &Value) -> String {
     match value {
         Value::Null => String::new(),
@@ -116,7 +132,8 @@ fn string(value: &Value) -> String {
     }
 }
 
-/// A web address with the characters encoded that could end a link in a text. Anything else becomes empty.
+/// Reads a web address, and percent-encodes the characters that could end a link in a text. The
+/// result is empty if the value is not a web address.
 fn link(value: &Value) -> String {
     let mut url = String::new();
     for byte in value.as_str().unwrap_or_default().trim().bytes() {
@@ -129,12 +146,15 @@ fn link(value: &Value) -> String {
     if is_link(&url) { url } else { String::new() }
 }
 
-/// Go writes a time that is not set as the year 1, which gives `None`.
+/// Parses a time into Unix milliseconds. Alertmanager writes a time that is not set as the year 1,
+/// which gives `None`.
 fn time_ms(value: &Value) -> Option<u64> {
     let time: jiff::Timestamp = value.as_str()?.parse().ok()?;
     u64::try_from(time.as_millisecond()).ok()
 }
 
+/// Converts a JSON object into as many labels as fit, with `severity` first and the rest by name.
+/// `alertname` is left out if it only repeats the title.
 fn labels(all: &Value, title: &str) -> Vec<Label> {
     let label = |(name, value): (&String, &Value)| Label {
         name: one_line(name, LABEL_BYTES_MAX),
@@ -152,32 +172,23 @@ fn labels(all: &Value, title: &str) -> Vec<Label> {
     labels
 }
 
+/// The report for one of the alerts in Alertmanager's payload.
 fn report(alert: &Value, payload: &Value) -> Report {
     let annotations = &alert["annotations"];
     let titles = [&annotations["summary"], &annotations["title"], &alert["labels"]["alertname"]];
     let mut titles = titles.into_iter().map(|title| one_line(&string(title), TITLE_BYTES_MAX));
     let title = titles.find(|title| !title.is_empty()).unwrap_or_else(|| "Alert".into());
     let description = annotations.get("description").unwrap_or(&annotations["message"]);
+
     let started_ms = time_ms(&alert["startsAt"]);
     let status = alert.get("status").unwrap_or(&payload["status"]);
     let resolved_ms = time_ms(&alert["endsAt"]).or(started_ms).unwrap_or(0);
 
-    let fingerprint = match alert["fingerprint"].as_str().filter(|given| !given.is_empty()) {
-        Some(given) => given.to_owned(),
-        None => {
-            let labels = alert["labels"].as_object().into_iter().flatten();
-            format!(
-                "{:?}",
-                labels.map(|(name, value)| (name, string(value))).collect::<BTreeMap<_, _>>()
-            )
-        }
-    };
-
     Report {
-        fingerprint: hash(fingerprint.as_bytes()),
+        fingerprint: fingerprint(alert),
         started_ms,
         resolved_ms: (*status == "resolved").then_some(resolved_ms),
-        description: lines(&string(description)),
+        description: clean_description(&string(description)),
         labels: labels(&alert["labels"], &title),
         title,
         source: link(&alert["generatorURL"]),
@@ -185,7 +196,20 @@ fn report(alert: &Value, payload: &Value) -> Report {
     }
 }
 
-/// The report that Alertmanager has left alerts out.
+/// Identifies an alert by the fingerprint that its sender gave it, or else by its labels.
+fn fingerprint(alert: &Value) -> u64 {
+    if let Some(given) = alert["fingerprint"].as_str()
+        && !given.is_empty()
+    {
+        return hash(given.as_bytes());
+    }
+
+    let labels = alert["labels"].as_object().into_iter().flatten();
+    let sorted: BTreeMap<_, _> = labels.map(|(name, value)| (name, string(value))).collect();
+    hash(format!("{sorted:?}").as_bytes())
+}
+
+/// An additional report that says how many alerts Alertmanager has left out, if there are any.
 fn left_out(payload: &Value) -> Option<Report> {
     let count = payload["truncatedAlerts"].as_u64().filter(|count| *count > 0)?;
     Some(Report {
@@ -198,7 +222,8 @@ fn left_out(payload: &Value) -> Option<Report> {
     })
 }
 
-fn other(payload: &Value, request_key: &[u8]) -> Result<Report, HookError> {
+/// The report for a payload that is not Alertmanager's. The first line of its text is the title.
+fn generic_report(payload: &Value, request_key: &[u8]) -> Result<Report, HookError> {
     if payload.as_object().is_some_and(serde_json::Map::is_empty) {
         return Err(invalid(
             r#"send Alertmanager's JSON, or an object such as {"text":"The site is down"}"#,
@@ -207,20 +232,21 @@ fn other(payload: &Value, request_key: &[u8]) -> Result<Report, HookError> {
 
     let slack_text = summary::plain(&chatty_archive::slack::payload_text(payload));
     let mut texts: Vec<_> = TEXT_KEYS.map(|key| string(&payload[key])).into_iter().collect();
+    // The text of a Slack message comes after "title", and before the other keys.
     texts.insert(1, slack_text);
 
     let text = texts.join("\n");
-    let mut all = text.lines().filter(|line| !one_line(line, usize::MAX).is_empty());
-    let (title, description) = match all.next() {
+    let mut lines = text.lines().filter(|line| !one_line(line, usize::MAX).is_empty());
+    let (title, description) = match lines.next() {
         // A first line that is too long for a title is kept whole in the description.
         Some(first) if first.len() > TITLE_BYTES_MAX => (first, text.clone()),
-        Some(first) => (first, all.collect::<Vec<_>>().join("\n")),
+        Some(first) => (first, lines.collect::<Vec<_>>().join("\n")),
         None => ("Alert", payload.to_string()),
     };
     Ok(Report {
         fingerprint: hash(request_key),
         title: one_line(title, TITLE_BYTES_MAX),
-        description: lines(&description),
+        description: clean_description(&description),
         ..Report::default()
     })
 }
