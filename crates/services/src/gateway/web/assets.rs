@@ -40,16 +40,16 @@ pub(super) struct Assets {
 #[derive(Debug)]
 struct Contents {
     bytes: Bytes,
-    /// The entity tag.
+    /// The value of the `ETag` header: a hash of the bytes, in quotes.
     tag: String,
 }
 
 impl Assets {
-    /// Loads the files.
+    /// Uses the embedded files, unless [`OVERRIDE_VARIABLE`] names a folder.
     pub(super) fn new(embedded: WebFiles) -> Self {
-        let own = |&(name, bytes): &File| (name.to_owned(), Bytes::from_static(bytes));
+        let to_owned = |&(name, bytes): &File| (name.to_owned(), Bytes::from_static(bytes));
         let files = match env::var_os(OVERRIDE_VARIABLE).filter(|folder| !folder.is_empty()) {
-            None => embedded.iter().map(own).collect(),
+            None => embedded.iter().map(to_owned).collect(),
             Some(folder) => read(Path::new(&folder)).unwrap_or_else(|error| {
                 tracing::error!(
                     "{OVERRIDE_VARIABLE} is not a readable web app folder: {}: {error}",
@@ -74,16 +74,10 @@ impl Assets {
             _ => path.strip_prefix('/')?,
         };
 
-        let smaller =
-            ENCODINGS.iter().filter(|(_, encoding)| accepts_encoding(request_headers, encoding));
-        let mut smaller = smaller.filter_map(|(end, encoding)| {
-            Some((self.files.get(format!("{name}{end}").as_str())?, Some(*encoding)))
-        });
-        let (contents, encoding) =
-            smaller.next().or_else(|| Some((self.files.get(name)?, None)))?;
-        let is_known = request_headers.get(IF_NONE_MATCH).and_then(|tags| tags.to_str().ok());
-        let is_known = is_known.is_some_and(|tags| tags.contains(&contents.tag));
-        let mut answer = if is_known {
+        let (contents, encoding) = self.best_encoding(name, request_headers)?;
+        let cached_tags = request_headers.get(IF_NONE_MATCH).and_then(|tags| tags.to_str().ok());
+        let is_cached = cached_tags.is_some_and(|tags| tags.contains(&contents.tag));
+        let mut answer = if is_cached {
             empty(StatusCode::NOT_MODIFIED)
         } else {
             let mut answer = Response::new(Full::new(contents.bytes.clone()));
@@ -109,15 +103,33 @@ impl Assets {
         }
         Some(answer)
     }
+
+    /// Finds the best version of a file that the browser accepts, and returns it with its encoding.
+    /// The uncompressed version has no encoding.
+    fn best_encoding(
+        &self,
+        name: &str,
+        request_headers: &HeaderMap,
+    ) -> Option<(&Contents, Option<&'static str>)> {
+        for (suffix, encoding) in ENCODINGS {
+            if accepts_encoding(request_headers, encoding)
+                && let Some(compressed) = self.files.get(format!("{name}{suffix}").as_str())
+            {
+                return Some((compressed, Some(encoding)));
+            }
+        }
+
+        let uncompressed = self.files.get(name)?;
+        Some((uncompressed, None))
+    }
 }
 
 /// Whether the name is like `machine-088b6fff.wasm` or `index-LW465AFC.js`.
 fn has_content_hash(name: &str) -> bool {
-    let hash = name.split_once('.').and_then(|(stem, _)| stem.rsplit_once('-'));
-    hash.is_some_and(|(_, hash)| {
-        hash.len() == 8
-            && hash.bytes().all(|byte| byte.is_ascii_hexdigit() || byte.is_ascii_uppercase())
-    })
+    let Some((stem, _)) = name.split_once('.') else { return false };
+    let Some((_, hash)) = stem.rsplit_once('-') else { return false };
+    hash.len() == 8
+        && hash.bytes().all(|byte| byte.is_ascii_hexdigit() || byte.is_ascii_uppercase())
 }
 
 /// Adds the headers that every response carries.
@@ -129,12 +141,14 @@ pub(super) fn add_security_headers<B>(answer: &mut Response<B>, policy: HeaderVa
 
 /// Reads the web app's files from a folder.
 fn read(folder: &Path) -> io::Result<Vec<(String, Bytes)>> {
-    let file = |entry: io::Result<fs::DirEntry>| {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(folder)? {
         let entry = entry?;
         let name = entry.file_name().into_string().map_err(unreadable)?;
-        Ok((name, Bytes::from(fs::read(entry.path())?)))
-    };
-    fs::read_dir(folder)?.map(file).collect()
+        let bytes = fs::read(entry.path())?;
+        files.push((name, Bytes::from(bytes)));
+    }
+    Ok(files)
 }
 
 fn unreadable(name: OsString) -> io::Error {
@@ -171,23 +185,20 @@ pub(super) fn empty(status: StatusCode) -> HttpResponse {
     answer
 }
 
-/// Sets a header of an answer.
+/// Sets a header of a response to a constant value.
 pub(super) fn set_header<B>(answer: &mut Response<B>, name: HeaderName, value: &'static str) {
     answer.headers_mut().insert(name, HeaderValue::from_static(value));
 }
 
 /// The Content Security Policy: load code only from this server, and connect to and show files from
 /// only the cluster's servers. Previews of files that are being uploaded are `blob:` URLs.
+///
+/// `pages` holds the web origins of the cluster's servers.
 pub(super) fn policy(pages: &[String]) -> HeaderValue {
-    // A policy can't name an IPv6 address, so any host is allowed on that port.
-    let source = |page: &String| match (page.split_once('['), page.split_once(']')) {
-        (Some((scheme, _)), Some((_, port))) => format!("{scheme}*{port}"),
-        _ => page.clone(),
-    };
-    let pages: Vec<_> = pages.iter().map(source).collect();
+    let pages: Vec<_> = pages.iter().map(|page| policy_source(page)).collect();
     let mut connect = String::from("'self'");
     for page in &pages {
-        // `http` and `ws`, `https` and `wss`.
+        // Also allow WebSockets: `http` becomes `ws`, and `https` becomes `wss`.
         connect.push_str(&format!(" {page} {}", page.replacen("http", "ws", 1)));
     }
 
@@ -203,19 +214,26 @@ pub(super) fn policy(pages: &[String]) -> HeaderValue {
     HeaderValue::try_from(policy).unwrap_or(HeaderValue::from_static("default-src 'none'"))
 }
 
-/// Whether the browser understands that encoding.
+/// Writes an origin as a source for the Content Security Policy. A policy can't name an IPv6
+/// address, so for one of those, any host is allowed on its port.
+fn policy_source(origin: &str) -> String {
+    if let Some((scheme, _)) = origin.split_once('[')
+        && let Some((_, port)) = origin.split_once(']')
+    {
+        return format!("{scheme}*{port}");
+    }
+    origin.to_owned()
+}
+
+/// Whether the browser lists this encoding in `Accept-Encoding`. Weights (`;q=`) are ignored.
 fn accepts_encoding(request_headers: &HeaderMap, encoding: &str) -> bool {
-    let known = request_headers
-        .get(ACCEPT_ENCODING)
-        .and_then(|known| known.to_str().ok())
-        .unwrap_or_default();
-    known
-        .split(',')
-        .any(|known| known.split(';').next().is_some_and(|name| name.trim() == encoding))
+    let header = request_headers.get(ACCEPT_ENCODING).and_then(|value| value.to_str().ok());
+    let mut entries = header.unwrap_or_default().split(',');
+    entries.any(|entry| entry.split(';').next().is_some_and(|name| name.trim() == encoding))
 }
 
 fn content_type(name: &str) -> &'static str {
-    match name.rsplit_once('.').map_or("", |(_, end)| end) {
+    match name.rsplit_once('.').map_or("", |(_, extension)| extension) {
         "html" => "text/html; charset=utf-8",
         "js" => "text/javascript; charset=utf-8",
         "css" => "text/css; charset=utf-8",

@@ -32,6 +32,7 @@ pub(super) struct Dashboard {
 struct State {
     /// Created on first use.
     endpoint: Option<Endpoint>,
+    /// The last report, and when it was made.
     cached: Option<(Instant, Bytes)>,
 }
 
@@ -68,23 +69,26 @@ impl Dashboard {
                 state.endpoint.insert(endpoint).clone()
             }
         };
+
         let mut requests = JoinSet::new();
         let members = self.cluster.borrow().members.all.clone();
-        for (at, server) in members.into_iter().enumerate() {
+        for (index, server) in members.into_iter().enumerate() {
             let endpoint = endpoint.clone();
             let trust = self.trust.clone();
-            requests.spawn(async move { (at, query(&endpoint, &trust, server).await) });
+            requests.spawn(async move { (index, query(&endpoint, &trust, server).await) });
         }
 
         let mut servers: Vec<(usize, ServerReport)> = requests.join_all().await;
-        servers.sort_by_key(|(at, _)| *at);
+        servers.sort_by_key(|(index, _)| *index);
         let servers: Vec<ServerReport> = servers.into_iter().map(|(_, server)| server).collect();
+
         let report = Bytes::from(serde_json::to_vec(&servers).map_err(|error| error.to_string())?);
         state.cached = Some((Instant::now(), report.clone()));
         Ok(report)
     }
 }
 
+/// Reports on one server. If it fails to answer, the report has the error.
 async fn query(endpoint: &Endpoint, trust: &Trust, server: ServerAddr) -> ServerReport {
     let answer = tokio::time::timeout(STATUS_TIMEOUT, status(endpoint, trust, &server.addr)).await;
     let answer = answer.unwrap_or_else(|_| Err(format!("no answer in {STATUS_TIMEOUT:?}")));
@@ -92,22 +96,25 @@ async fn query(endpoint: &Endpoint, trust: &Trust, server: ServerAddr) -> Server
     ServerReport::of(server.name.to_string(), server.addr, answer, now_ms)
 }
 
+/// Connects to a server and requests its status.
 async fn status(endpoint: &Endpoint, trust: &Trust, address: &str) -> Result<Status, String> {
     let dialled = endpoint.dial_name(address, trust, STATUS_TIMEOUT).await;
     let (_, connection) = dialled.map_err(|error| error.to_string())?;
-    let (to, from) = connection.open_bi().await.map_err(|error| error.to_string())?;
-    let mut to = FrameWriter::new(to);
-    let mut from = FrameReader::new(from);
+    let (send, receive) = connection.open_bi().await.map_err(|error| error.to_string())?;
+    let mut writer = FrameWriter::new(send);
+    let mut reader = FrameReader::new(receive);
+
     let request = Request::Status(Plain { request: RequestId(1) });
     let mut body = Vec::new();
     request.encode_body(&mut body);
-    let put = |to: &mut bytes::BytesMut| to.extend_from_slice(&body);
-    to.push(request.kind(), put).map_err(|error| error.to_string())?;
-    to.flush().await.map_err(|error| error.to_string())?;
+    let write_body = |buffer: &mut bytes::BytesMut| buffer.extend_from_slice(&body);
+    writer.push(request.kind(), write_body).map_err(|error| error.to_string())?;
+    writer.flush().await.map_err(|error| error.to_string())?;
 
+    // The status may arrive in several items, each with some of the rooms.
     let mut rooms = Vec::new();
     loop {
-        let frame = from.next().await.map_err(|error| error.to_string())?;
+        let frame = reader.next().await.map_err(|error| error.to_string())?;
         let frame = frame.ok_or("the server closed the session")?;
         match Item::decode(frame.kind, &frame.body) {
             Ok(Item::Status(mut status)) => {

@@ -25,18 +25,22 @@ impl DashboardTokens {
         self.sign(unix_ms(now + VALID_FOR))
     }
 
+    /// Builds the token that expires at this Unix time: the time, a hyphen, and a keyed hash.
     fn sign(&self, until_ms: u64) -> String {
         format!("{until_ms}-{}", blake3::keyed_hash(&self.secret, &until_ms.to_be_bytes()).to_hex())
     }
 
     /// Whether a token is valid.
-    pub(super) fn verify(&self, pass: &str, now: SystemTime) -> bool {
-        let until_ms = pass.split_once('-').and_then(|(until, _)| until.parse().ok());
-        // Hashes are compared in constant time.
-        let is_ours = |until_ms| {
-            blake3::hash(self.sign(until_ms).as_bytes()) == blake3::hash(pass.as_bytes())
-        };
-        until_ms.is_some_and(|until_ms| unix_ms(now) < until_ms && is_ours(until_ms))
+    pub(super) fn verify(&self, token: &str, now: SystemTime) -> bool {
+        let Some((until, _)) = token.split_once('-') else { return false };
+        let Ok(until_ms) = until.parse::<u64>() else { return false };
+        if unix_ms(now) >= until_ms {
+            return false;
+        }
+
+        // Compare hashes instead of the texts, because hashes are compared in constant time.
+        let expected = self.sign(until_ms);
+        blake3::hash(expected.as_bytes()) == blake3::hash(token.as_bytes())
     }
 }
 

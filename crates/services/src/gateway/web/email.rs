@@ -1,4 +1,5 @@
-//! `POST /email/…`: "Forgot my password", and the links in emails. None needs a login.
+//! The routes under `/email/`: "Forgot my password", and the links in emails that confirm an
+//! address or unsubscribe it. None of them needs a login.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -21,8 +22,10 @@ use super::assets::{HttpResponse, empty, plain_text, response};
 use super::sso::read_json;
 
 pub(super) const PREFIX: &str = "/email/";
+/// How long to wait for the core to handle a request.
 const RESPONSE_LIMIT: Duration = Duration::from_secs(10);
 
+/// The body of `POST /email/forgot`.
 #[derive(Deserialize)]
 struct Forgot {
     name: String,
@@ -49,35 +52,38 @@ impl WebGateway {
             }
             // A mail program without one-click unsubscribing opens the header's URL in a browser.
             (&Method::GET, ("unsubscribe", _)) => {
-                let app = HeaderValue::try_from(format!("/#{path}"));
+                let web_app = HeaderValue::try_from(format!("/#{path}"))
+                    .map_err(|_| empty(StatusCode::BAD_REQUEST))?;
                 let mut redirect = empty(StatusCode::SEE_OTHER);
-                redirect
-                    .headers_mut()
-                    .insert(LOCATION, app.map_err(|_| empty(StatusCode::BAD_REQUEST))?);
+                redirect.headers_mut().insert(LOCATION, web_app);
                 redirect
             }
             _ => plain_text(StatusCode::NOT_FOUND, "not found"),
         })
     }
 
+    /// Sends a request to the core without logging in, and turns the result into JSON.
     async fn call_anonymously(&self, from: IpAddr, request: impl Feature) -> HttpResponse {
         let call = async {
             let mut session = LocalSession::open(&self.0.sessions, from).await?;
             session.call_feature(Mid::default(), &request).await
         };
-        let late = |_| Err(Rejection::unavailable("this server is not responding; try again"));
-        let Err(Rejection { cause, reason, .. }) =
-            timeout(RESPONSE_LIMIT, call).await.unwrap_or_else(late)
-        else {
+        let result = match timeout(RESPONSE_LIMIT, call).await {
+            Ok(result) => result,
+            Err(_) => Err(Rejection::unavailable("this server is not responding; try again")),
+        };
+        let Err(Rejection { cause, reason, .. }) = result else {
             return response(StatusCode::OK, "application/json", "{}");
         };
 
-        let general = format!("why-{}", cause.word());
+        let general_code = format!("why-{}", cause.word());
         let (status, code) = match cause {
             ErrorReason::BadLink => (StatusCode::FORBIDDEN, "mail-link-ended"),
-            ErrorReason::Forbidden | ErrorReason::Invalid => (StatusCode::FORBIDDEN, &*general),
+            ErrorReason::Forbidden | ErrorReason::Invalid => {
+                (StatusCode::FORBIDDEN, &*general_code)
+            }
             ErrorReason::Full => (StatusCode::TOO_MANY_REQUESTS, "mail-throttled"),
-            _ => (StatusCode::SERVICE_UNAVAILABLE, &*general),
+            _ => (StatusCode::SERVICE_UNAVAILABLE, &*general_code),
         };
         response(status, "application/json", json!({"error": code, "message": reason}).to_string())
     }

@@ -2,7 +2,10 @@
 //!
 //! The kernel buffers megabytes and reports them as sent. On a slow link, a response would then
 //! wait behind old messages for minutes. So pings are sent between chunks, and the data beyond the
-//! last answered ping is limited to what the link carries in a second.
+//! last answered ping is limited to what the link carries in a second. That limit is the window.
+//!
+//! A ping's payload is the total number of bytes sent before it. The pong repeats the payload, and
+//! so acknowledges those bytes.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -25,16 +28,19 @@ const SPAN: Duration = Duration::from_secs(1);
 const UNPINGED_MAX: u64 = 6 * CHUNK;
 /// The ping interval while idle.
 const PING_EVERY: Duration = Duration::from_secs(5);
-/// The same for a hidden tab, which is one that sent no request between two pings, and few since.
+/// The ping interval for a hidden browser tab.
 const HIDDEN_PING_EVERY: Duration = Duration::from_secs(30);
 /// The longest round trip that extends the idle timeout.
 const ROUND_TRIP_MAX: Duration = Duration::from_secs(3);
+/// How many round trips are added to the idle timeout.
+const EXTRA_ROUND_TRIPS: u32 = 16;
 /// The most pings whose answers are timed.
 const PENDING_MAX: usize = 8;
 
 /// The send window of one socket. It counts payload, excluding WebSocket and TLS overhead.
 #[derive(Debug)]
 pub(super) struct SendWindow {
+    /// How many bytes may be in flight.
     size: u64,
     /// The total bytes sent.
     sent: u64,
@@ -44,10 +50,13 @@ pub(super) struct SendWindow {
     /// The total at the last answered ping.
     answered: u64,
     pending: VecDeque<PendingPing>,
-    /// The fastest answer so far, which estimates the round trip without queueing.
+    /// The fastest answer so far, which estimates the round trip without queueing. It is
+    /// `Duration::MAX` until the first answer.
     min_round_trip: Duration,
     /// When the last request arrived.
     requested_at: Option<Instant>,
+    /// Whether the client seems to be a hidden tab. It becomes true at a pong that arrives at least
+    /// [`PING_EVERY`] after the last request, and false once two requests are closer than that.
     is_hidden: bool,
 }
 
@@ -89,24 +98,35 @@ impl SendWindow {
     /// Returns when the next ping is due. `None` means now, as at the start and after enough data.
     pub(super) fn next_ping(&self) -> Option<Instant> {
         let pinged_at = self.pinged_at?;
-        let is_enough = self.sent - self.pinged >= (self.size / 4).min(UNPINGED_MAX);
-        (!is_enough).then(|| match self.is_hidden {
-            // Its own pings show that it is alive.
-            true => self.requested_at.map_or(pinged_at, |at| at.max(pinged_at)) + HIDDEN_PING_EVERY,
-            false => pinged_at + PING_EVERY,
-        })
+        let unpinged = self.sent - self.pinged;
+        if unpinged >= (self.size / 4).min(UNPINGED_MAX) {
+            return None;
+        }
+        if !self.is_hidden {
+            return Some(pinged_at + PING_EVERY);
+        }
+
+        // A hidden tab's own requests show that it is alive, so they postpone the ping.
+        let last_contact = self.requested_at.map_or(pinged_at, |at| at.max(pinged_at));
+        Some(last_contact + HIDDEN_PING_EVERY)
     }
 
     /// Records a request.
     pub(super) fn on_request(&mut self, now: Instant) {
-        self.is_hidden &= self.requested_at.replace(now).is_none_or(|at| now >= at + PING_EVERY);
+        let previous = self.requested_at.replace(now);
+        if previous.is_some_and(|previous| now < previous + PING_EVERY) {
+            self.is_hidden = false;
+        }
     }
 
     /// How much longer than usual the client may be silent.
     pub(super) fn extra_silence(&self) -> Duration {
-        let slow = self.min_round_trip.min(ROUND_TRIP_MAX)
-            * if self.min_round_trip == Duration::MAX { 0 } else { 16 };
-        if self.is_hidden { slow + HIDDEN_PING_EVERY } else { slow }
+        let for_latency = if self.min_round_trip == Duration::MAX {
+            Duration::ZERO
+        } else {
+            self.min_round_trip.min(ROUND_TRIP_MAX) * EXTRA_ROUND_TRIPS
+        };
+        if self.is_hidden { for_latency + HIDDEN_PING_EVERY } else { for_latency }
     }
 
     /// Records a ping that is sent now, and returns its payload.
@@ -128,7 +148,10 @@ impl SendWindow {
         }
 
         self.answered = self.answered.max(mark);
-        self.is_hidden |= self.requested_at.is_some_and(|at| now >= at + PING_EVERY);
+        if self.requested_at.is_some_and(|at| now >= at + PING_EVERY) {
+            self.is_hidden = true;
+        }
+
         while let Some(timed) = self.pending.pop_front_if(|timed| timed.mark <= mark) {
             self.update_size(timed.in_flight, now.saturating_duration_since(timed.at));
         }
@@ -137,14 +160,17 @@ impl SendWindow {
     /// Adjusts the window, given that this many bytes took this long to be acknowledged.
     fn update_size(&mut self, bytes: u64, took: Duration) {
         self.min_round_trip = self.min_round_trip.min(took);
-        let waited = took - self.min_round_trip;
+        let queued_for = took - self.min_round_trip;
+
+        // How many bytes the link carries in `SPAN`, at the rate of this sample.
         let micros = |span: Duration| u64::try_from(span.as_micros()).unwrap_or(u64::MAX).max(1);
-        let in_time = bytes.saturating_mul(micros(SPAN)) / micros(waited);
-        if waited > SPAN {
-            self.size = in_time.clamp(BYTES_MIN, self.size);
-        } else if in_time > self.size {
+        let bytes_per_span = bytes.saturating_mul(micros(SPAN)) / micros(queued_for);
+
+        if queued_for > SPAN {
+            self.size = bytes_per_span.clamp(BYTES_MIN, self.size);
+        } else if bytes_per_span > self.size {
             // A small sample is unreliable, so at most double the window.
-            self.size = in_time.min(2 * self.size).min(BYTES_MAX);
+            self.size = bytes_per_span.min(2 * self.size).min(BYTES_MAX);
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The TCP listeners, and socket options that limit kernel buffering for slow clients.
+//! The web gateway's TCP listeners, and the socket options that limit kernel buffering for slow
+//! clients.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener as StdListener};
@@ -13,6 +14,8 @@ use super::WebGateway;
 const BACKLOG: i32 = 1024;
 /// How often a suspended listener checks whether it can resume.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
+/// The pause after a failure to accept a connection.
+const ACCEPT_ERROR_DELAY: Duration = Duration::from_millis(100);
 /// A session's send buffer for unacknowledged data: 5 Mbit/s at 100 ms.
 const SEND_BYTES: usize = 64 << 10;
 /// The part of any connection's send buffer that may be unsent.
@@ -31,19 +34,20 @@ const USER_TIMEOUT: Duration = Duration::from_secs(90);
 /// # Errors
 /// The system error.
 pub(crate) fn bind(address: SocketAddr, all: &[SocketAddr]) -> io::Result<StdListener> {
-    let is_all = address.is_ipv6() && address.ip().is_unspecified();
+    let is_ipv6_wildcard = address.is_ipv6() && address.ip().is_unspecified();
     let created = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP));
     let (socket, address) = match created {
         // On a machine without IPv6, the wildcard address means all IPv4 addresses.
-        Err(_) if is_all => {
+        Err(_) if is_ipv6_wildcard => {
             let socket = Socket::new(Domain::IPV4, Type::STREAM, Some(Protocol::TCP))?;
             (socket, SocketAddr::from((Ipv4Addr::UNSPECIFIED, address.port())))
         }
         created => (created?, address),
     };
-    if address.is_ipv6() && is_all {
-        let is_of_ipv4 = |other: &SocketAddr| other.is_ipv4() && other.port() == address.port();
-        socket.set_only_v6(all.iter().any(is_of_ipv4))?;
+    if address.is_ipv6() && is_ipv6_wildcard {
+        let has_ipv4_listener =
+            all.iter().any(|other| other.is_ipv4() && other.port() == address.port());
+        socket.set_only_v6(has_ipv4_listener)?;
     }
 
     // Connections of an earlier process may still be closing.
@@ -62,7 +66,9 @@ pub(crate) fn bind(address: SocketAddr, all: &[SocketAddr]) -> io::Result<StdLis
 /// and fail over by themselves.
 pub(super) async fn run(gateway: WebGateway, address: SocketAddr, bound: io::Result<StdListener>) {
     let mut listener = listen(&gateway, address, bound).await;
-    // It outlives each accept, because the connection's task may give the signal before this one waits again.
+
+    // This future is created outside the loop, because a connection's task may give the signal
+    // before the loop waits again.
     let mut suspended = std::pin::pin!(gateway.0.suspend.notified());
     loop {
         let accepted = tokio::select! {
@@ -90,12 +96,13 @@ pub(super) async fn run(gateway: WebGateway, address: SocketAddr, bound: io::Res
             Err(error) => {
                 // For example, too many open files, which may pass.
                 tracing::debug!(%error, "failed to accept a connection");
-                tokio::time::sleep(Duration::from_millis(100)).await;
+                tokio::time::sleep(ACCEPT_ERROR_DELAY).await;
             }
         }
     }
 }
 
+/// Turns `bound` into a listener. If binding failed, it tries again until it succeeds.
 async fn listen(
     gateway: &WebGateway,
     address: SocketAddr,
@@ -127,7 +134,7 @@ pub(in crate::gateway) fn limit_send_buffer(socket: &Socket) {
     let _ = socket.set_send_buffer_size(SEND_BYTES);
 }
 
-/// Spares a WebSocket the keepalives between its pings.
+/// Delays the TCP keepalives of a WebSocket, whose own pings already check the connection.
 pub(super) fn relax_keepalive(socket: &Socket) {
     // The connection may be closed.
     let _ = socket.set_tcp_keepalive(&TcpKeepalive::new().with_time(WEBSOCKET_KEEPALIVE_AFTER));

@@ -29,7 +29,7 @@ const HEAD_BYTES_MAX: usize = 16 << 10;
 /// The pause after a failure to listen or to accept.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
-/// Who is asking.
+/// Who sent a request, which decides how much the response reveals.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Audience {
     /// Someone on this machine, or on a network that `[monitoring]` allows.
@@ -87,10 +87,12 @@ pub(crate) async fn serve_monitoring(config: Monitoring, gateway: WebGateway) {
             tokio::time::sleep(RETRY_AFTER).await;
             continue;
         };
+
+        // Remove the finished connections, so that they don't count towards the limit.
         while connections.try_join_next().is_some() {}
         let audience = if config.allows(from.ip()) { Audience::Operator } else { Audience::Public };
 
-        // The public cannot use up all connections.
+        // Half of the connections are reserved for operators.
         let limit =
             if audience == Audience::Public { CONNECTIONS_MAX / 2 } else { CONNECTIONS_MAX };
         if connections.len() < limit {
@@ -99,26 +101,11 @@ pub(crate) async fn serve_monitoring(config: Monitoring, gateway: WebGateway) {
     }
 }
 
+/// Serves the one request of a connection to the `[monitoring]` listener.
 async fn serve(stream: TcpStream, gateway: WebGateway, audience: Audience) {
-    let monitor = &gateway.0.monitor;
     let gateway = &gateway;
     let service = service_fn(|request: Request<Incoming>| async move {
-        Ok::<_, Infallible>(match (request.method(), request.uri().path()) {
-            (&Method::GET | &Method::HEAD, "/health") => health(monitor, audience).await,
-            (&Method::GET | &Method::HEAD, "/metrics") => metrics(monitor, audience).await,
-            (&Method::GET | &Method::HEAD, "/ready") => match gateway.accepts_clients().await {
-                Ok(()) => plain_text(StatusCode::OK, gateway.0.name.as_str()),
-                Err(reason) => plain_text(StatusCode::SERVICE_UNAVAILABLE, reason),
-            },
-            (&Method::GET | &Method::HEAD, "/majority") => gateway.majority().await,
-            (_, "/health" | "/metrics" | "/ready" | "/majority") => {
-                empty(StatusCode::METHOD_NOT_ALLOWED)
-            }
-            _ => plain_text(
-                StatusCode::NOT_FOUND,
-                "not found; try /health, /ready, /majority or /metrics",
-            ),
-        })
+        Ok::<_, Infallible>(respond(gateway, request, audience).await)
     });
 
     let connection = http1::Builder::new()
@@ -126,6 +113,30 @@ async fn serve(stream: TcpStream, gateway: WebGateway, audience: Audience) {
         .max_buf_size(HEAD_BYTES_MAX)
         .serve_connection(TokioIo::new(stream), service);
 
-    // A client that has left is not told why.
+    // If the connection fails or times out, there is nobody to report the error to.
     let _ = tokio::time::timeout(CONNECTION_LIMIT, connection).await;
+}
+
+async fn respond(
+    gateway: &WebGateway,
+    request: Request<Incoming>,
+    audience: Audience,
+) -> HttpResponse {
+    let monitor = &gateway.0.monitor;
+    match (request.method(), request.uri().path()) {
+        (&Method::GET | &Method::HEAD, "/health") => health(monitor, audience).await,
+        (&Method::GET | &Method::HEAD, "/metrics") => metrics(monitor, audience).await,
+        (&Method::GET | &Method::HEAD, "/ready") => match gateway.accepts_clients().await {
+            Ok(()) => plain_text(StatusCode::OK, gateway.0.name.as_str()),
+            Err(reason) => plain_text(StatusCode::SERVICE_UNAVAILABLE, reason),
+        },
+        (&Method::GET | &Method::HEAD, "/majority") => gateway.majority().await,
+        (_, "/health" | "/metrics" | "/ready" | "/majority") => {
+            empty(StatusCode::METHOD_NOT_ALLOWED)
+        }
+        _ => plain_text(
+            StatusCode::NOT_FOUND,
+            "not found; try /health, /ready, /majority or /metrics",
+        ),
+    }
 }

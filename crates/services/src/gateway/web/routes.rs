@@ -1,4 +1,7 @@
-//! Serves HTTP connections, and passes each request to its handler.
+//! Serves the web gateway's HTTP connections, and passes each request to its handler.
+//!
+//! `route_table` finds a request's [`Route`], and decides whether the request is admitted. The
+//! handlers of a few small routes, such as `/cluster.json`, are in this file.
 
 use std::convert::Infallible;
 use std::net::IpAddr;
@@ -23,6 +26,7 @@ use super::deadline::Deadline;
 use super::files::{self, StreamedResponse};
 use super::monitoring::{self, Audience};
 use super::route_table::{Admitted, Blocked, Route};
+use super::site::Site;
 use super::{
     Caller, HELLO_LIMIT, HTTP_CONNECTIONS_MAX, WebGateway, api, invitation, listen, origin,
     root_page, sso, upgrade,
@@ -31,10 +35,10 @@ use crate::config::{GuestPolicy, Web};
 
 /// The largest head of a request, in bytes.
 pub(super) const HEAD_BYTES_MAX: usize = 16 << 10;
-/// How long a connection may be idle between requests. A proxy must close it first, or it may send a request
-/// just as it closes. Caddy waits two minutes.
+/// How long a connection may be idle between requests. This is longer than the two minutes after
+/// which Caddy closes one. Otherwise the proxy might send a request just as this server closes it.
 const IDLE_LIMIT: Duration = Duration::from_secs(130);
-/// With this many connections open, only a trusted proxy's may be idle that long.
+/// Once this many connections are open, only those of a trusted proxy get [`IDLE_LIMIT`].
 const IDLE_CONNECTIONS_MAX: usize = 256;
 
 /// How long `/cluster.json` waits for the chat's name. A busy server must still list the others.
@@ -47,6 +51,7 @@ struct Cluster<'a> {
     /// The chat's name, for the login screen.
     #[serde(skip_serializing_if = "Option::is_none")]
     chat: Option<String>,
+    /// The web origins of the cluster's servers.
     pages: Vec<&'a str>,
     /// The origins that each lead to one of the servers that share a name.
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
@@ -64,12 +69,12 @@ impl<'a> Cluster<'a> {
     /// Builds the description for a web app that was opened at `host`.
     fn of(name: &'a str, pages: &'a [String], guests: GuestPolicy, host: &str) -> Self {
         let guests = (guests == GuestPolicy::Refused).then_some("no");
-        let is_here = origin::is_loopback_authority(host);
+        let is_opened_locally = origin::is_loopback_authority(host);
         let pages = pages.iter().map(String::as_str);
         Self {
             name,
             chat: None,
-            pages: pages.filter(|page| is_here || !is_loopback_origin(page)).collect(),
+            pages: pages.filter(|page| is_opened_locally || !is_loopback_origin(page)).collect(),
             direct: &[],
             guests,
             email: false,
@@ -100,15 +105,15 @@ fn may_be_proxy(web: &Web, from: IpAddr) -> bool {
 
 /// Redirects to HTTPS. The redirect is temporary, because browsers cache permanent ones.
 fn redirect_to_https(origin: Option<&str>, uri: &Uri) -> HttpResponse {
-    let address = origin.filter(|page| page.starts_with("https://"));
-    let there = address.map(|page| HeaderValue::try_from(format!("{page}{}", uri.path())));
-    let Some(Ok(there)) = there else {
+    let https_origin = origin.filter(|page| page.starts_with("https://"));
+    let location = https_origin.map(|page| HeaderValue::try_from(format!("{page}{}", uri.path())));
+    let Some(Ok(location)) = location else {
         let reason = "this server only serves the web app over TLS; open it with https://";
         return plain_text(StatusCode::FORBIDDEN, reason);
     };
 
     let mut answer = empty(StatusCode::TEMPORARY_REDIRECT);
-    answer.headers_mut().insert(LOCATION, there);
+    answer.headers_mut().insert(LOCATION, location);
     answer
 }
 
@@ -132,27 +137,29 @@ impl WebGateway {
         let open = HTTP_CONNECTIONS_MAX.saturating_sub(self.0.http_connections.available_permits());
         let may_idle =
             self.0.web.trusted_proxies.contains(&caller.from) || open < IDLE_CONNECTIONS_MAX;
+
         let shared = (self.clone(), deadline.clone());
-        let answer = service_fn(move |request| {
+        let service = service_fn(move |request| {
             let (gateway, deadline) = shared.clone();
             deadline.renew();
             async move { Ok::<_, Infallible>(gateway.respond(request, caller, deadline).await) }
         });
 
-        let answered = http1::Builder::new()
+        let connection = http1::Builder::new()
             .timer(TokioTimer::new())
             .header_read_timeout(if may_idle { IDLE_LIMIT } else { HELLO_LIMIT })
             .max_buf_size(HEAD_BYTES_MAX)
-            .serve_connection(TokioIo::new(stream), answer)
+            .serve_connection(TokioIo::new(stream), service)
             .with_upgrades();
 
-        // A client that has left is not told why.
-        deadline.run(answered, self.0.transfers.files().runtime()).await;
+        deadline.run(connection, self.0.transfers.files().runtime()).await;
+
         // If the connection is still open, it has been upgraded to a WebSocket.
         listen::limit_send_buffer(&socket);
         listen::relax_keepalive(&socket);
     }
 
+    /// Responds to one request, whether it is admitted or blocked.
     pub(super) async fn respond(
         &self,
         mut request: Request<Incoming>,
@@ -160,7 +167,9 @@ impl WebGateway {
         deadline: Deadline,
     ) -> StreamedResponse {
         let (route, admission) = self.find_route(request.uri().path(), request.headers(), caller);
-        // Programs expect a refusal in the format of their route.
+
+        // The API, webhooks and files report a blocked request themselves, because programs expect
+        // a refusal in the format of their route.
         let mut answer = match (route, admission) {
             (Route::Api, admission) => {
                 return api::respond(self, request, caller, admission, deadline).await;
@@ -184,7 +193,7 @@ impl WebGateway {
         files::streamed(answer)
     }
 
-    /// Returns the response, or an error response.
+    /// Passes an admitted request to its handler. The error is also a response.
     async fn route(
         &self,
         route: Route,
@@ -230,33 +239,36 @@ impl WebGateway {
             }
             Route::Ready => self.ready().await.unwrap_or_else(|refused| refused),
             Route::Majority => self.majority().await,
-            Route::Cluster => {
-                let cluster = Cluster::of(
-                    self.0.name.as_str(),
-                    &site.pages,
-                    self.0.sessions.guest_policy(|rules| rules.web),
-                    host,
-                );
-                let stored = self.0.inbox.request(|replica, _| {
-                    (replica.chat_name(), replica.settings().stored.get(EMAIL_HOST).is_some())
-                });
-                let stored = tokio::time::timeout(CHAT_NAME_WAIT, stored).await;
-                let (chat, email) = stored.ok().flatten().unwrap_or_default();
-                let cluster = Cluster { chat, email, direct: &site.direct_pages, ..cluster };
-                json(serde_json::to_vec(&cluster).unwrap_or_default())
-            }
+            Route::Cluster => self.cluster_json(&site, host).await,
             Route::Invitation => {
                 // A server that is catching up may not know of a revocation yet.
                 self.ready().await?;
                 invitation::preview(&self.0.inbox, headers).await
             }
             Route::Dashboard => self.live(uri, headers, host, caller).await?,
+            // `respond` has already handled these.
             Route::Api | Route::File | Route::Webhook => return Err(not_found()),
         };
         Ok(allow_origin(answer, admitted.origin))
     }
 
-    /// A proxy can make any request look local, so none counts as local where there may be one.
+    /// Responds to `GET /cluster.json`, for a web app that was opened at `host`.
+    async fn cluster_json(&self, site: &Site, host: &str) -> HttpResponse {
+        let guests = self.0.sessions.guest_policy(|rules| rules.web);
+        let cluster = Cluster::of(self.0.name.as_str(), &site.pages, guests, host);
+
+        let stored = self.0.inbox.request(|replica, _| {
+            (replica.chat_name(), replica.settings().stored.get(EMAIL_HOST).is_some())
+        });
+        let stored = tokio::time::timeout(CHAT_NAME_WAIT, stored).await;
+        let (chat, email) = stored.ok().flatten().unwrap_or_default();
+
+        let cluster = Cluster { chat, email, direct: &site.direct_pages, ..cluster };
+        json(serde_json::to_vec(&cluster).unwrap_or_default())
+    }
+
+    /// Treats a local request as the operator's, unless it may have come through a proxy. A proxy
+    /// can make any request look local.
     fn audience(&self, headers: &HeaderMap, host: &str, caller: Caller) -> Audience {
         if is_local(headers, host, caller) && !may_be_proxy(&self.0.web, caller.from) {
             Audience::Operator
@@ -265,7 +277,8 @@ impl WebGateway {
         }
     }
 
-    /// Responds with this server's name if it accepts clients.
+    /// Responds with this server's name if it accepts clients. If it does not, and other servers
+    /// share its host name, this also suspends its listeners, so that browsers try those servers.
     ///
     /// # Errors
     /// A response with the reason why it does not.
@@ -283,8 +296,9 @@ impl WebGateway {
         Err(refused)
     }
 
-    /// Responds with this server's name if it accepts clients and is part of a working majority. Unlike [`Self::ready`], it
-    /// never closes a listener, because a cut-off server may be the only one that its users can reach.
+    /// Responds with this server's name if it accepts clients and is part of a working majority.
+    /// Unlike [`Self::ready`], it never closes a listener, because a cut-off server may be the only
+    /// one that its users can reach.
     pub(super) async fn majority(&self) -> HttpResponse {
         if let Err(reason) = self.accepts_clients().await {
             return plain_text(StatusCode::SERVICE_UNAVAILABLE, reason);
@@ -298,7 +312,7 @@ impl WebGateway {
     /// Whether this server takes clients.
     ///
     /// # Errors
-    /// Why not.
+    /// The reason why it does not: its state, or `full`.
     pub(crate) async fn accepts_clients(&self) -> Result<(), String> {
         let state = self.0.inbox.request(|replica, _| replica.state()).await;
         let state = state.unwrap_or(ServerState::Stopping);
@@ -318,16 +332,17 @@ impl WebGateway {
         host: &str,
         caller: Caller,
     ) -> Result<HttpResponse, HttpResponse> {
-        let is_here = is_local(headers, host, caller);
-        let pass = uri.query().and_then(|query| query.strip_prefix("key="));
-        let has_pass = || pass.is_some_and(|pass| self.0.tokens.verify(pass, SystemTime::now()));
-        if !is_here && !has_pass() {
+        let token = uri.query().and_then(|query| query.strip_prefix("key="));
+        let is_allowed = is_local(headers, host, caller)
+            || token.is_some_and(|token| self.0.tokens.verify(token, SystemTime::now()));
+        if !is_allowed {
             let reason = "links to this page expire after an hour; run `chatty-server live` on the server to get \
              a new one";
             return Err(plain_text(StatusCode::FORBIDDEN, reason));
         }
-        let Some(live) = &self.0.dashboard else { return Err(empty(StatusCode::NOT_FOUND)) };
-        let report: Result<Bytes, String> = live.report().await;
+
+        let Some(dashboard) = &self.0.dashboard else { return Err(empty(StatusCode::NOT_FOUND)) };
+        let report: Result<Bytes, String> = dashboard.report().await;
         report.map(json).map_err(|reason| plain_text(StatusCode::SERVICE_UNAVAILABLE, reason))
     }
 }
