@@ -199,7 +199,8 @@ impl Certificates {
         self.change(|configs| configs.https_error = error);
     }
 
-    /// Presents this certificate to browsers from now on. `root` is the private root that signed it.
+    /// Presents this certificate to browsers from now on. `root` is the private root, if one
+    /// signed it.
     pub(super) fn set_for_browsers(
         &self,
         chain: &str,
