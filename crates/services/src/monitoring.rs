@@ -1,7 +1,9 @@
 //! Health checks and Prometheus metrics. See `docs/operate/monitoring.md`.
 //!
 //! Once a second, the monitor looks for this server's problems (`conditions`) and passes those that
-//! have outlasted their grace period (`tracker`) to the replica, which shares them with the cluster.
+//! have outlasted their grace period (`tracker`) to the replica, which shares them with the
+//! cluster. A problem is something that a person must act on. The replica is the server's state
+//! machine, which the monitor queries through its inbox.
 
 mod addresses;
 mod code;
@@ -11,17 +13,18 @@ mod memory;
 mod metrics;
 mod tracker;
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use chatty_core::id::ServerName;
 use chatty_core::node::files::FILES_MAX;
-use chatty_core::node::setting_table::FILES;
-use chatty_core::node::setting_table::{BACKUP_FOLDER, BACKUP_OFFSITE};
+use chatty_core::node::observation::Observation;
+use chatty_core::node::setting_table::{BACKUP_FOLDER, BACKUP_OFFSITE, FILES};
 use chatty_core::node::settings::Settings;
-use chatty_core::types::problem::Findings;
-use chatty_core::types::problem::Problem;
+use chatty_core::replica::Replica;
+use chatty_core::types::problem::{Findings, Problem};
 use chatty_runtime::inbox::InboxSender;
 use chatty_runtime::measurements::{Measurements, Probe, PushCounts};
 use prometheus_client::metrics::gauge::Gauge;
@@ -45,7 +48,8 @@ pub(crate) use host::{PeerProblem, ProxyState, WebCertificate};
 /// How often the monitor looks for problems.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// One server's monitor. Clones share its state.
+/// One server's monitor. Clones share its state. Other services report their status through the
+/// `pub(crate)` fields.
 #[derive(Clone)]
 pub(crate) struct Monitor {
     inbox: InboxSender,
@@ -60,6 +64,7 @@ pub(crate) struct Monitor {
     pub(crate) is_sso_failing: watch::Sender<bool>,
     pub(crate) backups: watch::Sender<BackupStatus>,
     pub(crate) peer_problem: watch::Sender<Option<PeerProblem>>,
+    /// The linked servers that don't answer this server's probes of their addresses.
     unanswered: watch::Sender<Vec<ServerName>>,
     pub(crate) proxy: watch::Sender<ProxyState>,
     last_check: Arc<Mutex<Check>>,
@@ -69,8 +74,41 @@ pub(crate) struct Monitor {
 #[derive(Clone, Default)]
 struct Check {
     host: Host,
-    /// Those that this server found.
+    /// The problems and warnings that this server found itself.
     problems: Vec<Problem>,
+}
+
+/// What a check reads before it looks for problems.
+struct Readings {
+    server: Observation,
+    host: Host,
+    /// What this server shares with its peers besides its problems.
+    findings: Findings,
+}
+
+/// What the peers have reported in their [`Findings`].
+struct PeerReports {
+    /// Whether a peer that this server relies on has a recent off-site copy of a backup.
+    has_offsite_copy: bool,
+    /// The findings of the peers at this server's site.
+    at_site: BTreeMap<ServerName, Findings>,
+}
+
+impl PeerReports {
+    fn of(replica: &Replica) -> Self {
+        let members = replica.members();
+        let mut peers = replica.peer_findings().clone();
+        peers.retain(|name, _| members.relies_on(name));
+        let has_offsite_copy = peers.values().any(|peer| peer.has_offsite_copy);
+
+        peers.retain(|name, _| !members.is_remote(name));
+        Self { has_offsite_copy, at_site: peers }
+    }
+
+    /// Whether every other peer at this site also gets no answer at the named server's address.
+    fn confirm_unanswered(&self, name: &ServerName) -> bool {
+        self.at_site.iter().all(|(prober, peer)| prober == name || peer.unanswered.contains(name))
+    }
 }
 
 impl Monitor {
@@ -125,97 +163,22 @@ impl Monitor {
         }
     }
 
+    /// Looks for problems and reports them to the replica, until the server stops.
     async fn check(&self, web_certificate: impl Fn() -> WebCertificate) {
         let mut tracker = Tracker::default();
         let mut memory = Memory::default();
         loop {
-            let data = self.data.clone();
-            let reserve = self.disk_reserve;
-            let read = move || {
-                (
-                    DiskSpace::of(&data, reserve),
-                    FormerServers::read(&data),
-                    host::scarce_resources(&data),
-                )
+            let Some(readings) = self.take_readings(&mut memory, &web_certificate).await else {
+                return;
             };
-            let (disk, former, mut scarce) =
-                tokio::task::spawn_blocking(read).await.unwrap_or_default();
-            let apart = self.inbox.request(|replica, _| {
-                (replica.membership_mut().take_rivals(), replica.site_clock_leads())
-            });
-            let (rivals, clock_leads) = apart.await.unwrap_or_default();
-            let observed = self
-                .inbox
-                .request(|replica, now| (replica.observe(now), replica.settings().stored.clone()));
-            let Some((mut server, stored)) = observed.await else { return };
-            for peer in &mut server.peers {
-                peer.settings = peer.settings.map(|settings| settings.overridden_by(&stored));
-            }
-            let shared = self.inbox.request(|replica, _| {
-                let mut peers = replica.peer_findings().clone();
-                peers.retain(|name, _| {
-                    !replica.members().may_be_away(name) || !replica.members().is_remote(name)
-                });
-                let mut at_site = peers.clone();
-                at_site.retain(|name, _| !replica.members().is_remote(name));
-                (peers.values().any(|peer| peer.has_offsite_copy), at_site, replica.limit_usage())
-            });
-            let Some((has_peer_copy, at_site, usage)) = shared.await else { return };
-            scarce.extend(
-                usage
-                    .into_iter()
-                    .filter(|(_, used, limit)| host::is_near(*used as u64, *limit as u64))
-                    .map(|(key, ..)| key),
-            );
-            let paging = self.inbox.request(|replica, now| replica.paging_health(now)).await;
-            let recent_faults = self.inbox.request(|replica, _| replica.recent_faults()).await;
-            let backups = self.backups.borrow().clone();
-            let mut findings = Findings::default();
-            findings.version = env!("CARGO_PKG_VERSION").into();
-            findings.has_offsite_copy = backups.has_recent_copy;
-            findings.unanswered.clone_from(&self.unanswered.borrow());
-            let is_unanimous = |name: &&ServerName| {
-                at_site
-                    .iter()
-                    .all(|(prober, peer)| prober == *name || peer.unanswered.contains(name))
-            };
-            let host = Host {
-                disk,
-                recent_faults: recent_faults.unwrap_or_default(),
-                scarce,
-                left_at_sites: former.at_sites,
-                with_old_keys: former.with_old_keys.into_keys().collect(),
-                unreachable_addresses: findings
-                    .unanswered
-                    .iter()
-                    .filter(is_unanimous)
-                    .cloned()
-                    .collect(),
-                rivals: memory.rivals(&server, rivals),
-                clock_leads: memory.clock_leads(&server, clock_leads),
-                proxy: *self.proxy.borrow(),
-                web_certificate: web_certificate(),
-                settings: self.settings.overridden_by(&stored),
-                files_limit: stored.number(FILES).unwrap_or(FILES_MAX),
-                search_index_lag: self.search.lag(),
-                paging: paging.unwrap_or_default(),
-                are_pushes_rejected: self.push_rejections.is_problem(Instant::now()),
-                email_failure: self.email_failure.get(),
-                failed_calls: self.measurements.calls.failures_in_a_row.get(),
-                bind_failures: self.bind_failures.list(),
-                is_sso_failing: *self.is_sso_failing.borrow(),
-                lacks_backup_folder: stored.get(BACKUP_FOLDER).is_none(),
-                lacks_offsite_copy: stored.switch(BACKUP_OFFSITE) == Some(true)
-                    && !backups.has_recent_copy
-                    && !has_peer_copy,
-                backups,
-                peer_problem: *self.peer_problem.borrow(),
-            };
+            let Readings { server, host, mut findings } = readings;
 
             let mut problems = tracker.update(server.uptime, conditions::find(&server, &host));
             let check = Check { host, problems: problems.clone() };
             let before = std::mem::replace(&mut *self.last_check(), check).problems;
             log_quorum_change(&before, &problems);
+
+            // Warnings are shared as part of the findings, not as problems.
             findings.warnings = problems
                 .extract_if(.., |problem| Code::parse(&problem.code).is_some_and(Code::is_warning))
                 .collect();
@@ -227,6 +190,87 @@ impl Monitor {
                 .await;
             tokio::time::sleep(CHECK_INTERVAL).await;
         }
+    }
+
+    /// Reads the state of the machine, the replica and the other services. Returns `None` if the
+    /// server is stopping.
+    async fn take_readings(
+        &self,
+        memory: &mut Memory,
+        web_certificate: impl Fn() -> WebCertificate,
+    ) -> Option<Readings> {
+        let data = self.data.clone();
+        let reserve = self.disk_reserve;
+        let from_disk = tokio::task::spawn_blocking(move || {
+            let disk = DiskSpace::of(&data, reserve);
+            let former = FormerServers::read(&data);
+            let scarce = host::scarce_resources(&data);
+            (disk, former, scarce)
+        });
+        let (disk, former, mut scarce) = from_disk.await.unwrap_or_default();
+
+        let request = self.inbox.request(|replica, _| {
+            (replica.membership_mut().take_rivals(), replica.site_clock_leads())
+        });
+        let (rivals, clock_leads) = request.await.unwrap_or_default();
+
+        let request = self
+            .inbox
+            .request(|replica, now| (replica.observe(now), replica.settings().stored.clone()));
+        let (mut server, stored) = request.await?;
+        for peer in &mut server.peers {
+            peer.settings = peer.settings.map(|settings| settings.overridden_by(&stored));
+        }
+
+        let request =
+            self.inbox.request(|replica, _| (PeerReports::of(replica), replica.limit_usage()));
+        let (peer_reports, limit_usage) = request.await?;
+        for (setting, used, limit) in limit_usage {
+            if host::is_near(used as u64, limit as u64) {
+                scarce.push(setting);
+            }
+        }
+
+        let paging = self.inbox.request(|replica, now| replica.paging_health(now)).await;
+        let recent_faults = self.inbox.request(|replica, _| replica.recent_faults()).await;
+        let backups = self.backups.borrow().clone();
+
+        let mut findings = Findings::default();
+        findings.version = env!("CARGO_PKG_VERSION").into();
+        findings.has_offsite_copy = backups.has_recent_copy;
+        findings.unanswered.clone_from(&self.unanswered.borrow());
+
+        let mut unreachable_addresses = findings.unanswered.clone();
+        unreachable_addresses.retain(|name| peer_reports.confirm_unanswered(name));
+
+        let host = Host {
+            disk,
+            recent_faults: recent_faults.unwrap_or_default(),
+            scarce,
+            left_at_sites: former.at_sites,
+            with_old_keys: former.with_old_keys.into_keys().collect(),
+            unreachable_addresses,
+            rivals: memory.rivals(&server, rivals),
+            clock_leads: memory.clock_leads(&server, clock_leads),
+            proxy: *self.proxy.borrow(),
+            web_certificate: web_certificate(),
+            settings: self.settings.overridden_by(&stored),
+            files_limit: stored.number(FILES).unwrap_or(FILES_MAX),
+            search_index_lag: self.search.lag(),
+            paging: paging.unwrap_or_default(),
+            are_pushes_rejected: self.push_rejections.is_problem(Instant::now()),
+            email_failure: self.email_failure.get(),
+            failed_calls: self.measurements.calls.failures_in_a_row.get(),
+            bind_failures: self.bind_failures.list(),
+            is_sso_failing: *self.is_sso_failing.borrow(),
+            lacks_backup_folder: stored.get(BACKUP_FOLDER).is_none(),
+            lacks_offsite_copy: stored.switch(BACKUP_OFFSITE) == Some(true)
+                && !backups.has_recent_copy
+                && !peer_reports.has_offsite_copy,
+            backups,
+            peer_problem: *self.peer_problem.borrow(),
+        };
+        Some(Readings { server, host, findings })
     }
 
     /// The cluster's problems and warnings as this server knows them, or `None` if it is stopping.
@@ -242,7 +286,7 @@ impl Monitor {
     }
 }
 
-/// Other problems are logged where they arise.
+/// Logs when the quorum is lost or restored. Other problems are logged where they arise.
 fn log_quorum_change(before: &[Problem], after: &[Problem]) {
     let is_no_quorum = |problem: &&Problem| problem.code == Code::NoQuorum.as_str();
     match (before.iter().find(is_no_quorum), after.iter().find(is_no_quorum)) {

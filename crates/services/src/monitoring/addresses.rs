@@ -1,4 +1,7 @@
-//! Probes the addresses of linked servers. A server that has moved still dials out, so its links don't show that.
+//! Checks that linked servers answer at their addresses.
+//!
+//! A server that has moved to another address still dials its peers, so its links stay up even
+//! though clients can no longer reach it.
 
 use std::net::ToSocketAddrs as _;
 use std::time::Duration;
@@ -14,7 +17,8 @@ use crate::system::probe;
 
 const PROBE_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The linked servers at this site, unless their clients use another address.
+/// The servers to probe: the linked ones at this site, except those whose clients use another
+/// address.
 fn targets(replica: &mut Replica, now: Now) -> Vec<ServerAddr> {
     let peers = replica.observe(now).peers;
     let members = replica.members();
@@ -32,23 +36,28 @@ fn targets(replica: &mut Replica, now: Now) -> Vec<ServerAddr> {
         .collect()
 }
 
-/// Runs until the server stops. It reports the servers that have missed two probes in a row.
+/// Whether the server answers at any of the addresses that its name resolves to. This blocks.
+fn answers(server: &ServerAddr) -> bool {
+    server.addr.to_socket_addrs().is_ok_and(|mut resolved| resolved.any(probe::answers))
+}
+
+/// Probes the peers until the server stops, and publishes in `unanswered` those that have missed
+/// two probes in a row.
 pub(super) async fn probe_peers(inbox: &InboxSender, unanswered: &watch::Sender<Vec<ServerName>>) {
-    let mut before = Vec::new();
+    let mut silent_before = Vec::new();
     while let Some(mut servers) = inbox.request(targets).await {
         let (done, result) = oneshot::channel();
-        // The runtime would wait for one of its own threads when the server stops.
+        // Probing blocks. With `spawn_blocking`, the runtime would wait for it when the server
+        // stops.
         std::thread::spawn(move || {
-            servers.retain(|server| {
-                !server.addr.to_socket_addrs().is_ok_and(|mut found| found.any(probe::answers))
-            });
+            servers.retain(|server| !answers(server));
             done.send(servers)
         });
 
         let silent = result.await.unwrap_or_default();
-        let repeated = silent.iter().filter(|server| before.contains(*server));
+        let repeated = silent.iter().filter(|server| silent_before.contains(*server));
         unanswered.send_replace(repeated.map(|server| server.name.clone()).collect());
-        before = silent;
+        silent_before = silent;
         tokio::time::sleep(PROBE_INTERVAL).await;
     }
 }

@@ -1,7 +1,11 @@
-//! Everything that a person must act on, and what they should do.
+//! Finds everything that a person must act on, and says what they should do.
 //!
-//! Anyone who can reach a server can read these texts, so they contain no paths or public addresses. They
-//! also avoid figures that keep changing, since every change is sent to all servers and the owner.
+//! A [`Condition`] is something that is wrong right now. It is reported as a problem once it has
+//! outlasted its grace period.
+//!
+//! Anyone who can reach a server can read these texts, so they contain no paths or public
+//! addresses. They also avoid figures that keep changing, since every change is sent to all servers
+//! and the owner.
 
 mod availability;
 mod backups;
@@ -14,7 +18,7 @@ use chatty_core::id::ServerName;
 use chatty_core::io::DiskHealth;
 use chatty_core::node::clock::{Fence, HORIZON_MS};
 use chatty_core::node::membership::Rival;
-use chatty_core::node::observation::Observation;
+use chatty_core::node::observation::{Observation, PeerObservation};
 use chatty_core::node::settings::Settings;
 use chatty_core::types::file::{PIECE_BYTES, format_size};
 use chatty_core::types::roster::Stage;
@@ -25,8 +29,7 @@ use chatty_runtime::files::reserve_for_files;
 use chatty_runtime::system::wall_clock::unix_ms;
 
 use super::code::Code;
-use super::host::PeerProblem;
-use super::host::{Host, ProxyState};
+use super::host::{Host, PeerProblem, ProxyState};
 use crate::search::UNINDEXED_MAX;
 
 /// Enough for servers that start together to link and compare their clocks.
@@ -62,11 +65,13 @@ pub(super) struct Condition {
 /// Lists what is wrong with a server, and with its peers as far as only it can tell.
 pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     let mut search = Search { server, me: &server.name, found: Vec::new() };
+    search.quorum();
     search.links();
     search.disk(host);
     search.availability(&host.recent_faults);
     search.data();
     search.files(host);
+    search.file_limits(host);
     search.clock();
     search.site_clocks(host);
     search.proxy(host);
@@ -80,21 +85,25 @@ pub(super) fn find(server: &Observation, host: &Host) -> Vec<Condition> {
     search.theft(host);
     search.addresses(host);
     search.limits(host);
-    search.roster(host);
+    search.other_clusters(host);
+    search.roster_changes();
     search.settings(host.settings);
     search.versions();
     search.search_index(host);
     search.found
 }
 
+/// One search for conditions. Each method checks one subject, and adds what it finds to `found`.
 struct Search<'a> {
     server: &'a Observation,
+    /// This server's name.
     me: &'a ServerName,
     found: Vec<Condition>,
 }
 
-impl Search<'_> {
-    /// Adds a condition of this server without a grace period. The result can change both.
+impl<'a> Search<'a> {
+    /// Adds a condition about this server, without a grace period. Use the returned reference to
+    /// name another server or to set a grace period.
     fn add(&mut self, code: Code, summary: String, action: impl Into<String>) -> &mut Condition {
         let server = self.me.clone();
         let action = action.into();
@@ -113,15 +122,22 @@ impl Search<'_> {
         }
     }
 
-    /// What a command that changes the servers needs first.
+    /// The words to put before a command that changes the servers. A cluster without a roster has
+    /// to be adopted first.
     const fn prerequisite(&self) -> &'static str {
         if self.server.roster.is_some() { "" } else { "`chatty-server adopt` and then " }
     }
 
-    fn links(&mut self) {
+    /// The alphabetically first server of the cluster. Reports about the same server are merged,
+    /// so a condition of the whole cluster names this one, and appears only once.
+    fn first_server(&self) -> &'a ServerName {
+        self.server.peers.iter().map(|peer| &peer.name).fold(self.me, Ord::min)
+    }
+
+    fn quorum(&mut self) {
         let server = self.server;
         let me = self.me;
-        let first = self.prerequisite();
+        let adopt_first = self.prerequisite();
         if !server.has_quorum && !server.may_be_away {
             let summary = format!(
                 "{me} can't reach a majority of the servers, so new messages are not replicated."
@@ -136,52 +152,66 @@ impl Search<'_> {
 
             let action = format!(
                 "Run `chatty-server start` on the other servers, or repair the network.{moved} If most of them are \
-                 permanently gone, run {first}`chatty-server recover`."
+                 permanently gone, run {adopt_first}`chatty-server recover`."
             );
             self.add(Code::NoQuorum, summary, action).grace = LINK_GRACE;
         }
+    }
 
+    fn links(&mut self) {
+        let server = self.server;
         let members = server.peers.iter().filter(|peer| peer.stage != Stage::Joining);
         for peer in members.filter(|peer| peer.link == LinkState::Down && peer.is_link_expected) {
-            let name = &peer.name;
-            if let Some(since_ms) = peer.away_since_ms {
-                if !server.away_limit.is_zero()
-                    && Duration::from_millis(server.time_ms.saturating_sub(since_ms))
-                        > server.away_limit
-                {
-                    let summary =
-                        format!("{me} has not reached {name} since {}.", utc_minute(since_ms));
-                    let action = format!(
-                        "Check the link between the sites. If the main site has moved, {} If such an absence is normal, \
-                         raise the setting `sites.away_hours`.",
-                        how_to_join(if server.may_be_away { me } else { name })
-                    );
-                    self.add(Code::SiteAway, summary, action).about(name);
-                }
-                continue;
+            match peer.away_since_ms {
+                Some(since_ms) => self.away_peer(&peer.name, since_ms),
+                None => self.unreachable_peer(&peer.name),
             }
-
-            let lost = match server.roster {
-                Some(_) => format!(
-                    " If it has moved, run `chatty-server set-address {name} HOST`. If it has lost its data, run \
-                     `chatty-server join --replace {name}` on it."
-                ),
-                None => String::new(),
-            };
-            let action = format!(
-                "Run `chatty-server start` on {name}, or check its log and its network.{lost} If it is permanently gone, \
-                 run {first}`chatty-server remove {name}`."
-            );
-
-            let caveat = if server.has_quorum {
-                ""
-            } else {
-                " Replacing and removing need a majority; without one, use `chatty-server recover`."
-            };
-            let action = action + caveat;
-            let summary = format!("{name} is unreachable from {me}.");
-            self.add(Code::ServerUnreachable, summary, action).about(name).grace = RESTART_GRACE;
         }
+    }
+
+    /// Reports a peer whose absence is normal, once it has been away for too long. An absence is
+    /// normal if either server is at a site without a vote.
+    fn away_peer(&mut self, name: &ServerName, since_ms: u64) {
+        let server = self.server;
+        let me = self.me;
+        let away_for = Duration::from_millis(server.time_ms.saturating_sub(since_ms));
+        if server.away_limit.is_zero() || away_for <= server.away_limit {
+            return;
+        }
+
+        let summary = format!("{me} has not reached {name} since {}.", utc_minute(since_ms));
+        let action = format!(
+            "Check the link between the sites. If the main site has moved, {} If such an absence \
+             is normal, raise the setting `sites.away_hours`.",
+            how_to_join(if server.may_be_away { me } else { name })
+        );
+        self.add(Code::SiteAway, summary, action).about(name);
+    }
+
+    fn unreachable_peer(&mut self, name: &ServerName) {
+        let server = self.server;
+        let me = self.me;
+        let adopt_first = self.prerequisite();
+        let lost = match server.roster {
+            Some(_) => format!(
+                " If it has moved, run `chatty-server set-address {name} HOST`. If it has lost its data, run \
+                     `chatty-server join --replace {name}` on it."
+            ),
+            None => String::new(),
+        };
+        let action = format!(
+            "Run `chatty-server start` on {name}, or check its log and its network.{lost} If it is permanently gone, \
+                 run {adopt_first}`chatty-server remove {name}`."
+        );
+
+        let caveat = if server.has_quorum {
+            ""
+        } else {
+            " Replacing and removing need a majority; without one, use `chatty-server recover`."
+        };
+        let action = action + caveat;
+        let summary = format!("{name} is unreachable from {me}.");
+        self.add(Code::ServerUnreachable, summary, action).about(name).grace = RESTART_GRACE;
     }
 
     fn disk(&mut self, host: &Host) {
@@ -215,9 +245,11 @@ impl Search<'_> {
         let server = self.server;
         let me = self.me;
         let files = server.files;
-        let limit = server.file_bytes_limit;
 
-        if let Some(disk) = host.disk.filter(|_| files.files > 0 && !server.is_disk_full) {
+        if let Some(disk) = host.disk
+            && files.files > 0
+            && !server.is_disk_full
+        {
             let reserve = reserve_for_files(disk.reserve);
             if disk.free.saturating_sub(reserve) < PIECE_BYTES as u64 {
                 let summary = format!("The disk of {me} is too full to store more files.");
@@ -237,7 +269,12 @@ impl Search<'_> {
             );
             self.add(Code::FilesBehind, summary, action).grace = TRANSFER_GRACE;
         }
+    }
 
+    fn file_limits(&mut self, host: &Host) {
+        let me = self.me;
+        let files = self.server.files;
+        let limit = self.server.file_bytes_limit;
         let is_near = |used: u64, limit: u64| used > limit - limit / 10;
         let count_limit = host.files_limit;
         if is_near(files.files as u64, count_limit as u64) {
@@ -307,6 +344,7 @@ impl Search<'_> {
     }
 
     fn calls(&mut self, host: &Host) {
+        /// More connections than this must fail in a row before that is reported.
         const FAILURES_MAX: i64 = 2;
         if host.failed_calls > FAILURES_MAX {
             let me = self.me;
@@ -349,11 +387,11 @@ impl Search<'_> {
                 let cure =
                     if server.roster.is_some() { how_to_join(me) } else { self.how_to_replace() };
                 let mut action = format!("Stop any copy of {me}. Then {cure}");
-                if server
+                let is_a_peer_missing = server
                     .peers
                     .iter()
-                    .any(|peer| peer.link == LinkState::Down && peer.away_since_ms.is_none())
-                {
+                    .any(|peer| peer.link == LinkState::Down && peer.away_since_ms.is_none());
+                if is_a_peer_missing {
                     action += " If that lacks a majority because servers are permanently gone, run `chatty-server recover` first.";
                 }
                 self.add(Code::DiskRolledBack, summary, action);
@@ -383,11 +421,15 @@ impl Search<'_> {
                 "is outside its certificate's validity period, so it rejects messages",
                 format!("{correct} If it is right, run `chatty-server renew`."),
             )),
-            Fence::Open | Fence::Jumped => server.is_clock_behind.then(|| {
+            Fence::Open | Fence::Jumped if server.is_clock_behind => {
                 let reset =
                     "If it is right but was ahead before, see `chatty-server reset-clock --help`.";
-                ("is behind the time that the cluster has reached", format!("{correct} {reset}"))
-            }),
+                Some((
+                    "is behind the time that the cluster has reached",
+                    format!("{correct} {reset}"),
+                ))
+            }
+            Fence::Open | Fence::Jumped => None,
         };
 
         if let Some((what, action)) = wrong {
@@ -450,10 +492,11 @@ impl Search<'_> {
                           `chatty-server adopt`, certificates no longer expire.";
             self.add(Code::CertificateExpiring, summary, action);
         }
+
         let web = &host.web_certificate;
         let validity = web.validity.map(|(begins, ends)| (unix_ms(begins), unix_ms(ends)));
 
-        // ACME clients renew when a third of the lifetime is left.
+        // ACME clients renew when a third of the lifetime is left, so at a fifth it is overdue.
         if let Some((begins_ms, ends_ms)) = validity
             && ends_ms.saturating_sub(now_ms) <= ends_ms.saturating_sub(begins_ms) / 5
         {
@@ -481,8 +524,8 @@ impl Search<'_> {
         }
     }
 
-    fn roster(&mut self, host: &Host) {
-        let server = self.server;
+    /// Reports servers that belong with this one, but run in a separate cluster.
+    fn other_clusters(&mut self, host: &Host) {
         let me = self.me;
         if host.peer_problem == Some(PeerProblem::SecondCluster) {
             let action = format!(
@@ -496,7 +539,9 @@ impl Search<'_> {
         }
 
         for Rival { name, should_join, .. } in &host.rivals {
+            // The guest is the server that should join the member's cluster.
             let (guest, member) = if *should_join { (name, me) } else { (me, name) };
+            // If both servers have the same name, these words tell them apart.
             let (own, other) = if name == me { ("this ", "the other ") } else { ("", "") };
             let (guest_is, member_is) = if *should_join { (other, own) } else { (own, other) };
             let summary = format!(
@@ -519,10 +564,14 @@ impl Search<'_> {
             );
             self.add(Code::SiteLeftOut, summary, action).about(name);
         }
+    }
 
-        for peer in
-            server.peers.iter().filter(|peer| peer.stage == Stage::Joining && peer.is_link_expected)
-        {
+    /// Reports joins and other changes of the cluster's servers that don't finish.
+    fn roster_changes(&mut self) {
+        let server = self.server;
+        let me = self.me;
+        let joining = server.peers.iter().filter(|peer| peer.stage == Stage::Joining);
+        for peer in joining.filter(|peer| peer.is_link_expected) {
             let name = &peer.name;
             let action = format!(
                 "Check the log, disk and network of {name}, and run `chatty-server join` there again. To give \
@@ -533,8 +582,9 @@ impl Search<'_> {
             self.add(Code::JoinStuck, summary, action).about(name).grace = grace;
         }
 
-        let is_open = server.roster.as_ref().is_some_and(|roster| roster.next_voters.is_some());
-        if is_open || server.peers.iter().any(|peer| peer.stage == Stage::Leaving) {
+        let are_voters_changing =
+            server.roster.as_ref().is_some_and(|roster| roster.next_voters.is_some());
+        if are_voters_changing || server.peers.iter().any(|peer| peer.stage == Stage::Leaving) {
             let summary = format!("A change of the cluster's servers does not finish on {me}.");
             let action = "It needs a majority of the old and of the new servers, with free disk space. Start or \
                           repair them, and the change continues by itself.";
@@ -542,17 +592,17 @@ impl Search<'_> {
         }
     }
 
-    /// Reports the settings in which this server is not with the majority of the linked ones.
+    /// Reports the settings in which this server differs from most of its linked peers.
     fn settings(&mut self, own: Settings) {
         let me = self.me;
         let peers = self.server.peers.iter().filter_map(|peer| peer.settings);
-        let retention = peers.clone().filter(|peer| peer.retention != own.retention).count();
-        let guests = peers
+        let other_retention = peers.clone().filter(|peer| peer.retention != own.retention).count();
+        let other_guests = peers
             .clone()
             .filter(|peer| peer.admits_guests.is_some() && peer.admits_guests != own.admits_guests)
             .count();
         let half = peers.count() / 2;
-        let what = match (retention > half, guests > half) {
+        let what = match (other_retention > half, other_guests > half) {
             (false, false) => return,
             (true, false) => "`[retention]`",
             (false, true) => "`guests`",
@@ -567,31 +617,38 @@ impl Search<'_> {
     fn versions(&mut self) {
         let server = self.server;
         let me = self.me;
-        let older = server.peers.iter().filter(|peer| {
-            peer.is_link_expected
-                && peer.stage != Stage::Joining
-                && peer.minor.is_some_and(|minor| minor < SERVER_MINOR)
-        });
-
-        for name in server.is_outdated.then_some(me).into_iter().chain(older.map(|peer| &peer.name))
-        {
-            let summary =
-                format!("{name} runs an older version of chatty-server than other servers.");
-            let action = format!("Upgrade chatty-server on {name}, and restart it.");
-            let is_away =
-                server.peers.iter().any(|peer| peer.name == *name && peer.away_since_ms.is_some());
-            let code = if is_away { Code::SiteOutdated } else { Code::UpgradeNeeded };
-            self.add(code, summary, action).about(name);
+        if server.is_outdated {
+            self.outdated_server(me);
         }
+        for peer in server.peers.iter().filter(|peer| is_outdated_member(peer)) {
+            self.outdated_server(&peer.name);
+        }
+    }
+
+    fn outdated_server(&mut self, name: &ServerName) {
+        let summary = format!("{name} runs an older version of chatty-server than other servers.");
+        let action = format!("Upgrade chatty-server on {name}, and restart it.");
+        let is_away =
+            self.server.peers.iter().any(|peer| peer.name == *name && peer.away_since_ms.is_some());
+        let code = if is_away { Code::SiteOutdated } else { Code::UpgradeNeeded };
+        self.add(code, summary, action).about(name);
     }
 }
 
-/// The repair of a server, as the end of a sentence.
+/// Whether a peer that has joined, and should be linked, last spoke an older protocol version.
+fn is_outdated_member(peer: &PeerObservation) -> bool {
+    peer.is_link_expected
+        && peer.stage != Stage::Joining
+        && peer.minor.is_some_and(|minor| minor < SERVER_MINOR)
+}
+
+/// How to make a server join the cluster again, as the end of a sentence.
 fn how_to_join(name: &ServerName) -> String {
     format!("run `chatty-server join` on {name}, with a link from `chatty-server invite`.")
 }
 
 impl Condition {
+    /// Names another server as the affected one.
     fn about(&mut self, server: &ServerName) -> &mut Self {
         self.server = server.clone();
         self

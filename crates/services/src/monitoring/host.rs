@@ -1,4 +1,5 @@
-//! What the replica does not know about its server.
+//! What the monitor knows about a server besides the replica's `Observation`: its disk, its system
+//! limits, and the status of services such as backups, email and the web app.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -17,6 +18,7 @@ use crate::backup_status::BackupStatus;
 
 /// This many free inodes are enough on a volume of any size.
 const INODES_AMPLE: u64 = 100_000;
+/// The folder with one entry for each file that this process has open.
 const OPEN_FILES: &str = "/proc/self/fd";
 
 /// The state of a server's host.
@@ -44,12 +46,14 @@ pub(super) struct Host {
     /// Whether an off-site copy is required, and no linked server has a recent one.
     pub(super) lacks_offsite_copy: bool,
     pub(super) peer_problem: Option<PeerProblem>,
+    /// The servers that have not joined since the cluster's keys were replaced.
     pub(super) with_old_keys: Vec<ServerName>,
     /// The linked servers that nobody at this site reaches at their addresses.
     pub(super) unreachable_addresses: Vec<ServerName>,
     /// The limits that are nearly reached.
     pub(super) scarce: Vec<&'static str>,
     pub(super) proxy: ProxyState,
+    /// The servers that run in a separate cluster of this chat.
     pub(super) rivals: Vec<Rival>,
     /// The servers that a restore left out, each with its site and address.
     pub(super) left_at_sites: BTreeMap<ServerName, (ServerName, String)>,
@@ -62,7 +66,7 @@ pub(super) struct Host {
 pub(crate) enum ProxyState {
     #[default]
     None,
-    /// Only from a private address that is not trusted.
+    /// A proxy has connected, but only from this private address, which is not trusted.
     Untrusted(IpAddr),
     Trusted,
 }
@@ -97,10 +101,14 @@ pub(crate) struct WebCertificate {
 /// What `serve` has found out about its peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum PeerProblem {
+    /// A peer has the same secret, but belongs to another cluster.
     SecondCluster,
+    /// This server's secret is from before the cluster's keys were replaced.
     RetiredSecret,
 }
 
+/// Whether over 90% of a limit is used. The second test covers limits below 10, whose tenth rounds
+/// to zero.
 pub(super) const fn is_near(used: u64, limit: u64) -> bool {
     used > limit - limit / 10 || (used == limit && limit > 0)
 }
@@ -108,22 +116,28 @@ pub(super) const fn is_near(used: u64, limit: u64) -> bool {
 /// The system's limits that are nearly reached. It may block.
 pub(super) fn scarce_resources(data: &Path) -> Vec<&'static str> {
     let mut scarce = Vec::new();
-    // Some file systems report no inodes, because they have no limit.
-    if rustix::fs::statvfs(data).is_ok_and(|volume| {
-        is_near(volume.f_files.saturating_sub(volume.f_favail), volume.f_files)
-            && volume.f_favail < INODES_AMPLE
-    }) {
+    if are_inodes_scarce(data) {
         scarce.push("the inodes of its data volume");
     }
+    if are_open_files_scarce() {
+        scarce.push("its open files (`ulimit -n`)");
+    }
+    scarce
+}
 
+fn are_inodes_scarce(data: &Path) -> bool {
+    let Ok(volume) = rustix::fs::statvfs(data) else { return false };
+    // Some file systems report no inodes, because they have no limit. Zero of zero is not near.
+    let used = volume.f_files.saturating_sub(volume.f_favail);
+    is_near(used, volume.f_files) && volume.f_favail < INODES_AMPLE
+}
+
+fn are_open_files_scarce() -> bool {
     // Since Linux 6.2 the size is the number of entries, which saves listing them.
     let open = match std::fs::metadata(OPEN_FILES).map(|folder| folder.len()) {
         Ok(0) => std::fs::read_dir(OPEN_FILES).map(|entries| entries.count() as u64),
         counted => counted,
     };
     let limit = getrlimit(Resource::Nofile).current;
-    if open.ok().zip(limit).is_some_and(|(open, limit)| is_near(open, limit)) {
-        scarce.push("its open files (`ulimit -n`)");
-    }
-    scarce
+    open.ok().zip(limit).is_some_and(|(open, limit)| is_near(open, limit))
 }

@@ -1,4 +1,7 @@
-//! What the monitor remembers of servers that are not linked.
+//! What the monitor remembers between checks about servers that are not always linked.
+//!
+//! There are two kinds: rivals, which are servers in a separate cluster of this chat, and servers
+//! at other sites, whose clocks can be compared only while they are linked.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -7,21 +10,31 @@ use chatty_core::id::{Generation, ServerName};
 use chatty_core::node::membership::Rival;
 use chatty_core::node::observation::Observation;
 
-/// Longer than the pause between two attempts to reach a server.
+/// How long a rival is remembered. This is longer than the pause between two attempts to reach a
+/// server.
 const RIVAL_LIMIT: Duration = Duration::from_secs(60);
 
 #[derive(Default)]
 pub(super) struct Memory {
-    /// Each with this server's uptime and its roster's generation when they last met.
-    rivals: BTreeMap<ServerName, (Rival, Duration, Generation)>,
+    rivals: BTreeMap<ServerName, Meeting>,
     /// The roster's generation at the previous check.
     generation: Option<Generation>,
     /// How far each site's clock was ahead when it was last linked, in milliseconds.
     clock_leads: BTreeMap<ServerName, u64>,
 }
 
+/// The last time that this server met a rival.
+struct Meeting {
+    rival: Rival,
+    /// This server's uptime at the meeting.
+    met_at: Duration,
+    /// The roster's generation at the check before the meeting. Members with a higher generation
+    /// have joined since.
+    generation: Generation,
+}
+
 impl Memory {
-    /// Adds the rivals that were just met, and returns all that may still be apart.
+    /// Adds the rivals that were just met, and returns all that may still be in another cluster.
     pub(super) fn rivals(&mut self, server: &Observation, met: Vec<Rival>) -> Vec<Rival> {
         let Some(roster) = &server.roster else { return Vec::new() };
         for Rival { name, address, .. } in
@@ -32,26 +45,29 @@ impl Memory {
             );
         }
 
-        // One may have joined since it was met.
+        // Use the previous check's generation, because a rival may have joined since it was met.
         let generation = self.generation.replace(roster.generation).unwrap_or(roster.generation);
-        let entry = |rival: Rival| (rival.name.clone(), (rival, server.uptime, generation));
-        self.rivals.extend(met.into_iter().map(entry));
+        for rival in met {
+            let name = rival.name.clone();
+            self.rivals.insert(name, Meeting { rival, met_at: server.uptime, generation });
+        }
 
-        self.rivals.retain(|_, (rival, met_at, generation)| {
+        self.rivals.retain(|_, Meeting { rival, met_at, generation }| {
+            if server.may_be_away {
+                // A server at a site without a vote may not meet the rival again for weeks.
+                return !server.has_quorum;
+            }
+
             let has_joined = roster.members.iter().any(|member| {
                 member.generation > *generation
                     && (member.name == rival.name || member.first_address == rival.address)
             });
-            match server.may_be_away {
-                // A site may not meet it again for weeks.
-                true => !server.has_quorum,
-                false => !has_joined && server.uptime < *met_at + RIVAL_LIMIT,
-            }
+            !has_joined && server.uptime < *met_at + RIVAL_LIMIT
         });
-        self.rivals.values().map(|(rival, ..)| rival.clone()).collect()
+        self.rivals.values().map(|meeting| meeting.rival.clone()).collect()
     }
 
-    /// Adds the leads of the linked sites, and returns those of all sites.
+    /// Records how far ahead the clocks of the linked sites are, and returns that for all sites.
     pub(super) fn clock_leads(
         &mut self,
         server: &Observation,

@@ -1,6 +1,6 @@
-//! The Prometheus metrics. Their labels hold only server names and fixed words.
+//! Encodes the Prometheus metrics. Their labels hold only server names and fixed words.
 //!
-//! Their help texts are the rows in `docs/reference/monitoring.md`.
+//! The table in `docs/reference/monitoring.md` is generated from their help texts.
 
 use std::fmt;
 use std::sync::atomic::AtomicU64;
@@ -21,6 +21,7 @@ use prometheus_client::registry::Registry;
 use super::code::Code;
 use super::host::Host;
 
+/// The values of the `state` label.
 const STATES: [(&str, ServerState); 5] = [
     ("ready", ServerState::Ready),
     ("catching_up", ServerState::CatchingUp),
@@ -67,7 +68,8 @@ pub(super) fn encode(
     Ok(text)
 }
 
-/// The registry for one scrape, so that series end with what they describe.
+/// The registry for one scrape. It is built anew each time, so that a series disappears together
+/// with what it describes, such as a removed peer.
 struct Metrics(Registry);
 
 impl Metrics {
@@ -100,22 +102,22 @@ impl Metrics {
         let help = "Whether neither this server nor a linked one reports a problem";
         self.gauge("healthy", help, scrape.is_healthy.into());
 
-        let count =
-            |code: &str| problems.iter().filter(|problem| problem.code == code).count() as f64;
-        let counts = |is_warning| {
-            Code::ALL
-                .iter()
-                .filter(move |code| code.is_warning() == is_warning)
-                .map(|code| (code.as_str(), count(code.as_str())))
-        };
-        self.gauges("problems", "Problems that this server has found", "code", counts(false));
-        self.gauges("warnings", "Warnings that this server has found", "code", counts(true));
+        let mut problem_counts = Vec::new();
+        let mut warning_counts = Vec::new();
+        for code in Code::ALL.iter() {
+            let count = problems.iter().filter(|problem| problem.code == code.as_str()).count();
+            let counts = if code.is_warning() { &mut warning_counts } else { &mut problem_counts };
+            counts.push((code.as_str(), count as f64));
+        }
+        self.gauges("problems", "Problems that this server has found", "code", problem_counts);
+        self.gauges("warnings", "Warnings that this server has found", "code", warning_counts);
     }
 
     fn cluster(&mut self, server: &Observation) {
         self.gauge("quorum", "Whether the server is linked to a quorum", server.has_quorum.into());
         self.gauge("servers", "Members of the cluster", server.peers.len() as u64 + 1);
         self.gauge("voters", "Members that count toward a quorum", server.voters as u64);
+
         let roster = server.roster.as_deref();
         let number = roster.map_or(0, |roster| roster.id.number);
         self.gauge("roster_number", "The roster's number, or 0 with a fixed list", number);
@@ -124,6 +126,14 @@ impl Metrics {
         let is_changing = roster.is_some_and(|roster| roster.next_voters.is_some());
         self.gauge("roster_changing", "Whether the voters are being changed", is_changing.into());
 
+        self.links(server);
+
+        let offset = ConstGauge::new(server.clock_offset_ms as f64 / 1000.0);
+        self.0.register("clock_offset_seconds", "What the server adds to its host's clock", offset);
+    }
+
+    /// Adds the metrics that have one series for each peer that should be linked.
+    fn links(&mut self, server: &Observation) {
         let peers = || {
             server
                 .peers
@@ -133,24 +143,20 @@ impl Metrics {
         };
         let links = peers().map(|(name, peer)| (name, f64::from(peer.link == LinkState::Up)));
         self.gauges("link_up", "Whether the peer is linked and responds", "peer", links);
+
         let measured = peers().filter(|(_, peer)| !peer.round_trip.is_zero());
         let times = measured.map(|(name, peer)| (name, peer.round_trip.as_secs_f64()));
         self.gauges("link_round_trip_seconds", "Smoothed round-trip time", "peer", times);
+
         let backlog = peers().map(|(name, peer)| (name, peer.to_send as f64));
-        self.gauges(
-            "link_to_send_events",
-            "Events that the peer is not known to have",
-            "peer",
-            backlog,
-        );
+        let help = "Events that the peer is not known to have";
+        self.gauges("link_to_send_events", help, "peer", backlog);
         let backlog = peers().map(|(name, peer)| (name, peer.to_receive as f64));
-        self.gauges(
-            "link_to_receive_events",
-            "Events of the peer that this disk lacks",
-            "peer",
-            backlog,
-        );
-        let [sent, received] = [(); 2].map(|()| Family::<[(&str, String); 1], Counter>::default());
+        let help = "Events of the peer that this disk lacks";
+        self.gauges("link_to_receive_events", help, "peer", backlog);
+
+        let sent = Family::<[(&str, String); 1], Counter>::default();
+        let received = Family::<[(&str, String); 1], Counter>::default();
         for (name, peer) in peers() {
             let label = [("peer", name.to_owned())];
             sent.get_or_create(&label).inc_by(peer.traffic.sent_bytes);
@@ -158,8 +164,6 @@ impl Metrics {
         }
         self.0.register("link_sent_bytes", "IP packets to the peer, without files", sent);
         self.0.register("link_received_bytes", "IP packets from the peer, without files", received);
-        let offset = ConstGauge::new(server.clock_offset_ms as f64 / 1000.0);
-        self.0.register("clock_offset_seconds", "What the server adds to its host's clock", offset);
     }
 
     fn traffic(&mut self, scrape: &Scrape, measured: &Measurements) {
@@ -176,33 +180,18 @@ impl Metrics {
 
         let help = "Open IRC connections, including those that have not registered";
         self.0.register("irc_connections", help, irc_connections);
-        self.0.register(
-            "call_connections",
-            "Browsers that are connected for a call",
-            calls.connections,
-        );
 
-        self.0.register(
-            "call_failures",
-            "Connections for a call that got no packet through",
-            calls.failures,
-        );
-        self.0.register(
-            "call_packets_forwarded",
-            "Packets of media sent to browsers and servers",
-            calls.forwarded,
-        );
+        let help = "Browsers that are connected for a call";
+        self.0.register("call_connections", help, calls.connections);
+        let help = "Connections for a call that got no packet through";
+        self.0.register("call_failures", help, calls.failures);
+        let help = "Packets of media sent to browsers and servers";
+        self.0.register("call_packets_forwarded", help, calls.forwarded);
+        let help = "Packets of media dropped because of overload";
+        self.0.register("call_packets_dropped", help, calls.dropped);
+        let help = "Links on which video or audio is left out";
+        self.0.register("call_slow_links", help, calls.slow_links);
 
-        self.0.register(
-            "call_packets_dropped",
-            "Packets of media dropped because of overload",
-            calls.dropped,
-        );
-        self.0.register(
-            "call_slow_links",
-            "Links on which video or audio is left out",
-            calls.slow_links,
-        );
         self.gauge("stored_messages", "Messages on this server's disk", scrape.messages);
         self.0.register("messages_accepted", "Messages that clients sent here", accepted);
         self.0.register("messages_written", "Messages from any server written here", written);
@@ -249,8 +238,12 @@ impl Metrics {
         }
 
         let web_ms = host.web_certificate.validity.map(|(_, ends)| unix_ms(ends));
-        let ends = [("cluster", server.certificate_ends_ms), ("web", web_ms)].into_iter();
-        let ends = ends.filter_map(|(name, ms)| Some((name, (ms? / 1000) as f64)));
+        let mut ends = Vec::new();
+        for (name, ends_ms) in [("cluster", server.certificate_ends_ms), ("web", web_ms)] {
+            if let Some(ends_ms) = ends_ms {
+                ends.push((name, (ends_ms / 1000) as f64));
+            }
+        }
         let help =
             "When the cluster or web certificate expires, in Unix time. The year 9999 means never";
         self.gauges("certificate_expiry_timestamp_seconds", help, "certificate", ends);

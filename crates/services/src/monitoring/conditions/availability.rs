@@ -1,4 +1,5 @@
-//! Servers that are only half dead. They look well most of the time, so these conditions cover the last minute.
+//! The conditions about servers that are slow or keep losing contact. Such servers look healthy
+//! most of the time, so these conditions cover the last minute.
 
 use chatty_core::node::availability::RecentFaults;
 
@@ -25,7 +26,9 @@ impl Search<'_> {
 
         let action =
             |name| format!("Check the network of {name}, and whether its machine is being paused.");
-        if let (true, [peer]) = (faults.is_often_cut_off, &faults.flapping_peers[..]) {
+        if faults.is_often_cut_off
+            && let [peer] = &faults.flapping_peers[..]
+        {
             // Without a third server to compare with, the fault could be at either end.
             let summary = format!("{me} and {peer} keep losing contact with each other.");
             let action =

@@ -1,4 +1,5 @@
-//! The conditions about backups, and about what is left to do after a theft.
+//! The conditions about backups, and about what is left to do after the cluster's keys were
+//! replaced because a server was stolen.
 
 use super::{Code, Host, PeerProblem, RESTART_GRACE, Search, how_to_join};
 use crate::lineage::HOW_TO_REPLACE_SECRET;
@@ -7,55 +8,42 @@ impl Search<'_> {
     pub(super) fn backups(&mut self, host: &Host) {
         let me = self.me;
         let status = &host.backups;
-        // Reports about the same server are merged.
-        let first = self.server.peers.iter().map(|peer| &peer.name).fold(me, Ord::min);
+        let first = self.first_server();
+
         if status.is_overdue {
             let action = "Its log has the reason. Check that the folder in `backup.folder` exists there, is writable and has space.";
-            self.add(
-                Code::BackupOverdue,
-                format!("The scheduled backups of {me} have stopped."),
-                action,
-            );
+            let summary = format!("The scheduled backups of {me} have stopped.");
+            self.add(Code::BackupOverdue, summary, action);
         }
+
         if status.lacks_files {
             let action = "Check that it has free space, and run `chatty verify`. If its log says that no server has a file, see docs/operate/backups.md. Then delete its partial backups, and it takes a new one.";
-            self.add(
-                Code::BackupIncomplete,
-                format!("The last backup of {me} lacks files."),
-                action,
-            );
+            let summary = format!("The last backup of {me} lacks files.");
+            self.add(Code::BackupIncomplete, summary, action);
         }
+
         if status.has_copy_failed {
-            self.add(
-                Code::OffsiteFailing,
-                format!("The backup command of {me} has failed."),
-                "Its log has the reason.",
-            );
+            let summary = format!("The backup command of {me} has failed.");
+            self.add(Code::OffsiteFailing, summary, "Its log has the reason.");
         }
+
         if !status.orphans.is_empty() {
-            let names = status
-                .orphans
-                .iter()
-                .map(|prefix| format!("{prefix}*"))
-                .collect::<Vec<_>>()
-                .join(", ");
+            let patterns: Vec<_> =
+                status.orphans.iter().map(|prefix| format!("{prefix}*")).collect();
+            let names = patterns.join(", ");
             let action = "They are from a former server, from before a recovery, or from a restored copy. Stop any such copy. Once there are no problems, delete those that you no longer need.";
-            self.add(
-                Code::BackupsNotRotated,
-                format!("Nobody rotates these backups in the `backup.folder` of {me}: {names}"),
-                action,
-            )
-            .about(first);
+            let summary =
+                format!("Nobody rotates these backups in the `backup.folder` of {me}: {names}");
+            self.add(Code::BackupsNotRotated, summary, action).about(first);
         }
+
         if host.lacks_backup_folder && self.server.peers.is_empty() {
             let action = "Run `chatty-server config set backup.folder FOLDER`, or add a server.";
-            self.add(
-                Code::NoBackups,
-                format!("{me} is the only server, and has no scheduled backups."),
-                action,
-            );
+            let summary = format!("{me} is the only server, and has no scheduled backups.");
+            self.add(Code::NoBackups, summary, action);
         }
-        // Nobody at a site can act on the following, and each server would report the same.
+
+        // The rest concerns the whole cluster. Nobody at a site without a vote can act on it.
         if self.server.may_be_away {
             return;
         }
@@ -66,24 +54,18 @@ impl Search<'_> {
             } else {
                 "Set `[backup] command` in the server.toml of a server at the main site, or CHATTY_BACKUP_COMMAND. If it is set, read that server's log."
             };
-            self.add(
-                Code::OffsiteOverdue,
-                format!("Neither {first} nor another server has made a recent off-site copy of a backup."),
-                action,
-            )
-            .about(first)
-            .grace = RESTART_GRACE;
+            let summary = format!(
+                "Neither {first} nor another server has made a recent off-site copy of a backup."
+            );
+            self.add(Code::OffsiteOverdue, summary, action).about(first).grace = RESTART_GRACE;
         }
+
         if status.withholds_keys {
             let action = "Once the stolen machine can't read the backups or their copies, run `chatty-server config set backup.with_keys yes`.";
-            self.add(
-                Code::BackupKeysWithheld,
-                format!(
-                    "The scheduled backups of {first} and any other servers lack the new keys."
-                ),
-                action,
-            )
-            .about(first);
+            let summary = format!(
+                "The scheduled backups of {first} and any other servers lack the new keys."
+            );
+            self.add(Code::BackupKeysWithheld, summary, action).about(first);
         }
     }
 

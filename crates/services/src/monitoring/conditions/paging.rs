@@ -1,4 +1,5 @@
-//! The conditions about paging. Together they hold whenever an alert would wake nobody.
+//! The conditions about paging, which notifies whoever is on call of an alert from a webhook.
+//! Whenever an alert would wake nobody, at least one of these conditions holds.
 
 use std::time::Duration;
 
@@ -9,8 +10,8 @@ const RECONNECTION_GRACE: Duration = Duration::from_secs(10);
 
 impl Search<'_> {
     pub(super) fn paging(&mut self, host: &Host) {
-        // Reports about the same server are merged.
-        let first = self.server.peers.iter().map(|peer| &peer.name).fold(self.me, Ord::min);
+        let first = self.first_server();
+
         if host.paging.reaches_nobody {
             let summary =
                 "A webhook pages a group in which nobody can be reached, and no fallback helps.";
