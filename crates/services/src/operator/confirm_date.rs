@@ -1,4 +1,5 @@
-//! `chatty-server confirm-date`: the operator vouches for a date that has jumped far ahead.
+//! The server's side of `chatty-server confirm-date`. When a server's date has jumped far ahead,
+//! the operator uses this command to confirm that the new date is right.
 
 use std::time::Duration;
 
@@ -29,13 +30,22 @@ pub(super) async fn confirm_date(inbox: &InboxSender) -> Result<String, String> 
     let date = utc_minute(date_ms);
     tracing::info!("the operator confirmed the date {date}");
 
-    let saved = async {
-        while inbox.request(|replica, _| replica.saved_date_ms()).await.ok_or(STOPPING)? < date_ms {
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-        Ok(format!("confirmed the date {date}"))
-    };
     let unsaved =
         "the date is confirmed, but the disk has not stored that yet; see the server's log";
-    tokio::time::timeout(SAVE_LIMIT, saved).await.map_err(|_| unsaved)?
+    let Ok(saved) = tokio::time::timeout(SAVE_LIMIT, wait_until_saved(inbox, date_ms)).await else {
+        return Err(unsaved.into());
+    };
+    saved?;
+    Ok(format!("confirmed the date {date}"))
+}
+
+/// Waits until the date on disk has reached `date_ms`. Fails if the server is stopping.
+async fn wait_until_saved(inbox: &InboxSender, date_ms: u64) -> Result<(), String> {
+    loop {
+        let saved_ms = inbox.request(|replica, _| replica.saved_date_ms()).await.ok_or(STOPPING)?;
+        if saved_ms >= date_ms {
+            return Ok(());
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
 }

@@ -1,6 +1,8 @@
-//! Draining: clients move away, all local data reaches the disk of every linked server and of a
-//! majority of voters, and then the server stops. If the operator's connection closes first, the
-//! drain is cancelled and the server accepts clients again.
+//! Drains a server, so that it can stop without losing anything.
+//!
+//! Its clients move away, all local data reaches the disk of every linked server and of a majority
+//! of voters, and then the server stops. If the operator's connection closes first, the drain is
+//! cancelled and the server accepts clients again.
 
 use std::time::{Duration, Instant};
 
@@ -13,14 +15,17 @@ use crate::control::{OnTimeout, Reply};
 /// How often the progress is checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Cancels the drain on drop, unless it has finished.
-struct Draining<'a>(Option<&'a InboxSender>);
+/// Cancels the drain on drop, unless the server is about to stop.
+struct Draining<'a> {
+    inbox: &'a InboxSender,
+    is_stopping: bool,
+}
 
 impl Drop for Draining<'_> {
     fn drop(&mut self) {
-        if let Some(inbox) = self.0 {
+        if !self.is_stopping {
             tracing::warn!("drain cancelled: accepting clients again");
-            inbox.send(InboxEvent::Request(ReplicaRequest::Resume));
+            self.inbox.send(InboxEvent::Request(ReplicaRequest::Resume));
         }
     }
 }
@@ -36,14 +41,14 @@ pub(super) async fn drain(
     tracing::info!("draining");
     inbox.send(InboxEvent::Request(ReplicaRequest::Drain));
 
-    let mut draining = Draining(Some(inbox));
-    let mut last_error = String::new();
+    let mut draining = Draining { inbox, is_stopping: false };
+    let mut last_reported = String::new();
     loop {
         let Some(state) = inbox.request(|replica, _| replica.drain()).await else {
             return link.reply(&Reply::Error("the server is stopping".into())).await;
         };
         if state.is_done() {
-            draining.0 = None;
+            draining.is_stopping = true;
             inbox.send(InboxEvent::Stop);
             return link.reply(&Reply::Done(describe_done(&state))).await;
         }
@@ -52,7 +57,7 @@ pub(super) async fn drain(
         if began.elapsed() >= limit {
             let what = format!("not drained in {} s: {left}", limit.as_secs_f64());
             if on_timeout == OnTimeout::Stop {
-                draining.0 = None;
+                draining.is_stopping = true;
                 tracing::warn!("{what}; stopping anyway");
                 inbox.send(InboxEvent::Stop);
                 return link.reply(&Reply::Done(what)).await;
@@ -65,10 +70,10 @@ pub(super) async fn drain(
             return link.reply(&Reply::Error(reason)).await;
         }
 
-        if left != last_error {
+        if left != last_reported {
             link.reply(&Reply::Progress(left.clone())).await?;
             tracing::info!("draining: {left}");
-            last_error = left;
+            last_reported = left;
         }
 
         tokio::select! {
@@ -78,7 +83,8 @@ pub(super) async fn drain(
     }
 }
 
-/// Stops the server once it is drained, or at the limit. It doesn't drain if that is zero.
+/// Stops the server once it is drained, or when `limit` has passed. With a limit of zero, the
+/// server stops without draining.
 pub(crate) async fn stop_after_drain(inbox: InboxSender, limit: Duration) {
     if !limit.is_zero() {
         let began = Instant::now();

@@ -1,4 +1,7 @@
-//! The operator's commands that concern the cluster's servers.
+//! The server's side of the commands that read or change the roster, the list of the cluster's
+//! servers: `invite`, `remove`, `recover`, `set-address` and `set-site`, among others.
+//!
+//! A member is identified by the ID of its disk, since another server may later take its name.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,7 +16,9 @@ use chatty_core::replica::Replica;
 use chatty_core::session::{LinkState, ServerState};
 use chatty_core::time::Now;
 use chatty_core::types::audit::AuditAction;
-use chatty_core::types::roster::{ClusterView, JoinTicket, Member, Stage, client_key};
+use chatty_core::types::roster::{
+    ClusterView, JoinTicket, Member, Stage, StoredRoster, client_key,
+};
 use chatty_core::types::secret::Secret;
 use chatty_core::types::site::MAIN_SITE;
 use chatty_runtime::system::random;
@@ -26,7 +31,7 @@ use crate::enrolment::join_link::{JoinLink, VALID_MS};
 use crate::identity::authority;
 use crate::local_state::FormerServers;
 
-/// How long a changed address has to bring up its link before the command reports that it has not.
+/// How long a command waits for a link at a changed address before it reports that there is none.
 const LINK_WAIT: Duration = Duration::from_secs(3);
 
 /// Executes a command, and returns its final reply.
@@ -39,32 +44,7 @@ pub(super) async fn execute(
     let stored = stored_roster(inbox).await?;
     let view = &stored.view;
     match command {
-        RosterCommand::Invite { places } => {
-            let config = context.reloader.config();
-            let authority = authority::load(&config).map_err(|error| error.to_string())?;
-            let authority = authority.ok_or("the authority's key is missing")?.fingerprint();
-            let now_ms =
-                inbox.request(|replica, now| replica.time_ms(now)).await.ok_or(STOPPING)?;
-            let id = random::bits64().map_err(|error| error.to_string())?;
-            let epoch = view.roster.link_epoch;
-            let expires_ms = now_ms.saturating_add(VALID_MS);
-            let ticket =
-                Secret::of(&JoinTicket { id, epoch, expires_ms, places }.seal(&stored.key));
-
-            // This server is running, so it comes first.
-            let mut servers = view.servers();
-            let members = Members::of(config.name.clone(), view);
-
-            // A machine outside a container network reaches only these.
-            let outer = members.for_clients().iter().filter(|server| !servers.contains(server));
-            servers.append(&mut outer.cloned().collect());
-            servers.retain(|server| members.relies_on(&server.name));
-            servers.sort_by_key(|server| server.name != config.name);
-            let addresses = servers.into_iter().map(|server| server.addr).collect();
-            context.audit(AuditAction::JoinLinkCreated, "").await;
-            tracing::info!("created a join link");
-            Ok(JoinLink { addresses, authority, ticket }.reveal())
-        }
+        RosterCommand::Invite { places } => invite(places, &stored, context).await,
         RosterCommand::RevokeLinks => {
             apply(inbox, RosterChange::RevokeLinks(view.roster.link_epoch), caller).await?;
             Ok("All join links are revoked.".into())
@@ -74,26 +54,29 @@ pub(super) async fn execute(
         RosterCommand::SetAddress { name, address } => {
             let disk = member(view, &name)?.disk;
             apply(inbox, RosterChange::SetAddress(disk, address.clone()), caller).await?;
-            let note = match await_link(inbox, disk, true, LINK_WAIT).await {
-                true => "",
-                false => " It does not answer there yet; this server keeps trying.",
+            let is_linked = await_link(inbox, disk, true, LINK_WAIT).await;
+            let note = if is_linked {
+                ""
+            } else {
+                " It does not answer there yet; this server keeps trying."
             };
             Ok(format!("{name} is now at {address}.{note}"))
         }
         RosterCommand::SetClientAddress { name, address } => {
             let member = member(view, &name)?;
-            let stored =
+            // An empty address means that clients use the same one as the servers.
+            let client_address =
                 if address == view.address(member) { String::new() } else { address.clone() };
-            apply(inbox, RosterChange::SetAddress(client_key(member.disk), stored), caller).await?;
+            let change = RosterChange::SetAddress(client_key(member.disk), client_address);
+            apply(inbox, change, caller).await?;
             Ok(format!("Clients now reach {name} at {address}."))
         }
         RosterCommand::SetSite { name, site } => {
             let site_name = site.as_ref().map_or(MAIN_SITE, |site| site.name.as_str()).to_owned();
-            apply(inbox, RosterChange::SetSite(member(view, &name)?.disk, site), caller).await?;
-            Ok(format!(
-                "{name} is now at the site {site_name}. {}",
-                summary(&stored_roster(inbox).await?.view)
-            ))
+            let disk = member(view, &name)?.disk;
+            apply(inbox, RosterChange::SetSite(disk, site), caller).await?;
+            let servers = current_summary(context).await?;
+            Ok(format!("{name} is now at the site {site_name}. {servers}"))
         }
         RosterCommand::AwaitReady => {
             follow(inbox, caller, |replica, _| readiness(replica)).await?;
@@ -102,6 +85,46 @@ pub(super) async fn execute(
             Ok(summary(view))
         }
     }
+}
+
+/// Creates a join link that admits `places` servers.
+async fn invite(
+    places: u8,
+    stored: &StoredRoster,
+    context: &OperatorContext,
+) -> Result<String, String> {
+    let view = &stored.view;
+    let config = context.reloader.config();
+    let authority = authority::load(&config).map_err(|error| error.to_string())?;
+    let authority = authority.ok_or("the authority's key is missing")?.fingerprint();
+
+    let now_ms =
+        context.inbox.request(|replica, now| replica.time_ms(now)).await.ok_or(STOPPING)?;
+    let id = random::bits64().map_err(|error| error.to_string())?;
+    let epoch = view.roster.link_epoch;
+    let expires_ms = now_ms.saturating_add(VALID_MS);
+    let ticket = Secret::of(&JoinTicket { id, epoch, expires_ms, places }.seal(&stored.key));
+
+    // Add the addresses for clients: a machine outside a container network reaches only these.
+    let mut servers = view.servers();
+    let members = Members::of(config.name.clone(), view);
+    let outer = members.for_clients().iter().filter(|server| !servers.contains(server));
+    servers.append(&mut outer.cloned().collect());
+    servers.retain(|server| members.relies_on(&server.name));
+
+    // This server is running, so it comes first.
+    servers.sort_by_key(|server| server.name != config.name);
+    let addresses = servers.into_iter().map(|server| server.addr).collect();
+
+    context.audit(AuditAction::JoinLinkCreated, "").await;
+    tracing::info!("created a join link");
+    Ok(JoinLink { addresses, authority, ticket }.reveal())
+}
+
+/// Reads the roster again after a change, and returns its [`summary`].
+async fn current_summary(context: &OperatorContext) -> Result<String, String> {
+    let stored = stored_roster(&context.inbox).await?;
+    Ok(summary(&stored.view))
 }
 
 /// Names the voters at other sites that this voter has no link to.
@@ -132,6 +155,7 @@ fn member<'a>(view: &'a ClusterView, name: &ServerName) -> Result<&'a Member, St
     view.roster.named(name).ok_or_else(|| format!("there is no server {name}. {}", summary(view)))
 }
 
+/// Removes a member from the roster, or stops expecting a former member to return.
 async fn remove(
     name: ServerName,
     view: &ClusterView,
@@ -139,7 +163,6 @@ async fn remove(
     caller: &mut (impl AsyncWrite + Unpin),
 ) -> Result<String, String> {
     let inbox = &context.inbox;
-    let wanted = name.clone();
     let data = &context.reloader.config().data;
     let mut former = FormerServers::read(data);
     if former.at_sites.remove(&name).is_some() || former.with_old_keys.remove(&name).is_some() {
@@ -150,6 +173,8 @@ async fn remove(
         ));
     }
 
+    // A name that the replica knows but the roster lacks belongs to a removed server.
+    let wanted = name.clone();
     let is_known = inbox
         .request(move |replica, _| replica.broadcast().holders().any(|old| old.slot == wanted));
     if is_known.await == Some(true) && view.roster.named(&name).is_none() {
@@ -171,9 +196,11 @@ async fn remove(
         warning.send(caller).await.map_err(|error| error.to_string())?;
     }
     apply(inbox, RosterChange::Remove(leaver.disk), caller).await?;
-    Ok(format!("{name} has been removed. {}", summary(&stored_roster(inbox).await?.view)))
+    let servers = current_summary(context).await?;
+    Ok(format!("{name} has been removed. {servers}"))
 }
 
+/// Starts a new era of the cluster without the `lost` servers. Each recovery begins one era.
 async fn recover(
     mut lost: Vec<ServerName>,
     view: &ClusterView,
@@ -184,30 +211,36 @@ async fn recover(
     let known = inbox
         .request(|replica, _| replica.broadcast().holders().map(|old| old.slot.clone()).collect());
     let known: Vec<ServerName> = known.await.ok_or(STOPPING)?;
-    let counter = view.roster.id.era.counter;
-    let named = lost.len();
+
+    // Skip the servers that were members once, but are no longer in the roster.
+    let has_named_servers = !lost.is_empty();
     lost.retain(|name| view.roster.named(name).is_some() || !known.contains(name));
 
     // If all of them are gone already, this repeats a recovery, which may not have finished.
-    let era = if named > 0 && lost.is_empty() { counter.saturating_sub(1) } else { counter };
+    let is_repeated = has_named_servers && lost.is_empty();
+    let counter = view.roster.id.era.counter;
+    let era = if is_repeated { counter.saturating_sub(1) } else { counter };
     let disks = lost.iter().map(|name| member(view, name).map(|found| found.disk));
     let change = RosterChange::Recover { era, lost: disks.collect::<Result<_, _>>()? };
     let data = &context.reloader.config().data;
     let applied = apply(inbox, change, caller).await;
 
-    // The new era may have begun even if this failed. Members are forgotten again.
+    // Record the lost servers even after a failure, because the new era may have begun anyway.
+    // Any that are still members are dropped from the record later.
     let mut former = FormerServers::read(data);
     former.add(view, |name| lost.contains(name));
     former.write(data).map_err(|error| error.to_string())?;
     applied?;
+
+    let servers = current_summary(context).await?;
     Ok(format!(
-        "Recovered. {}\nIf a lost server returns, it stops by itself; `chatty-server join` adds it \
-         again with its messages.",
-        summary(&stored_roster(inbox).await?.view)
+        "Recovered. {servers}\nIf a lost server returns, it stops by itself; `chatty-server join` adds it \
+         again with its messages."
     ))
 }
 
-/// What stops working with a server's address, unless the cluster has a public name.
+/// Says what stops working when the leaving server's address goes away. A cluster with a public
+/// name doesn't depend on that address.
 fn warnings(view: &ClusterView, leaver: &Member, has_web_app: bool) -> Vec<String> {
     let members = &view.roster.members;
     if view.roster.public_name.is_some() || leaver.stage == Stage::Joining || members.len() == 1 {
@@ -219,15 +252,21 @@ fn warnings(view: &ClusterView, leaver: &Member, has_web_app: bool) -> Vec<Strin
     // Members are in the order in which they joined, and later ones have higher generations.
     let is_last_founder = members.first() == Some(leaver)
         && members.iter().skip(1).all(|member| member.generation > 0);
-    let url = format!(
-        "{address} may be the last address in older cluster URLs. Scripts and older clients need \
-         the new one from `chatty-server url` when they next start."
-    );
-    let origin = format!(
-        "browsers keep accounts by address, so guests who open the web app at {name} lose theirs \
-         unless they have set a password."
-    );
-    [is_last_founder.then_some(url), has_web_app.then_some(origin)].into_iter().flatten().collect()
+
+    let mut warnings = Vec::new();
+    if is_last_founder {
+        warnings.push(format!(
+            "{address} may be the last address in older cluster URLs. Scripts and older clients \
+             need the new one from `chatty-server url` when they next start."
+        ));
+    }
+    if has_web_app {
+        warnings.push(format!(
+            "browsers keep accounts by address, so guests who open the web app at {name} lose \
+             theirs unless they have set a password."
+        ));
+    }
+    warnings
 }
 
 /// Whether this server has become a full member and accepts clients.
@@ -236,7 +275,7 @@ fn readiness(replica: &Replica) -> Progress {
     let lag = broadcast.lag_with_imports();
     let has_links = broadcast.links_announced() > 0;
 
-    // The caller goes on with the roster on disk.
+    // The caller reads the roster on disk next, so that one must be settled and up to date.
     let is_changing = replica.membership().saved().is_some_and(|stored| {
         stored.view.roster.next_voters.is_some()
             || Some(&stored.view.roster) != replica.membership().roster()
@@ -264,6 +303,7 @@ fn readiness(replica: &Replica) -> Progress {
     }
 }
 
+/// Describes how this server is connected to its cluster.
 pub(super) fn link_summary(replica: &mut Replica, now: Now) -> LinkSummary {
     let server = replica.observe(now);
     let members = replica.members();
@@ -296,13 +336,17 @@ pub(super) fn link_summary(replica: &mut Replica, now: Now) -> LinkSummary {
 
 /// Names the servers, and says how many may fail.
 pub(super) fn summary(view: &ClusterView) -> String {
-    let name = |member: &Member| {
-        view.site_name(member.disk)
-            .map_or_else(|| member.name.to_string(), |site| format!("{} ({site})", member.name))
+    let name = |member: &Member| match view.site_name(member.disk) {
+        Some(site) => format!("{} ({site})", member.name),
+        None => member.name.to_string(),
     };
     let names: Vec<_> = view.roster.members.iter().map(name).collect();
-    let tolerance = match view.roster.voters.len().saturating_sub(1) / 2 {
-        0 if view.roster.voters.len() == 2 => {
+
+    // A majority of the voters must remain.
+    let voters = view.roster.voters.len();
+    let spare_voters = voters.saturating_sub(1) / 2;
+    let tolerance = match spare_voters {
+        0 if voters == 2 => {
             "Chat goes on if one fails, but new messages are then on one disk until it returns."
                 .to_owned()
         }

@@ -1,4 +1,5 @@
-//! The server's side of `chatty-server config`.
+//! The server's side of `chatty-server config`, which lists and changes the settings that apply to
+//! the whole cluster. A stored value is replicated, and overrides each server's `server.toml`.
 
 use std::time::{Duration, Instant};
 
@@ -22,6 +23,7 @@ use crate::system::hosts::is_private;
 /// How long a change has to reach the linked servers.
 const SPREAD_LIMIT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// Shown before the issuer for single sign-on is changed.
 pub(super) const ISSUER_WARNING: &str = "Accounts belong to their issuer, so their users can no longer log in to them with single sign-on.";
 
 /// Executes a command, and returns its final reply.
@@ -33,14 +35,13 @@ pub(super) async fn execute(
     let mut values =
         context.inbox.request(|replica, _| replica.settings().clone()).await.ok_or(STOPPING)?;
 
-    // Servers need this one before they have any data, so it is in the roster.
-    values.stored.set(
-        PUBLIC_NAME,
-        stored_roster(&context.inbox)
-            .await
-            .ok()
-            .and_then(|stored| stored.view.roster.public_name.clone()),
-    );
+    // Servers need the public name before they have any data, so it is stored in the roster.
+    let public_name = match stored_roster(&context.inbox).await {
+        Ok(stored) => stored.view.roster.public_name.clone(),
+        Err(_) => None,
+    };
+    values.stored.set(PUBLIC_NAME, public_name);
+
     let (SettingsCommand::Preview(change) | SettingsCommand::Change(change)) = &command else {
         return list(&values, context);
     };
@@ -57,41 +58,25 @@ pub(super) async fn execute(
         return preview(setting, value, context).await;
     }
 
-    let mut notes = vec![match (
-        &value,
-        values.configured.get(setting).filter(|configured| !configured.is_empty()),
-    ) {
-        (Some(value), _) => format!("{key} = {value}"),
-        (None, Some(value)) => format!(
-            "{key} is unset, so each server's file or the default applies. Here that is {value}."
-        ),
-        (None, None) => format!("{key} is unset."),
-    }];
-
+    let mut notes = vec![describe_change(key, setting, value.as_deref(), &values)];
     match (setting, value.as_deref()) {
         (PUBLIC_NAME, _) => {
             notes.extend(rename(value, &values, context, caller).await?);
             return Ok(notes.join("\n"));
         }
         (GUESTS, Some("yes")) => notes.extend(values.guests_note),
-        (BACKUP_FOLDER, Some(folder)) => {
-            let path = folder.to_owned();
-            if let Ok(Err(error)) =
-                tokio::task::spawn_blocking(|| tempfile::tempfile_in(path)).await
-            {
-                return Err(format!(
-                    "{key}: the server cannot write to {folder} ({}); create that folder for its user on every server",
-                    if error.kind() == std::io::ErrorKind::NotFound { "it does not exist".to_owned() } else { error.kind().to_string() }
-                ));
-            }
-        }
+        (BACKUP_FOLDER, Some(folder)) => check_writable(key, folder).await?,
         (BACKUP_WITH_KEYS, Some("yes"))
             if !authority::key_file(&context.reloader.config().data).exists() =>
         {
             return Err(format!("{key}: {}", BackupError::NoKeys));
         }
-        (BACKUP_OFFSITE, Some("yes")) => notes.push("`chatty health` fails unless a server's `[backup] command` has copied a recent backup from `backup.folder`.".into()),
-(BACKUP_WITH_KEYS, Some("yes")) => {
+        (BACKUP_OFFSITE, Some("yes")) => {
+            let note = "`chatty health` fails unless a server's `[backup] command` has copied a \
+                        recent backup from `backup.folder`.";
+            notes.push(note.into());
+        }
+        (BACKUP_WITH_KEYS, Some("yes")) => {
             notes.push("Anyone who gets such a backup can take over the whole cluster.".into())
         }
         _ => {}
@@ -99,19 +84,57 @@ pub(super) async fn execute(
 
     let server =
         context.inbox.request(|replica, now| replica.observe(now)).await.ok_or(STOPPING)?;
-    for peer in
-        server.peers.iter().filter(|peer| peer.minor.is_some_and(|minor| minor < setting.since))
-    {
+    let outdated =
+        server.peers.iter().filter(|peer| peer.minor.is_some_and(|minor| minor < setting.since));
+    for peer in outdated {
         notes.push(format!(
             "warning: {} ignores this setting until it has version {}.",
             peer.name,
             release_of(setting.since)
         ));
     }
-    notes.extend(store(vec![(setting, value)], context).await?);
+
+    let warning = store(vec![(setting, value)], context).await?;
+    notes.extend(warning);
     Ok(notes.join("\n"))
 }
 
+/// Says which value a setting has after the change.
+fn describe_change(
+    key: &str,
+    setting: Setting,
+    value: Option<&str>,
+    values: &ClusterSettings,
+) -> String {
+    if let Some(value) = value {
+        return format!("{key} = {value}");
+    }
+
+    match values.configured.get(setting) {
+        Some(value) if !value.is_empty() => format!(
+            "{key} is unset, so each server's file or the default applies. Here that is {value}."
+        ),
+        _ => format!("{key} is unset."),
+    }
+}
+
+/// Checks that this server can create files in the folder that the setting `key` names.
+async fn check_writable(key: &str, folder: &str) -> Result<(), String> {
+    let path = folder.to_owned();
+    let created = tokio::task::spawn_blocking(|| tempfile::tempfile_in(path)).await;
+    let Ok(Err(error)) = created else { return Ok(()) };
+
+    let reason = match error.kind() {
+        std::io::ErrorKind::NotFound => "it does not exist".to_owned(),
+        kind => kind.to_string(),
+    };
+    Err(format!(
+        "{key}: the server cannot write to {folder} ({reason}); create that folder for its user on \
+         every server"
+    ))
+}
+
+/// Lists every setting with its value and where that comes from, as JSON.
 fn list(values: &ClusterSettings, context: &OperatorContext) -> Result<String, String> {
     let effective = values.effective();
     let file = FileKeys::read(&context.reloader.config());
@@ -128,10 +151,13 @@ fn list(values: &ClusterSettings, context: &OperatorContext) -> Result<String, S
             description: setting.description.into(),
         }
     };
-    serde_json::to_string(&ALL.iter().map(row).collect::<Vec<_>>())
-        .map_err(|error| error.to_string())
+
+    let rows: Vec<SettingRow> = ALL.iter().map(row).collect();
+    serde_json::to_string(&rows).map_err(|error| error.to_string())
 }
 
+/// Describes the messages that would expire with this value. The text is empty if the change
+/// cannot erase any.
 async fn preview(
     setting: Setting,
     value: Option<String>,
@@ -161,26 +187,29 @@ pub(super) async fn store(
     });
     let Some(event) = last_event.await.ok_or(STOPPING)?? else { return Ok(None) };
 
-    while began.elapsed() < SPREAD_LIMIT
-        && !inbox
-            .request(move |replica, _| replica.is_on_linked_disks(event))
-            .await
-            .ok_or(STOPPING)?
-    {
+    while began.elapsed() < SPREAD_LIMIT {
+        let has_spread = inbox.request(move |replica, _| replica.is_on_linked_disks(event));
+        if has_spread.await.ok_or(STOPPING)? {
+            break;
+        }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 
     let levels = inbox.request(move |replica, _| {
-        (
-            replica.durable().covers(event),
-            replica.broadcast().replicated_upto(event.log) >= event.seq,
-        )
+        let is_stored = replica.durable().covers(event);
+        let is_replicated = replica.broadcast().replicated_upto(event.log) >= event.seq;
+        (is_stored, is_replicated)
     });
-    match levels.await.ok_or(STOPPING)? {
-(false, _) => Err("this server's disk has not stored the change yet; see `chatty health`".into()),
-(true, false) => Ok(Some("warning: this is not on a majority of the servers yet. The others get it when they reconnect.".into())),
-(true, true) => Ok(None),
-}
+    let (is_stored, is_replicated) = levels.await.ok_or(STOPPING)?;
+    if !is_stored {
+        return Err("this server's disk has not stored the change yet; see `chatty health`".into());
+    }
+    if !is_replicated {
+        let warning = "warning: this is not on a majority of the servers yet. The others get it \
+                       when they reconnect.";
+        return Ok(Some(warning.into()));
+    }
+    Ok(None)
 }
 
 /// Changes the public name and keeps the old one working. Returns what the operator should know.
@@ -211,24 +240,25 @@ async fn rename(
     }
 
     if let Some(old) = old.filter(|old| name.as_deref() != Some(old)) {
-        let drop_it = "`chatty-server config unset previous_name`";
+        let unset_command = "`chatty-server config unset previous_name`";
         if let Some(previous) =
             previous.filter(|previous| *previous != old && name.as_deref() != Some(previous))
         {
             return Err(format!(
-                "public_name: the previous name {previous} is still in use; drop it first with {drop_it}"
+                "public_name: the previous name {previous} is still in use; drop it first with {unset_command}"
             ));
         }
 
-        if context.inbox.request(|replica, now| replica.observe(now).has_quorum).await != Some(true)
-        {
+        let has_quorum =
+            context.inbox.request(|replica, now| replica.observe(now).has_quorum).await;
+        if has_quorum != Some(true) {
             return Err(
                 "public_name: changing it needs a majority of the servers; start the others".into(),
             );
         }
 
         store(vec![(PREVIOUS_NAME, Some(old.to_owned()))], context).await?;
-        notes.push(format!("{old} keeps working until you run {drop_it}."));
+        notes.push(format!("{old} keeps working until you run {unset_command}."));
     }
     apply(&context.inbox, RosterChange::SetPublicName(name), caller).await?;
     Ok(notes)
