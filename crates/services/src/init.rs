@@ -1,6 +1,9 @@
 //! Creates a cluster: its authority, its token key, and a self-contained folder for each server,
 //! which can be used in place or copied to another machine.
 //!
+//! The authority is the cluster's own certificate authority, and the token key is the key of the
+//! session tokens. `adopt` hands the authority to the servers, which then manage themselves.
+//!
 //! ```text
 //! DIR/authority/authority.pem, authority.key, cluster.toml   keep these off the servers
 //! DIR/authority/server-s1.pem                                a copy of each server's certificate
@@ -10,7 +13,8 @@
 //! DIR/client.toml                                            what a client needs to know
 //! ```
 //!
-//! A second call repairs what is missing and changes nothing else, after an interruption too.
+//! Running `init` again creates what is missing and changes nothing else, so it also finishes
+//! an interrupted run.
 //! `cluster.toml` is the record of what was issued, so it is written before the certificates.
 
 mod adoption;
@@ -104,7 +108,7 @@ pub enum InitError {
         /// The missing file.
         file: PathBuf,
     },
-    /// A certificate is renewed for the public key in the old one, and that is not here.
+    /// The certificate to renew is missing. Renewal needs the public key in it.
     #[error(
         "{}: the certificate to renew is missing; copy server.pem from {name} to this path and try again",
         file.display()
@@ -217,11 +221,13 @@ impl Cluster {
         Ok(())
     }
 
-    /// The address that links for browsers use, according to the servers' configurations in this folder.
+    /// The web app's address for use in links, according to the servers' configurations in this
+    /// folder.
     fn web_address(&self) -> Option<String> {
         let own_address = |server: &ServerAddr| {
             let config = crate::config::load(&self.layout.server(&server.name).config()).ok()?;
-            config.web_addresses().find(|(name, _)| *name == server.name)?.1
+            let (_, address) = config.web_addresses().find(|(name, _)| *name == server.name)?;
+            address
         };
         let addresses: Vec<String> = self.servers.iter().filter_map(own_address).collect();
         main_web_address(addresses.iter().map(String::as_str)).map(str::to_owned)
@@ -236,7 +242,8 @@ impl Cluster {
         }
     }
 
-    /// Prints a link for the first owner even if one was printed before, and returns whether that succeeded.
+    /// Prints a link for the first owner even if one was printed before. Returns whether the link
+    /// was printed.
     #[doc(hidden)]
     pub fn print_new_owner_link(&self, person: &mut impl Write) -> bool {
         let text = files::read(&self.layout.token_key()).unwrap_or_default();
@@ -244,6 +251,7 @@ impl Cluster {
         let links = OwnerLinks { url: Some(self.url()), cluster: self.id, key };
         let link = links.for_first_owner(unix_ms(SystemTime::now()));
         let instructions = owner_link::instructions(&link, self.web_address().as_deref());
+
         let is_printed = write!(person, "\n{instructions}").is_ok();
         if is_printed {
             // If the marker stays, the next call prints another link, which is harmless.
@@ -271,35 +279,13 @@ pub fn init(dir: &Path, spec: &ClusterSpec) -> Result<Cluster, InitError> {
 pub fn init_with(dir: &Path, spec: &ClusterSpec, setup: Setup) -> Result<Cluster, InitError> {
     let layout = Layout::of(dir);
     let (authority, record) = match Record::load(&layout)? {
-        Some(record) if layout.is_adopted() => {
-            let cluster = open(dir)?;
-            // A script may repeat the options that created the cluster.
-            let is_as_created = spec.check_against(dir, &record.servers()).is_ok();
-            if !is_as_created {
-                spec.check_against(dir, &cluster.servers)?;
-            }
-
-            let with_data = cluster.with_only(|server| layout.server(&server.name).has_data());
-            setup.check_guests(&layout, &with_data.servers)?;
-            return Ok(cluster);
-        }
+        Some(record) if layout.is_adopted() => return open_adopted(&layout, &record, spec, setup),
         Some(record) => {
             spec.check_against(dir, &record.servers())?;
             setup.check_guests(&layout, &record.servers())?;
             (load_authority(&layout)?, record)
         }
-        None => {
-            let servers = spec.servers()?;
-            leftovers::check(&layout)?;
-            files::create_folder(&layout.authority_dir(), Readable::ByOwner)?;
-            let authority = make_authority(&layout)?;
-            let record = Record::new(authority.cluster(), &servers)?;
-
-            // Write this before the record, which marks the cluster as existing.
-            files::write(&layout.owner_link_pending(), PENDING_MARKER, Readable::ByOwner)?;
-            record.save(&layout)?;
-            (authority, record)
-        }
+        None => create_authority_and_record(&layout, spec)?,
     };
 
     if !layout.token_key().exists() {
@@ -313,6 +299,44 @@ pub fn init_with(dir: &Path, spec: &ClusterSpec, setup: Setup) -> Result<Cluster
     }
     write_client(&layout, &authority, &record)?;
     open(dir)
+}
+
+/// Opens an adopted cluster, and checks that it is the requested one.
+fn open_adopted(
+    layout: &Layout,
+    record: &Record,
+    spec: &ClusterSpec,
+    setup: Setup,
+) -> Result<Cluster, InitError> {
+    let dir = layout.dir();
+    let cluster = open(dir)?;
+
+    // A script may repeat the options that created the cluster.
+    let is_as_created = spec.check_against(dir, &record.servers()).is_ok();
+    if !is_as_created {
+        spec.check_against(dir, &cluster.servers)?;
+    }
+
+    let with_data = cluster.with_only(|server| layout.server(&server.name).has_data());
+    setup.check_guests(layout, &with_data.servers)?;
+    Ok(cluster)
+}
+
+/// Fills the authority's folder of a new cluster.
+fn create_authority_and_record(
+    layout: &Layout,
+    spec: &ClusterSpec,
+) -> Result<(Authority, Record), InitError> {
+    let servers = spec.servers()?;
+    leftovers::check(layout)?;
+    files::create_folder(&layout.authority_dir(), Readable::ByOwner)?;
+    let authority = make_authority(layout)?;
+    let record = Record::new(authority.cluster(), &servers)?;
+
+    // Write this before the record, which marks the cluster as existing.
+    files::write(&layout.owner_link_pending(), PENDING_MARKER, Readable::ByOwner)?;
+    record.save(layout)?;
+    Ok((authority, record))
 }
 
 /// Opens an existing cluster's folder, reading only what clients need.
@@ -346,8 +370,8 @@ pub fn reissue(dir: &Path, name: &str) -> Result<Identity, InitError> {
 
     let mut record = load_record(dir)?;
     let authority = load_authority(&layout)?;
-    let at = record.position(name)?;
-    let Some(server_name) = record.slots.get_mut(at) else { return Err(record.unknown(name)) };
+    let index = record.position(name)?;
+    let Some(server_name) = record.slots.get_mut(index) else { return Err(record.unknown(name)) };
     server_name.generation += 1;
     server_name.server = ServerId::new(random::bits128()?);
     let server_name = server_name.clone();
@@ -389,31 +413,37 @@ pub fn renew(dir: &Path, names: &[String], validity: Duration) -> Result<Vec<Ide
             continue;
         }
 
-        let server = layout.server(&server_name.name);
-        let file = server.cert();
-        if !key_pair::restore_copy(&layout, &server_name.name)? {
-            return Err(InitError::NoCertificate { file, name: server_name.name.clone() });
-        }
-
-        let old = files::read(&file)?;
-        let (identity, _) = identity_of(&old)
-            .map_err(|source| InitError::Certificate { file: file.clone(), source })?;
-        if identity.slot != server_name.name {
-            return Err(InitError::OtherServerName {
-                file,
-                of: identity.slot,
-                name: server_name.name.clone(),
-            });
-        }
-
-        key_pair::renew(&server, &authority, &identity, &old, validity)?;
-        key_pair::save_copy(&layout, &server_name.name)?;
-        renewed.push(identity);
+        renewed.push(renew_server(&layout, &authority, &server_name.name, validity)?);
     }
     Ok(renewed)
 }
 
-/// Loads the cluster whose authority is in the given folder.
+/// Renews one server's certificate, and returns the identity in it.
+fn renew_server(
+    layout: &Layout,
+    authority: &Authority,
+    name: &ServerName,
+    validity: Duration,
+) -> Result<Identity, InitError> {
+    let server = layout.server(name);
+    let file = server.cert();
+    if !key_pair::restore_copy(layout, name)? {
+        return Err(InitError::NoCertificate { file, name: name.clone() });
+    }
+
+    let old_cert = files::read(&file)?;
+    let (identity, _) = identity_of(&old_cert)
+        .map_err(|source| InitError::Certificate { file: file.clone(), source })?;
+    if identity.slot != *name {
+        return Err(InitError::OtherServerName { file, of: identity.slot, name: name.clone() });
+    }
+
+    key_pair::renew(&server, authority, &identity, &old_cert, validity)?;
+    key_pair::save_copy(layout, name)?;
+    Ok(identity)
+}
+
+/// Returns the ID of the cluster whose authority is in the given folder.
 ///
 /// # Errors
 /// See [`InitError`].
@@ -426,6 +456,7 @@ fn load_record(dir: &Path) -> Result<Record, InitError> {
     record.ok_or_else(|| InitError::NoCluster { dir: dir.to_owned() })
 }
 
+/// Generates the authority, or loads the one that an interrupted run has left.
 fn make_authority(layout: &Layout) -> Result<Authority, InitError> {
     if layout.authority_cert().exists() {
         return load_authority(layout);
@@ -457,6 +488,7 @@ pub fn load_authority(layout: &Layout) -> Result<Authority, InitError> {
     Authority::load(&cert, &key).map_err(|source| InitError::Pki { file, source })
 }
 
+/// Creates whatever is missing in a server's folder.
 fn make_server(
     layout: &Layout,
     authority: &Authority,
@@ -482,6 +514,7 @@ fn make_server(
     }
 
     let newest = identity(record, server_name);
+    // The marker exists from the creation of the cluster until its owner link is printed.
     let is_new = layout.owner_link_pending().exists();
     let is_local = server_name.addr.parse().is_ok_and(|addr: SocketAddr| addr.ip().is_loopback());
     let needs_key = is_new || (setup.starts_here && is_local);
@@ -491,7 +524,11 @@ fn make_server(
         let old_key = files::read(&server.key()).ok();
         let note = key_pair::repair(layout, authority, &newest)?;
         let is_replaced = !is_new && files::read(&server.key()).ok() != old_key;
-        note.or_else(|| is_replaced.then(|| key_pair::new_key_note(&server, &server_name.name)))
+        if note.is_none() && is_replaced {
+            Some(key_pair::new_key_note(&server, &server_name.name))
+        } else {
+            note
+        }
     };
 
     if let Some(note) = note {
@@ -501,6 +538,7 @@ fn make_server(
     key_pair::save_copy(layout, &server_name.name)
 }
 
+/// The newest identity that was issued for a server.
 fn identity(record: &Record, server_name: &NameRecord) -> Identity {
     Identity {
         cluster: record.cluster,
@@ -510,6 +548,7 @@ fn identity(record: &Record, server_name: &NameRecord) -> Identity {
     }
 }
 
+/// Writes `client.toml`, unless it exists.
 fn write_client(layout: &Layout, authority: &Authority, record: &Record) -> Result<(), InitError> {
     if layout.client().exists() {
         return Ok(());

@@ -1,9 +1,10 @@
-//! Decides which certificate and key a server gets: the newest issued for it, unless its data
-//! belongs to the pair that it has.
+//! Issues, renews and repairs the certificate and key (the "pair") in a server's folder.
 //!
-//! A server opens only its own data. So an operator who ran `reissue` by mistake restores the
-//! previous pair, which is then the right one. Without such data the newest is right: if a server
-//! started empty under an earlier identity, the others would rely on what its old disk held.
+//! A server normally gets a pair for the newest identity that was issued for its name. The
+//! exception is a server whose data belongs to the pair that it already has. A server opens only
+//! its own data, so an operator who ran `reissue` by mistake restores the previous pair, and that
+//! pair is left in place. Without such data, an earlier identity is unsafe: the server would start
+//! empty, while the others rely on what its old disk held.
 
 use std::io;
 use std::path::PathBuf;
@@ -38,42 +39,45 @@ pub(super) fn repair(
     }
 
     let cert = files::read(&server.cert())?;
-    let (held, ends) = identity_of(&cert)
+    let (held, validity) = identity_of(&cert)
         .map_err(|source| InitError::Certificate { file: server.cert(), source })?;
     let wanted = if matches_data(&server, &held, newest) { &held } else { newest };
     if held == *wanted && has_key(&server, &cert) {
-        if ends.remaining(SystemTime::now()) <= RENEW_BELOW {
+        if validity.remaining(SystemTime::now()) <= RENEW_BELOW {
             renew(&server, authority, &held, &cert, SERVER_VALIDITY)?;
         }
         return Ok(None);
     }
 
-    let aside = issue(layout, authority, wanted)?;
-    Ok(aside.map(|aside| {
-        format!(
-            "{} now has its newest certificate and key, because no data here needs the previous ones; those \
-             are kept as {} and {}",
-            newest.slot,
-            aside.display(),
-            aside.with_extension("key").display()
-        )
-    }))
+    let Some(previous_cert) = issue(layout, authority, wanted)? else { return Ok(None) };
+    Ok(Some(format!(
+        "{} now has its newest certificate and key, because no data here needs the previous ones; \
+         those are kept as {} and {}",
+        newest.slot,
+        previous_cert.display(),
+        previous_cert.with_extension("key").display()
+    )))
 }
 
-/// Whether neither the server's private key nor its data is here, as after restoring a backup of the authority. Then
-/// the server either runs elsewhere with its own key, or has lost its data and needs a new identity. A new key helps in
-/// neither case, and certificates renewed for it would not match the key on the server.
+/// Whether neither the server's private key nor its data is here, as after restoring a backup of
+/// the authority.
+///
+/// Such a server either runs elsewhere with its own key, or has lost its data and needs a new
+/// identity. A new key helps in neither case, and certificates renewed for it would not match the
+/// key on the server.
 pub(super) fn is_key_elsewhere(
     server: &ServerLayout,
     newest: &Identity,
 ) -> Result<bool, InitError> {
     let cert = files::read(&server.cert()).ok();
     let held = cert.and_then(|cert| identity_of(&cert).ok()).map(|(held, _)| held);
-    let has_data = held.iter().chain([newest]).any(|held| matches_data(server, held, newest));
+    let has_data = held.is_some_and(|held| matches_data(server, &held, newest))
+        || matches_data(server, newest, newest);
     Ok(!has_data && !files::exists(&server.key())?)
 }
 
-/// Restores the certificate of such a server, if possible. Returns a note for the operator.
+/// Restores the certificate of a server whose key is elsewhere, if the authority has a copy.
+/// Returns a note for the operator.
 pub(super) fn leave_key_elsewhere(layout: &Layout, name: &ServerName) -> Result<String, InitError> {
     let renewal = if restore_copy(layout, name)? {
         "`renew` works without it".to_owned()
@@ -100,15 +104,16 @@ pub(super) fn new_key_note(server: &ServerLayout, name: &ServerName) -> String {
 /// Updates the authority's copy of a server's certificate.
 pub(super) fn save_copy(layout: &Layout, name: &ServerName) -> Result<(), InitError> {
     let copy = layout.issued(name);
-    match files::read(&layout.server(name).cert()) {
-        Ok(cert) if !files::read(&copy).is_ok_and(|saved| saved == cert) => {
-            Ok(files::write(&copy, &cert, Readable::ByAll)?)
-        }
-        _ => Ok(()),
+    let Ok(cert) = files::read(&layout.server(name).cert()) else { return Ok(()) };
+    let is_up_to_date = files::read(&copy).is_ok_and(|saved| saved == cert);
+    if !is_up_to_date {
+        files::write(&copy, &cert, Readable::ByAll)?;
     }
+    Ok(())
 }
 
-/// Restores a missing certificate from the authority's copy. Returns whether the server has one now.
+/// Restores a missing certificate from the authority's copy. Returns whether the server has a
+/// certificate now.
 pub(super) fn restore_copy(layout: &Layout, name: &ServerName) -> Result<bool, InitError> {
     let server = layout.server(name);
     let copy = layout.issued(name);
@@ -116,7 +121,8 @@ pub(super) fn restore_copy(layout: &Layout, name: &ServerName) -> Result<bool, I
         return Ok(true);
     }
 
-    // Also without a copy: the operator is told to put the certificate there.
+    // Create the folder even without a copy, because the operator is then told to put the
+    // certificate there.
     files::create_folder(&server.dir, Readable::ByOwner)?;
     if !files::exists(&copy)? {
         return Ok(false);
@@ -125,7 +131,8 @@ pub(super) fn restore_copy(layout: &Layout, name: &ServerName) -> Result<bool, I
     Ok(true)
 }
 
-/// Whether the local data belongs to this current or previous identity of the server.
+/// Whether the local data belongs to `held`, and `held` is the server's newest identity or an
+/// earlier one.
 pub(super) fn matches_data(server: &ServerLayout, held: &Identity, newest: &Identity) -> bool {
     is_same_server_name(held, newest) && data_dir::has_data_of(&server.configured_data(), held)
 }
@@ -147,8 +154,8 @@ fn has_key(server: &ServerLayout, cert: &str) -> bool {
         .is_some_and(|(cert, key)| CertifiedKey::from_der(vec![cert], key, &provider).is_ok())
 }
 
-/// Issues a new certificate for the key of the old one. A server elsewhere has that key, and is given the new
-/// certificate alone.
+/// Issues a new certificate for the same key as the `old` certificate. A server on another machine
+/// then needs a copy of only the certificate.
 pub(super) fn renew(
     server: &ServerLayout,
     authority: &Authority,
@@ -176,14 +183,14 @@ pub(super) fn issue(
     let issued = authority.issue_server(identity, SERVER_VALIDITY);
     let credentials = issued.map_err(|source| InitError::Pki { file, source })?;
     files::create_folder(&server.dir, Readable::ByOwner)?;
-    let aside = keep_previous(&server, identity)?;
+    let previous_cert = keep_previous(&server, identity)?;
     files::write(&server.key(), &credentials.key_pem, Readable::ByOwner)?;
     files::write(&server.cert(), &credentials.cert_pem, Readable::ByAll)?;
-    Ok(aside)
+    Ok(previous_cert)
 }
 
 /// Keeps the certificate and key of a server's previous identity. If its data turns up again, only
-/// these open it.
+/// these open it. Returns the path of the saved certificate.
 fn keep_previous(server: &ServerLayout, new: &Identity) -> Result<Option<PathBuf>, InitError> {
     let Ok(cert) = files::read(&server.cert()) else { return Ok(None) };
     let Ok((former, _)) = identity_of(&cert) else { return Ok(None) };
@@ -193,16 +200,16 @@ fn keep_previous(server: &ServerLayout, new: &Identity) -> Result<Option<PathBuf
         return Ok(None);
     }
 
-    let (aside, aside_key) = server.previous_pair(former.generation);
-    if !aside.exists() {
+    let (previous_cert, previous_key) = server.previous_pair(former.generation);
+    if !previous_cert.exists() {
         // After an interrupted call, this key may be the new one. The previous key is then already
         // saved.
-        if has_key(server, &cert) || !aside_key.exists() {
-            files::write(&aside_key, &key, Readable::ByOwner)?;
+        if has_key(server, &cert) || !previous_key.exists() {
+            files::write(&previous_key, &key, Readable::ByOwner)?;
         }
-        files::write(&aside, &cert, Readable::ByAll)?;
+        files::write(&previous_cert, &cert, Readable::ByAll)?;
     }
-    Ok(Some(aside))
+    Ok(Some(previous_cert))
 }
 
 #[cfg(test)]

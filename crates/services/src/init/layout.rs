@@ -1,4 +1,5 @@
-//! The paths of a cluster's files.
+//! The paths of the files in a cluster's folder, and in each server's folder inside it. The parent
+//! module shows the whole tree.
 
 use std::path::{Path, PathBuf};
 
@@ -43,7 +44,8 @@ impl Layout {
         self.authority_dir().join("cluster.toml")
     }
 
-    /// A copy of a server's certificate, so that a backup of the authority's folder is enough to renew it.
+    /// A copy of a server's certificate, so that a backup of the authority's folder is enough to
+    /// renew it.
     pub(super) fn issued(&self, name: &ServerName) -> PathBuf {
         self.authority_dir().join(format!("server-{name}.pem"))
     }
@@ -93,17 +95,17 @@ pub struct ServerLayout {
 }
 
 impl ServerLayout {
-    /// The configuration.
+    /// The server's configuration file.
     pub fn config(&self) -> PathBuf {
         self.dir.join("server.toml")
     }
 
-    /// The certificate.
+    /// The server's certificate.
     pub fn cert(&self) -> PathBuf {
         self.dir.join("server.pem")
     }
 
-    /// Its key.
+    /// The server's private key.
     pub fn key(&self) -> PathBuf {
         self.dir.join("server.key")
     }
@@ -124,7 +126,7 @@ impl ServerLayout {
         self.dir.join("token.key")
     }
 
-    /// The data.
+    /// The default data folder.
     pub fn data(&self) -> PathBuf {
         self.dir.join("data")
     }
@@ -132,7 +134,10 @@ impl ServerLayout {
     /// The data folder that the configuration names, or else the default one.
     #[doc(hidden)]
     pub fn configured_data(&self) -> PathBuf {
-        config::load(&self.config()).map_or_else(|_| self.data(), |config| config.data)
+        match config::load(&self.config()) {
+            Ok(config) => config.data,
+            Err(_) => self.data(),
+        }
     }
 
     /// Whether the server has run here, and was not wiped since.

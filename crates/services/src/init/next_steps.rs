@@ -5,23 +5,14 @@ use std::path::Path;
 
 use super::Cluster;
 
-/// The next steps, a command a line; `program` is how this one was called.
+/// Explains how to start the servers and a client. `program` is the path by which `chatty-server`
+/// was called.
 pub fn next_steps(cluster: &Cluster, program: &Path) -> String {
-    let is_here = |addr: &str| addr.parse().is_ok_and(|addr: SocketAddr| addr.ip().is_loopback());
-    let mut text = if cluster.servers.iter().all(|server| is_here(&server.addr)) {
-        let mut text = "Next, start each server, in a terminal of its own:\n".to_owned();
-        for server in &cluster.servers {
-            let config = quoted(&cluster.layout.server(&server.name).config());
-            text.push_str(&format!("  {} run --config {config}\n", quoted(program)));
-        }
-        text
+    let are_all_local = cluster.servers.iter().all(|server| is_loopback(&server.addr));
+    let mut text = if are_all_local {
+        how_to_start_here(cluster, program)
     } else {
-        let mut text = "Next, copy each server's folder to its machine:\n".to_owned();
-        for server in &cluster.servers {
-            let folder = quoted(&cluster.layout.server(&server.name).dir);
-            text.push_str(&format!("  {folder} (reachable at {})\n", server.addr));
-        }
-        text + "and start it there:\n  chatty-server run --config FOLDER/server.toml\n"
+        how_to_start_elsewhere(cluster)
     };
 
     let client = quoted(&program.with_file_name("chatty"));
@@ -30,6 +21,28 @@ pub fn next_steps(cluster: &Cluster, program: &Path) -> String {
         quoted(cluster.layout.dir())
     ));
     text
+}
+
+fn is_loopback(addr: &str) -> bool {
+    addr.parse::<SocketAddr>().is_ok_and(|addr| addr.ip().is_loopback())
+}
+
+fn how_to_start_here(cluster: &Cluster, program: &Path) -> String {
+    let mut text = "Next, start each server, in a terminal of its own:\n".to_owned();
+    for server in &cluster.servers {
+        let config = quoted(&cluster.layout.server(&server.name).config());
+        text.push_str(&format!("  {} run --config {config}\n", quoted(program)));
+    }
+    text
+}
+
+fn how_to_start_elsewhere(cluster: &Cluster) -> String {
+    let mut text = "Next, copy each server's folder to its machine:\n".to_owned();
+    for server in &cluster.servers {
+        let folder = quoted(&cluster.layout.server(&server.name).dir);
+        text.push_str(&format!("  {folder} (reachable at {})\n", server.addr));
+    }
+    text + "and start it there:\n  chatty-server run --config FOLDER/server.toml\n"
 }
 
 /// Quotes a path for the shell.

@@ -1,4 +1,5 @@
-//! The servers that a caller requests, and whether an existing cluster matches them.
+//! What `init` or `up` was asked to create: which servers ([`ClusterSpec`]), with which settings
+//! ([`Setup`]). Both can be checked against a cluster that already exists.
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::Path;
@@ -23,34 +24,41 @@ pub struct ClusterSpec {
     pub count: Option<u16>,
     /// The first of these ports.
     pub base_port: Option<u16>,
-    /// Servers by name, `(name, host:port)`, instead.
+    /// Servers as `(name, host:port)`. If there are any, the other two fields are ignored.
     pub named: Vec<(String, String)>,
 }
 
 impl ClusterSpec {
     /// The servers of a new cluster.
     pub(super) fn servers(&self) -> Result<Vec<ServerAddr>, InitError> {
-        let raw = if self.named.is_empty() {
-            let count = self.count.unwrap_or(SERVERS);
-            let base = self.base_port.unwrap_or(PORT);
-            if base.checked_add(count.saturating_sub(1)).is_none() || base == 0 {
-                let what = format!(
-                    "{count} ports starting at {base} are out of range; choose another base port"
-                );
-                return Err(InitError::InvalidRequest(what));
-            }
+        let raw = if self.named.is_empty() { self.local_servers()? } else { self.named_servers() };
+        config::servers(&raw).map_err(|error| InitError::InvalidRequest(error.what))
+    }
 
-            let addr = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)).to_string();
-            let server = |n| RawServer { name: format!("s{}", n + 1), addr: addr(base + n) };
-            (0..count).map(server).collect::<Vec<_>>()
-        } else {
-            let named = |(name, addr): &(String, String)| RawServer {
-                name: name.clone(),
-                addr: addr.clone(),
-            };
-            self.named.iter().map(named).collect()
-        };
-        config::servers(&raw).map_err(|wrong| InitError::InvalidRequest(wrong.what))
+    /// The servers `s1`, `s2` and so on, on consecutive ports of this machine.
+    fn local_servers(&self) -> Result<Vec<RawServer>, InitError> {
+        let count = self.count.unwrap_or(SERVERS);
+        let base = self.base_port.unwrap_or(PORT);
+        let last_port = base.checked_add(count.saturating_sub(1));
+        if last_port.is_none() || base == 0 {
+            let what = format!(
+                "{count} ports starting at {base} are out of range; choose another base port"
+            );
+            return Err(InitError::InvalidRequest(what));
+        }
+
+        let servers = (0..count).map(|index| RawServer {
+            name: format!("s{}", index + 1),
+            addr: SocketAddr::from((Ipv4Addr::LOCALHOST, base + index)).to_string(),
+        });
+        Ok(servers.collect())
+    }
+
+    fn named_servers(&self) -> Vec<RawServer> {
+        self.named
+            .iter()
+            .map(|(name, addr)| RawServer { name: name.clone(), addr: addr.clone() })
+            .collect()
     }
 
     /// Checks that an existing cluster matches the request.
@@ -92,7 +100,8 @@ impl ClusterSpec {
 pub struct Setup {
     /// Whether people without an invitation may join, both with programs and in the web app.
     pub guests: Option<GuestPolicy>,
-    /// Whether the servers are about to be started from this folder, so that each needs its private key here.
+    /// Whether the servers are about to be started from this folder, so that each needs its
+    /// private key here.
     pub starts_here: bool,
     /// If the servers serve IRC, how far each one's IRC port is above its UDP port.
     pub irc_offset: Option<u16>,
@@ -108,9 +117,13 @@ impl Setup {
 
         let Some(guests) = self.guests else { return template };
         let line = guests_line(guests);
-        [GuestPolicy::Allowed, GuestPolicy::Refused].into_iter().fold(template, |text, default| {
-            text.replace(&format!("\n# {}\n", guests_line(default)), &format!("\n{line}\n"))
-        })
+
+        // The template has each default as a commented-out line, which the setting replaces.
+        for default in [GuestPolicy::Allowed, GuestPolicy::Refused] {
+            let commented_out = format!("\n# {}\n", guests_line(default));
+            template = template.replace(&commented_out, &format!("\n{line}\n"));
+        }
+        template
     }
 
     /// Checks that the existing configurations have the guest setting that was asked for.
@@ -123,7 +136,7 @@ impl Setup {
         let files = held.iter().map(|server| layout.server(&server.name).config());
         for file in files.filter(|file| file.exists()) {
             let config = config::load(&file)?;
-            if [config.guests, config.web.guests] != [guests; 2] {
+            if config.guests != guests || config.web.guests != guests {
                 return Err(InitError::InvalidRequest(format!(
                     "--guests only applies to a new cluster. To change this one, set {} at the top of {} and in \
                      its [web] section, do the same for the other servers, and restart them",

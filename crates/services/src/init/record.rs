@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::{InitError, Layout};
 use crate::config::{self, ConfigError, RawServer};
 
-/// Which certificates were issued.
+/// The contents of `cluster.toml`: the identities that the authority has issued certificates for.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Record {
@@ -32,8 +32,11 @@ pub(super) struct NameRecord {
 
 impl Record {
     pub(super) fn new(cluster: ClusterId, servers: &[ServerAddr]) -> Result<Self, NoRandomness> {
-        let first = |s: &ServerAddr| NameRecord::first(s.name.clone(), s.addr.clone());
-        Ok(Self { cluster, slots: servers.iter().map(first).collect::<Result<_, _>>()? })
+        let mut slots = Vec::with_capacity(servers.len());
+        for server in servers {
+            slots.push(NameRecord::first(server.name.clone(), server.addr.clone())?);
+        }
+        Ok(Self { cluster, slots })
     }
 
     /// The record of a cluster, if there is one.
@@ -53,20 +56,23 @@ impl Record {
         files::write(&layout.record(), &format!("{head}{text}"), Readable::ByOwner)
     }
 
-    /// Where in the list a server is.
+    /// Returns the index of the named server in `slots`.
     pub(super) fn position(&self, name: &str) -> Result<usize, InitError> {
         let found = self.slots.iter().position(|record| record.name.as_str() == name);
         found.ok_or_else(|| self.unknown(name))
     }
 
+    /// The error for a server name that is not in the record.
     pub(super) fn unknown(&self, name: &str) -> InitError {
         let known: Vec<&str> = self.slots.iter().map(|record| record.name.as_str()).collect();
         InitError::NoServer { name: name.to_owned(), known: known.join(", ") }
     }
 
     pub(super) fn servers(&self) -> Vec<ServerAddr> {
-        let server = |s: &NameRecord| ServerAddr { name: s.name.clone(), addr: s.addr.clone() };
-        self.slots.iter().map(server).collect()
+        self.slots
+            .iter()
+            .map(|record| ServerAddr { name: record.name.clone(), addr: record.addr.clone() })
+            .collect()
     }
 }
 
@@ -77,6 +83,7 @@ pub(super) struct ClientFile {
     pub(super) servers: Vec<ServerAddr>,
 }
 
+/// `client.toml` as it is written, before its values are validated.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct RawClient {
@@ -93,26 +100,29 @@ impl ClientFile {
         }
 
         let raw: RawClient = config::from_toml(&file, &files::read(&file)?)?;
-        let wrong = |key: &str, what: String| ConfigError::Value {
+        let invalid = |key: &str, what: String| ConfigError::Value {
             file: file.clone(),
             line: None,
             key: key.to_owned(),
             what,
         };
         let servers =
-            config::servers(&raw.servers).map_err(|error| wrong("servers", error.what))?;
+            config::servers(&raw.servers).map_err(|error| invalid("servers", error.what))?;
         let authority =
-            raw.authority.parse().map_err(|error| wrong("authority", format!("{error}")))?;
+            raw.authority.parse().map_err(|error| invalid("authority", format!("{error}")))?;
         Ok(Some(Self { cluster: raw.cluster, authority, servers }))
     }
 
     pub(super) fn to_toml(&self) -> String {
         let head = "# How clients connect to this cluster. Nothing here is secret.\n\n";
-        let server = |s: &ServerAddr| RawServer { name: s.name.to_string(), addr: s.addr.clone() };
+        let servers = self
+            .servers
+            .iter()
+            .map(|server| RawServer { name: server.name.to_string(), addr: server.addr.clone() });
         let raw = RawClient {
             cluster: self.cluster,
             authority: self.authority.to_string(),
-            servers: self.servers.iter().map(server).collect(),
+            servers: servers.collect(),
         };
         format!("{head}{}", toml::to_string(&raw).unwrap_or_default())
     }
