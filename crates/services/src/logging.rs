@@ -25,7 +25,7 @@ use queue::{Entry, Queue};
 /// How long an exiting process waits for its log to be written.
 const FLUSH_LIMIT: Duration = Duration::from_secs(1);
 
-/// The log of this process, once it has begun.
+/// The log of this process, once [`start`] has run.
 static LOG: OnceLock<Log> = OnceLock::new();
 
 struct Log {
@@ -36,6 +36,7 @@ struct Log {
     queue: Queue,
 }
 
+/// Replaces the logger's filter, and returns whether that succeeded.
 type SetFilter = Box<dyn Fn(EnvFilter) -> bool + Send + Sync>;
 
 /// Starts logging. A second call in a process changes nothing.
@@ -52,8 +53,8 @@ pub(crate) fn start(name: &ServerName, config: &LogConfig) -> io::Result<()> {
         // Otherwise it would report write errors on standard error, and panic when that fails too.
         .log_internal_errors(false);
 
-    // An error means that a logger is already installed.
-    let begun = match config.format {
+    // The two formats have different types, so each arm installs its own logger.
+    let installed = match config.format {
         LogFormat::Human => {
             let lines = lines
                 .with_ansi(io::stderr().is_terminal())
@@ -79,11 +80,18 @@ pub(crate) fn start(name: &ServerName, config: &LogConfig) -> io::Result<()> {
         }
     };
 
-    let Ok(set_filter) = begun else { return Ok(()) };
+    // An error means that a logger is already installed.
+    let Ok(set_filter) = installed else { return Ok(()) };
     let level = Mutex::new(config.level.clone());
     let _ = LOG.set(Log { server: name.clone(), format, level, set_filter, queue });
 
-    // The default hook writes to standard error directly.
+    install_panic_hook();
+    Ok(())
+}
+
+/// Sends panic messages through the queue. The default hook writes to standard error directly,
+/// which can block.
+fn install_panic_hook() {
     std::panic::set_hook(Box::new(|panic| {
         let thread = std::thread::current();
         let mut message = format!("thread '{}' {panic}", thread.name().unwrap_or("<unnamed>"));
@@ -93,10 +101,10 @@ pub(crate) fn start(name: &ServerName, config: &LogConfig) -> io::Result<()> {
         }
         write_stderr(json_line("ERROR", &message).unwrap_or(message));
     }));
-    Ok(())
 }
 
-/// Runs on the writer thread. Errors are ignored: there is nowhere to report them.
+/// Writes one entry of the queue, on the writer thread. Errors are ignored, because there is
+/// nowhere to report them.
 fn write_entry(server: &ServerName, format: LogFormat, entry: Entry) {
     let _ = match entry {
         Entry::Stderr(line) => write_line(&line),
@@ -115,6 +123,7 @@ fn write_entry(server: &ServerName, format: LogFormat, entry: Entry) {
     };
 }
 
+/// Writes a line directly to standard error, with a priority prefix if systemd needs one.
 fn write_line(line: &[u8]) -> io::Result<()> {
     io::stderr().write_all(&[systemd::priority_prefix(line).as_bytes(), line].concat())
 }
@@ -126,8 +135,8 @@ pub fn announce(message: String) {
     log.queue.push(Entry::Stdout(line.into_bytes()));
 }
 
-/// Writes a line on standard error, whatever the log level is. Once the log has started, this waits no longer than
-/// [`FLUSH_LIMIT`].
+/// Writes a line on standard error, whatever the log level is. Once the log has started, this waits
+/// no longer than [`FLUSH_LIMIT`].
 pub(crate) fn write_stderr(line: impl fmt::Display) {
     let Some(log) = LOG.get() else {
         let _ = write_line(format!("{line}\n").as_bytes());
@@ -147,20 +156,21 @@ pub(crate) fn flush() {
 /// Sets the log level. Returns whether it changed.
 pub(crate) fn set_level(level: &str) -> bool {
     let Some(log) = LOG.get() else { return false };
-    let mut held = log.level.lock().unwrap_or_else(PoisonError::into_inner);
-    if *held == level || !(log.set_filter)(filter(level)) {
+    let mut current = log.level.lock().unwrap_or_else(PoisonError::into_inner);
+    if *current == level || !(log.set_filter)(filter(level)) {
         return false;
     }
-    level.clone_into(&mut held);
+    level.clone_into(&mut current);
     true
 }
 
 fn filter(level: &str) -> EnvFilter {
-    // A failed send only means that the peer is down, which is logged elsewhere.
+    // quinn_udp logs failed sends. Such a failure only means that the peer is down, which is
+    // logged elsewhere.
     EnvFilter::try_new(format!("quinn_udp=error,{}", for_all_crates(level))).unwrap_or_default()
 }
 
-/// In a log level, `chatty_server` stands for all three crates of the server.
+/// Expands each directive for `chatty_server` in a log level to all three crates of the server.
 fn for_all_crates(level: &str) -> String {
     let expand = |part: &str| match part.strip_prefix("chatty_server") {
         Some(rest) => format!("{part},chatty_services{rest},chatty_runtime{rest}"),
@@ -190,6 +200,7 @@ fn timestamp() -> Option<String> {
     Some(timestamp)
 }
 
+/// Formats a message as a JSON log line with the current time, without a newline.
 fn line(server: &ServerName, level: &str, message: &str) -> Option<String> {
     let timestamp = timestamp()?;
     serde_json::to_string(&Line { server: server.as_str(), timestamp, level, message }).ok()
@@ -222,10 +233,14 @@ impl<'a> MakeWriter<'a> for QueueWriter {
 impl Write for &QueueWriter {
     /// Each call receives one whole line.
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        self.queue.push(Entry::Stderr(match (&self.json_head, line.strip_prefix(b"{")) {
-            (Some(head), Some(rest)) => [head.as_bytes(), rest].concat(),
-            _ => line.to_vec(),
-        }));
+        let bytes = if let Some(head) = &self.json_head
+            && let Some(fields) = line.strip_prefix(b"{")
+        {
+            [head.as_bytes(), fields].concat()
+        } else {
+            line.to_vec()
+        };
+        self.queue.push(Entry::Stderr(bytes));
         Ok(line.len())
     }
 

@@ -1,4 +1,8 @@
-//! The authority's key, which every server with a roster keeps in its data folder.
+//! Loads and deletes a server's copy of the authority's key.
+//!
+//! The authority is the cluster's own certificate authority, which signs the servers' certificates.
+//! In a cluster with a roster (a list of servers that the servers manage themselves), every server
+//! stores that key in its data folder.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -37,7 +41,10 @@ pub(crate) fn load(config: &Config) -> Result<Option<Authority>, AuthorityError>
     if !files::exists(&file)? {
         return Ok(None);
     }
-    let authority = Authority::load(&files::read(&config.authority)?, &files::read(&file)?);
+
+    let cert_pem = files::read(&config.authority)?;
+    let key_pem = files::read(&file)?;
+    let authority = Authority::load(&cert_pem, &key_pem);
     authority.map(Some).map_err(|source| AuthorityError::Invalid { file, source })
 }
 
@@ -54,16 +61,24 @@ pub fn was_removed(config: &Config) -> bool {
 /// Deletes every key of a removed server, and keeps its messages. It can be repeated.
 pub(crate) fn delete_keys(config: &Config) -> Result<(), FileError> {
     let delete = |file: &Path| files::remove(file).map_err(FileError::new(file, "deleting"));
-    // This one goes first, so that `was_removed` finishes the job after a crash.
+
+    // The authority's key goes first, so that `was_removed` finishes the job after a crash.
     delete(&key_file(&config.data))?;
     if let Some(stored) = roster_file::read(&config.data)? {
         // The roster's key signs join links, which are worth as much as the authority's key.
+        // Overwrite it with a key that is derived from no secret.
         let key = RosterKey::derive(&[]);
         roster_file::write(&config.data, &StoredRoster { key, ..stored })?;
     }
 
     let entries = fs::read_dir(&config.data).map_err(FileError::new(&config.data, "reading"))?;
-    let others = entries.flatten().map(|entry| entry.path());
-    let others = others.filter(|file| file.extension().is_some_and(|ending| ending == "key"));
-    others.chain([config.key.clone(), config.token_key.clone()]).try_for_each(|key| delete(&key))
+    for entry in entries.flatten() {
+        let file = entry.path();
+        if file.extension().is_some_and(|extension| extension == "key") {
+            delete(&file)?;
+        }
+    }
+
+    delete(&config.key)?;
+    delete(&config.token_key)
 }

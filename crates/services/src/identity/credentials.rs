@@ -91,12 +91,15 @@ pub enum LoadCredentialsError {
 /// # Errors
 /// See [`LoadCredentialsError`].
 pub fn load(config: &Config) -> Result<ServerCredentials, LoadCredentialsError> {
-    // An adopted server's configuration still names the certificate that expires.
+    // A server that holds the authority's key has its certificate in the data folder. After
+    // `adopt`, its configuration still names the earlier certificate, which expires.
     let is_adopted = authority::key_file(&config.data).exists();
-    let file = match is_adopted {
-        true => authority::certificate_file(&config.data),
-        false => config.certificate.clone(),
+    let file = if is_adopted {
+        authority::certificate_file(&config.data)
+    } else {
+        config.certificate.clone()
     };
+
     let cert_pem = files::read(&file)?;
     let key_pem = files::read(&config.key)?;
     let authority_pem = files::read(&config.authority)?;
@@ -118,9 +121,10 @@ pub fn load(config: &Config) -> Result<ServerCredentials, LoadCredentialsError> 
     let reset_secret =
         blake3::derive_key("chatty 1 stateless reset of a slot", material.as_bytes());
 
-    // The key comes last; older files lack the line before it.
+    // Use only the key, which comes last, because older files lack the cluster's line before it.
     let key_text = text.split_whitespace().next_back().unwrap_or_default();
     let live_secret = blake3::derive_key("chatty 1 links to the live page", key_text.as_bytes());
+
     let credentials = Credentials { cert_pem, key_pem };
     Ok(ServerCredentials {
         identity,
@@ -135,20 +139,21 @@ pub fn load(config: &Config) -> Result<ServerCredentials, LoadCredentialsError> 
 }
 
 impl ServerCredentials {
-    /// Whether the token key belongs to the certificate's cluster, as far as its file says. Ask this only once the
-    /// authority has vouched for the certificate: otherwise it is the certificate that is wrong.
+    /// Checks that the token key belongs to the certificate's cluster, if its file names a cluster.
+    /// Verify the certificate against the authority first, or a wrong certificate would be
+    /// reported as a wrong token key.
     ///
     /// # Errors
     /// [`LoadCredentialsError::OtherTokenKey`].
     pub(crate) fn check_token_key(&self, config: &Config) -> Result<(), LoadCredentialsError> {
         let cluster = self.identity.cluster;
-        match self.token_key_of.filter(|of| *of != cluster) {
-            Some(of) => {
-                let file = config.token_key.clone();
-                Err(LoadCredentialsError::OtherTokenKey { file, of, cluster })
-            }
-            None => Ok(()),
+        if let Some(of) = self.token_key_of
+            && of != cluster
+        {
+            let file = config.token_key.clone();
+            return Err(LoadCredentialsError::OtherTokenKey { file, of, cluster });
         }
+        Ok(())
     }
 }
 
@@ -167,6 +172,7 @@ pub fn token_key_text(cluster: ClusterId, hex_key: &str) -> String {
     format!("{TOKEN_KEY_OF}{cluster}\n{hex_key}\n")
 }
 
+/// The start of the line that names the cluster in a token key file.
 const TOKEN_KEY_OF: &str = "cluster ";
 
 /// Parses a token key file into its cluster and key.

@@ -1,5 +1,8 @@
-//! The server's side of an import: executes the command's requests, at the pace of the slowest linked
-//! server.
+//! The server's side of an import from another chat system.
+//!
+//! The import command sends users, rooms, messages and files as [`Request`]s over a Unix socket.
+//! Most requests become steps that run in the replica's task. A step is retried for as long as it
+//! is blocked, so the import proceeds at the pace of the slowest linked server.
 
 use std::collections::{HashMap, VecDeque};
 use std::io;
@@ -33,7 +36,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(4);
 const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 /// How long an import waits for a majority of the servers.
 const QUORUM_LIMIT: Duration = Duration::from_secs(10);
-/// How long it waits for a search index that makes no progress.
+/// How long an import waits for a search index that makes no progress.
 const INDEX_STALL_LIMIT: Duration = Duration::from_secs(30);
 /// How many files are checked in one call to the replica.
 const FILES_PER_CHECK: usize = 64;
@@ -55,7 +58,7 @@ pub(crate) struct ImportService {
 #[derive(Default)]
 struct ImportState {
     source: String,
-    /// `None` in a dry run.
+    /// The log that imported messages are written to, or `None` in a dry run.
     log: Option<ImportLog>,
     preview: ImportPreview,
     /// The files that are not known to be replicated. The cluster's limit on files bounds them.
@@ -65,7 +68,7 @@ struct ImportState {
 /// Why a step can't be taken yet, or at all.
 enum Obstacle {
     Blocked(ImportBlocked),
-    /// It waits for this.
+    /// The step has to wait. The text says for what, and is reported to the command.
     Other(String),
 }
 
@@ -84,11 +87,14 @@ impl From<ImportError> for Obstacle {
     }
 }
 
+/// One connection from the import command.
 struct Session<'a> {
     service: &'a ImportService,
     stream: &'a mut BufReader<UnixStream>,
     state: Arc<Mutex<ImportState>>,
+    /// The file that the following `Request::Part`s belong to.
     upload: Option<Transfer>,
+    /// The parts of files that are being stored in the background.
     writes: JoinSet<io::Result<()>>,
     is_repair: bool,
     /// Whether the cluster was prepared for replies that stay in their threads.
@@ -151,15 +157,7 @@ impl Session<'_> {
             Request::Messages(messages) => return self.messages(messages).await,
             Request::File(message, file) => return self.file(message, &file).await,
             Request::Part(part, bytes) => self.part(part, bytes).await?,
-            Request::WebAddress => {
-                return self
-                    .retry(|replica, _, _| {
-                        Ok(Response::WebAddress(
-                            replica.web_address().unwrap_or_default().to_owned(),
-                        ))
-                    })
-                    .await;
-            }
+            Request::WebAddress => return self.web_address().await,
             Request::Finish => self.finish().await?,
         }
         Ok(Response::Done)
@@ -188,6 +186,7 @@ impl Session<'_> {
                 Some(Err(obstacle)) => obstacle,
                 None => return Err(io::Error::other("the server is stopping")),
             };
+
             if !matches!(obstacle, Obstacle::Blocked(ImportBlocked::Quorum)) {
                 had_quorum_at = Instant::now();
             } else if had_quorum_at.elapsed() >= QUORUM_LIMIT {
@@ -214,6 +213,14 @@ impl Session<'_> {
         }
     }
 
+    async fn web_address(&mut self) -> io::Result<Response> {
+        self.retry(|replica, _, _| {
+            let address = replica.web_address().unwrap_or_default().to_owned();
+            Ok(Response::WebAddress(address))
+        })
+        .await
+    }
+
     fn is_dry_run(&self) -> bool {
         self.state.lock().unwrap_or_else(PoisonError::into_inner).log.is_none()
     }
@@ -222,7 +229,7 @@ impl Session<'_> {
         self.retry(move |replica, now, state| {
             replica.check_import()?;
             state.source.clone_from(&source);
-            state.log = (!is_dry_run).then(|| replica.begin_import(now)).transpose()?;
+            state.log = if is_dry_run { None } else { Some(replica.begin_import(now)?) };
             Ok(())
         })
         .await?;
@@ -257,6 +264,7 @@ impl Session<'_> {
         .await
     }
 
+    /// Waits until the events that this server holds now have been stored.
     async fn sync(&mut self) -> io::Result<()> {
         if self.is_dry_run() {
             return Ok(());
@@ -266,6 +274,7 @@ impl Session<'_> {
         self.retry(move |replica, _, _| Ok(replica.check_stored(&events)?)).await
     }
 
+    /// Responds with those of the wanted rooms that exist or have existed here.
     async fn find_rooms(&mut self, wanted: Vec<RoomId>) -> io::Result<Response> {
         self.retry(move |replica, _, _| {
             let is_known = |room: &RoomId| replica.has_had_room(*room);
@@ -274,6 +283,7 @@ impl Session<'_> {
         .await
     }
 
+    /// Responds with one page of the stored messages that came from imports.
     async fn list_stored(&mut self, after: Option<Identity>) -> io::Result<Response> {
         let store = self.service.store.clone();
         let page = spawn_blocking(move || {
@@ -282,6 +292,7 @@ impl Session<'_> {
             })
         });
         let page = page.await?.map_err(io::Error::other)?;
+
         let next = page.last().map(|(last, _)| *last);
         let messages = page.into_iter().map(|(message, _)| message);
         Ok(Response::Stored {
@@ -290,7 +301,8 @@ impl Session<'_> {
         })
     }
 
-    /// What the stored messages have against a pin or against archiving a room.
+    /// Checks the stored messages for a reason not to write `state`: a room to archive is in use,
+    /// or a message to pin is gone. Returns the outcome to report in that case.
     async fn objection(&mut self, state: ImportedState) -> io::Result<Option<StateOutcome>> {
         let store = self.service.store.clone();
         let objection = spawn_blocking(move || {
@@ -311,21 +323,12 @@ impl Session<'_> {
         objection.await?.map_err(io::Error::other)
     }
 
-    /// Decides on all before it writes any, so that none counts twice towards a limit.
+    /// Writes values such as pins and emoji, and responds with the outcome of each. All outcomes
+    /// are decided before any value is written, so that no value counts twice towards a limit.
     async fn write_state(&mut self, all: Vec<ImportedState>) -> io::Result<Response> {
         let mut outcomes = Vec::new();
         for state in &all {
-            let copy = state.clone();
-            let scope = state.scope();
-            let pending = self.pending.get(&scope).copied().unwrap_or(0);
-            let preview =
-                self.retry(move |replica, _, _| Ok(replica.preview_import_state(&copy, pending)));
-            let mut outcome = preview.await?;
-            if outcome == StateOutcome::Added {
-                outcome = self.objection(state.clone()).await?.unwrap_or(outcome);
-            }
-            self.pending.insert(scope, pending + usize::from(outcome == StateOutcome::Added));
-            outcomes.push(outcome);
+            outcomes.push(self.decide_outcome(state).await?);
         }
 
         if !self.is_dry_run() && outcomes.contains(&StateOutcome::Added) {
@@ -339,6 +342,24 @@ impl Session<'_> {
             self.pending.clear();
         }
         Ok(Response::State(outcomes))
+    }
+
+    /// Decides whether `state` is to be added, and if so, counts it as pending.
+    async fn decide_outcome(&mut self, state: &ImportedState) -> io::Result<StateOutcome> {
+        let copy = state.clone();
+        let scope = state.scope();
+        let pending = self.pending.get(&scope).copied().unwrap_or(0);
+
+        let preview =
+            self.retry(move |replica, _, _| Ok(replica.preview_import_state(&copy, pending)));
+        let mut outcome = preview.await?;
+        if outcome == StateOutcome::Added {
+            outcome = self.objection(state.clone()).await?.unwrap_or(outcome);
+        }
+
+        let added = usize::from(outcome == StateOutcome::Added);
+        self.pending.insert(scope, pending + added);
+        Ok(outcome)
     }
 
     async fn messages(&mut self, messages: Vec<ImportedMessage>) -> io::Result<Response> {
@@ -369,7 +390,8 @@ impl Session<'_> {
         .await
     }
 
-    /// Stores a part in the background, so that the next file doesn't wait until this one is synced.
+    /// Stores a part of the open file in the background, so that the next file doesn't wait until
+    /// this one is synced.
     async fn part(&mut self, part: Part, bytes: Vec<u8>) -> io::Result<()> {
         let upload = self.upload.clone().ok_or_else(|| io::Error::other("no file is open"))?;
         // An earlier version may have stored the message without a thumbnail.
@@ -378,7 +400,7 @@ impl Session<'_> {
         }
         let write = async move { unless_deleted(upload.store(part, bytes).await).map(drop) };
 
-        // The other parts are checked against the hashes.
+        // The other parts are checked against the hashes, so those must be stored first.
         if part == Part::Hashes {
             return write.await;
         }
@@ -386,8 +408,9 @@ impl Session<'_> {
         self.wait_for_writes(PARTS_IN_FLIGHT_MAX).await
     }
 
-    async fn wait_for_writes(&mut self, left: usize) -> io::Result<()> {
-        while self.writes.len() > left
+    /// Waits until at most `in_flight_max` parts are still being stored.
+    async fn wait_for_writes(&mut self, in_flight_max: usize) -> io::Result<()> {
+        while self.writes.len() > in_flight_max
             && let Some(written) = self.writes.join_next().await
         {
             written??;
@@ -395,18 +418,21 @@ impl Session<'_> {
         Ok(())
     }
 
+    /// Opens the upload of a message's file, and responds whether its bytes are needed.
     async fn file(&mut self, message: Identity, file: &Attachment) -> io::Result<Response> {
         // A server stores bytes only for a message that is on its disk.
         self.retry(|replica, _, state| {
             replica.check_import()?;
             let mut written = state.log.iter().map(ImportLog::written);
             let is_durable = written.all(|events| replica.durable().covers_all(&events));
-            is_durable.then_some(()).ok_or(ImportBlocked::Disk.into())
+            if is_durable { Ok(()) } else { Err(Obstacle::Blocked(ImportBlocked::Disk)) }
         })
         .await?;
 
         // An earlier import may have stored the message without this file.
-        if !self.retry(move |replica, _, _| Ok(replica.files().is_live(&message))).await? {
+        let is_live =
+            self.retry(move |replica, _, _| Ok(replica.files().is_live(&message))).await?;
+        if !is_live {
             return Ok(Response::Needed(false));
         }
 
@@ -428,6 +454,7 @@ impl Session<'_> {
         .await
     }
 
+    /// Waits until everything is stored, the files are replicated and the search index is ready.
     async fn finish(&mut self) -> io::Result<()> {
         if self.is_dry_run() {
             return Ok(());
@@ -436,7 +463,8 @@ impl Session<'_> {
         self.wait_for_writes(0).await?;
         self.sync().await?;
         self.retry(|replica, now, ImportState { files, .. }| {
-            // Copies arrive in any order.
+            // Files are replicated in any order, so one that is not done goes to the back of the
+            // queue and doesn't hold up the others.
             for _ in 0..files.len().min(FILES_PER_CHECK) {
                 let waiting = files.pop_front().filter(|message| {
                     let stored = replica.file_state(now, message);
@@ -455,15 +483,16 @@ impl Session<'_> {
         self.wait_for_index().await
     }
 
-    /// Until the index is nearly complete, a search only scans the newest messages.
+    /// Waits until the search index is nearly complete, or stops making progress. Before that, a
+    /// search only scans the newest messages.
     async fn wait_for_index(&mut self) -> io::Result<()> {
-        let mut least = u64::MAX;
+        let mut lowest_lag = u64::MAX;
         let mut progress_at = Instant::now();
         while let Some(lag) = self.service.search.lag().filter(|lag| *lag > UNINDEXED_MAX / 4)
             && progress_at.elapsed() < INDEX_STALL_LIMIT
         {
-            if lag < least {
-                least = lag;
+            if lag < lowest_lag {
+                lowest_lag = lag;
                 progress_at = Instant::now();
             }
             Response::Waiting("the search index".into()).send(self.stream).await?;
@@ -473,7 +502,8 @@ impl Session<'_> {
     }
 }
 
-/// A message may be deleted while its file is imported, which is no reason to stop.
+/// Turns the refusal for a deleted message into `None`. A message may be deleted while its file is
+/// imported, which is no reason to stop.
 fn unless_deleted<T>(result: Result<T, TransferRefusal>) -> io::Result<Option<T>> {
     match result {
         Ok(done) => Ok(Some(done)),

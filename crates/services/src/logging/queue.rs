@@ -1,5 +1,5 @@
-//! A bounded queue between the threads that log and the one thread that writes, so that a stalled reader of the log
-//! never blocks the server. Lines that don't fit are dropped and counted.
+//! A bounded queue between the threads that log and the one thread that writes, so that a stalled
+//! reader of the log never blocks the server. Lines that don't fit are dropped and counted.
 
 use std::io;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -13,7 +13,7 @@ const QUEUE_BYTES_MAX: usize = 1024 * 1024;
 pub(super) enum Entry {
     /// A line for standard error, with its line ending.
     Stderr(Vec<u8>),
-    /// The same for standard output.
+    /// A line for standard output, with its line ending.
     Stdout(Vec<u8>),
     /// This many lines were dropped at this point.
     Dropped(u64),
@@ -32,7 +32,9 @@ struct Shared {
 #[derive(Default)]
 struct State {
     entries: Vec<Entry>,
+    /// The total length of the lines in `entries`.
     bytes: usize,
+    /// Whether the writer thread has taken entries that it has not finished writing.
     is_writing: bool,
 }
 
@@ -55,7 +57,9 @@ impl Queue {
             Entry::Stderr(line) | Entry::Stdout(line) => line.len(),
             Entry::Dropped(_) => 0,
         };
+
         let mut state = self.state();
+        // After one line was dropped, all are dropped until the writer empties the queue.
         if let Some(Entry::Dropped(count)) = state.entries.last_mut() {
             *count += 1;
         } else if state.bytes + bytes > QUEUE_BYTES_MAX {
@@ -79,9 +83,12 @@ impl Queue {
         let mut state = self.state();
         state.is_writing = false;
         self.0.changed.notify_all();
+
         let filled = self.0.changed.wait_while(state, |state| state.entries.is_empty());
         let mut state = filled.unwrap_or_else(PoisonError::into_inner);
-        std::mem::replace(&mut *state, State { is_writing: true, ..State::default() }).entries
+        state.is_writing = true;
+        state.bytes = 0;
+        std::mem::take(&mut state.entries)
     }
 
     fn state(&self) -> MutexGuard<'_, State> {

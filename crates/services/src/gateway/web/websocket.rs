@@ -1,5 +1,8 @@
-//! A session over a WebSocket. The concatenated binary messages are the same bytes as a QUIC
-//! client's stream; message boundaries have no meaning.
+//! Serves a client's session over a WebSocket.
+//!
+//! The concatenated binary messages are the same bytes as a QUIC client's stream, so message
+//! boundaries have no meaning. Pings are sent between the chunks of output, and the client's pongs
+//! tell the [`SendWindow`] how much more may be sent.
 
 use std::io;
 use std::net::IpAddr;
@@ -36,7 +39,8 @@ const CLOSE_CODE_BASE: u32 = 4000;
 /// The longest reason of a close, in bytes.
 const REASON_BYTES_MAX: usize = 123;
 
-/// Serves a client until its socket ends. `arrived_at` is for its calls.
+/// Serves a client until its socket or its session ends. `arrived_at` is the address of this
+/// machine that the client connected to, which is needed if the client joins a call.
 pub(super) async fn serve<S>(
     stream: S,
     sessions: &Sessions,
@@ -46,7 +50,10 @@ pub(super) async fn serve<S>(
     S: AsyncRead + AsyncWrite + Unpin + Send,
 {
     let Some(session): Option<Session> = sessions.open(options).await else { return };
-    arrived_at.into_iter().for_each(|address| session.report_arrival(address));
+    if let Some(address) = arrived_at {
+        session.report_arrival(address);
+    }
+
     let (mut to, from) = open(stream).await.split();
     let state = SocketState::new();
     let mut from = Incoming { from, state: &state, unread: Bytes::new() };
@@ -77,14 +84,15 @@ where
     close(open(stream).await, ended).await;
 }
 
+/// Starts the WebSocket protocol on a stream whose HTTP upgrade is complete.
 pub(super) async fn open<S>(stream: S) -> WebSocketStream<S>
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {
     let config = WebSocketConfig::default()
         .read_buffer_size(READ_BYTES)
-        // Write each message separately. In one TLS record, they would all arrive only with the
-        // last.
+        // Write each message separately. If several shared a TLS record, the client could read
+        // none of them until the whole record had arrived.
         .write_buffer_size(0)
         .max_message_size(Some(MESSAGE_BYTES_MAX))
         .max_frame_size(Some(MESSAGE_BYTES_MAX));
@@ -168,8 +176,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for Incoming<'_, S> {
             }
         }
 
-        let fits = self.unread.len().min(to.remaining());
-        to.put_slice(&self.unread.split_to(fits));
+        let length = self.unread.len().min(to.remaining());
+        to.put_slice(&self.unread.split_to(length));
         Poll::Ready(Ok(()))
     }
 }
@@ -193,7 +201,7 @@ async fn write<S>(
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {
-    let mut pieces = Chunker::of(session);
+    let mut chunks = Chunker::of(session);
     // One timer for all chunks, because setting one takes the runtime's lock.
     let mut ping_due = pin!(tokio::time::sleep_until(Instant::now()));
     loop {
@@ -210,12 +218,12 @@ where
         }
 
         let has_room = state.window().has_room();
-        let piece = tokio::select! { biased;
-            piece = pieces.next(), if has_room => piece,
+        let chunk = tokio::select! { biased;
+            chunk = chunks.next(), if has_room => chunk,
             () = state.answered.notified() => continue,
             () = &mut ping_due => continue,
         };
-        let Some(Chunk { bytes, cost }) = piece else { return Ok(()) };
+        let Some(Chunk { bytes, cost }) = chunk else { return Ok(()) };
         state.window().on_sent(bytes.len());
         to.send(Message::Binary(bytes)).await?;
         session.on_sent(cost);
