@@ -4,9 +4,10 @@
 //! - `payload`: what the service worker receives
 //! - `encrypt`: encrypting it for the browser
 //! - `vapid`: identifying the cluster to the push service
-//! - `ntfy`: the request for an ntfy subscription, which has none of those
+//! - `ntfy`: the request for an ntfy subscription, which uses none of the three above
 //! - `http`: the request and the meaning of its response
 //! - `addresses`: which IP addresses may be contacted
+//! - `rejections`: noticing a push service that keeps rejecting requests
 
 pub(crate) mod addresses;
 mod encrypt;
@@ -40,7 +41,7 @@ use vapid::Vapid;
 
 /// How long a push service keeps a notification for a device that is offline.
 const TTL: Duration = Duration::from_secs(24 * 3600);
-/// The time limit of one attempt. It ends before the next server's turn.
+/// The time limit of one attempt. It runs out before another server takes over the push.
 const ATTEMPT_LIMIT: Duration = Duration::from_secs(8);
 /// The minimum time between warnings about failed pushes.
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
@@ -54,8 +55,9 @@ pub(crate) struct PushSender(Arc<Inner>);
 struct Inner {
     config: Config,
     token_key: TokenKey,
-    /// The cluster settings that it was made with.
+    /// The cluster settings at the time when this sender was created.
     stored: SettingValues,
+    /// The configuration file's settings, overridden by `stored`.
     settings: config::Push,
     vapid: Vapid,
     client: Client,
@@ -80,16 +82,16 @@ impl PushSender {
     ) -> io::Result<Self> {
         let stored = replica.settings().stored.clone();
         let settings = config.push.clone().overridden_by(&stored);
-        let vapid = Vapid::new(
-            token_key,
-            settings.contact.clone().unwrap_or_else(|| default_contact(config)),
-        )?;
+        let contact = settings.contact.clone().unwrap_or_else(|| default_contact(config));
+        let vapid = Vapid::new(token_key, contact)?;
+
         replica.disable_push();
         if settings.is_enabled {
             replica
                 .enable_push(PushSettings::new(vapid.public_key(), settings.extra_hosts.clone()));
         }
 
+        // Create the counters now, so that they are reported before the first push.
         for result in ["accepted", "gone", "failed"] {
             counts.get_or_create(&[("result", result)]).inc_by(0);
         }
@@ -112,7 +114,8 @@ impl PushSender {
     /// Starts sending the replica's new pushes.
     pub(crate) fn send_pending(&mut self, replica: &mut Replica) {
         let Inner { config, token_key, stored, inbox, counts, rejections, .. } = &*self.0;
-        // This can't fail, since it has succeeded with the same key.
+        // A change of the cluster settings needs a new sender. Creating it can't fail, because that
+        // has already succeeded with the same key.
         if *stored != replica.settings().stored
             && let Ok(new) = Self::new(
                 config,
@@ -132,8 +135,8 @@ impl PushSender {
     }
 }
 
-/// The server's own address. Apple rejects tokens without one, and
-/// those with a private name.
+/// The contact to name in VAPID tokens if the operator has set none: the server's own address, if
+/// that is public. Apple rejects tokens that have no contact, or one with a private name.
 fn default_contact(config: &Config) -> String {
     let own = [config.web.address.clone(), Some(format!("https://{}", config.address()))];
     let public = own.into_iter().flatten().find(|url| has_public_name(url));
@@ -148,6 +151,7 @@ fn has_public_name(url: &str) -> bool {
 }
 
 impl Inner {
+    /// Tries once to send a push, and reports the outcome to the replica.
     async fn send(self: Arc<Self>, push: Push) {
         let (outcome, result) = match self.attempt(&push).await {
             Ok(()) => (PushOutcome::Accepted, "accepted"),
@@ -171,28 +175,31 @@ impl Inner {
             None => self.request(push, &endpoint)?,
         };
 
-        let response = tokio::time::timeout(ATTEMPT_LIMIT, self.client.send(&endpoint, request));
+        let sending = tokio::time::timeout(ATTEMPT_LIMIT, self.client.send(&endpoint, request));
         let mut response =
-            response.await.unwrap_or_else(|_| Err((PushOutcome::Failed, "timed out".into())));
-        match &mut response {
-            // A topic can't expire, so this is a wrong address. Someone on call must not lose their subscription to that.
-            Err((outcome @ PushOutcome::Gone, _)) if push.subscription.is_ntfy() => {
+            sending.await.unwrap_or_else(|_| Err((PushOutcome::Failed, "timed out".into())));
+
+        if push.subscription.is_ntfy() {
+            // An ntfy topic can't expire, so "gone" means a wrong address. Someone on call must not lose their
+            // subscription because of that.
+            if let Err((outcome @ PushOutcome::Gone, _)) = &mut response {
                 *outcome = PushOutcome::Rejected;
             }
-            // One user's wrong token says nothing about the service.
-            _ if push.subscription.is_ntfy() => {}
-            Err((outcome, _)) => {
-                self.rejections.record(&endpoint.authority, *outcome, Instant::now())
-            }
-            Ok(()) => {
-                self.rejections.record(&endpoint.authority, PushOutcome::Accepted, Instant::now())
-            }
+        } else {
+            // Only Web Push is recorded. With ntfy, a rejection may be due to one user's wrong token, which
+            // says nothing about the service.
+            let outcome = match &response {
+                Ok(()) => PushOutcome::Accepted,
+                Err((outcome, _)) => *outcome,
+            };
+            self.rejections.record(&endpoint.authority, outcome, Instant::now());
         }
 
-        // The rest of the URL is a secret.
+        // The log gets only the host and port, because the rest of the URL is a secret.
         response.map_err(|(outcome, reason)| (outcome, format!("{}: {reason}", endpoint.authority)))
     }
 
+    /// Builds the encrypted and signed request for a Web Push subscription.
     fn request(&self, push: &Push, endpoint: &Endpoint) -> Result<http::PushRequest, Failure> {
         let failed = |error: &dyn std::fmt::Display| (PushOutcome::Failed, error.to_string());
         let plaintext = payload::json(push, self.settings.includes_text);
@@ -205,8 +212,11 @@ impl Inner {
 
         let authorization = self.vapid.authorization(&endpoint.authority, SystemTime::now());
         let mut request = Request::post(&endpoint.path);
-        let urgent =
-            (push.urgent_round.is_some() || push.occasion.is_some()).then_some(push.message.mid);
+
+        // The push service keeps only the latest push of a topic. These pushes get a topic of their own, so
+        // that an ordinary one can't replace them.
+        let has_own_topic = push.urgent_round.is_some() || push.occasion.is_some();
+        let urgent = has_own_topic.then_some(push.message.mid);
         if let Some(topic) = payload::topic(&push.subscription, push.message.room, urgent) {
             request = request.header("topic", topic);
         }
@@ -222,6 +232,7 @@ impl Inner {
             .map_err(|error| (PushOutcome::Rejected, error.to_string()))
     }
 
+    /// Logs a failure, at most once in a [`WARNING_INTERVAL`].
     fn warn(&self, reason: &str) {
         let mut last = self.last_warning.lock().unwrap_or_else(PoisonError::into_inner);
         if last.is_none_or(|last| last.elapsed() >= WARNING_INTERVAL) {

@@ -1,4 +1,7 @@
-//! The texts of emails and of ntfy's notifications, from the web app's translations. They can use only arguments, and no other syntax of Fluent.
+//! Translates the texts of emails and of ntfy notifications, with the web app's Fluent catalogs.
+//!
+//! This is not a full Fluent parser. A text must be on one line, and the only syntax that it can
+//! use is an argument, written as `{ $name }`.
 
 use chatty_core::types::translatable::Text;
 
@@ -10,8 +13,10 @@ macro_rules! catalogs {
         ))),*]
     };
 }
+/// Each language with its catalog. English comes first, because it is the fallback.
 const CATALOGS: [(&str, &str); 5] = catalogs!("en", "de", "es", "fr", "ja");
 
+/// The texts in one language.
 #[derive(Clone, Copy)]
 pub(crate) struct Texts {
     pub(crate) language: &'static str,
@@ -21,12 +26,13 @@ pub(crate) struct Texts {
 impl Texts {
     /// The texts for a tag such as `de-CH`, or else the English ones.
     pub(crate) fn of(tag: &str) -> Self {
-        let found =
-            CATALOGS.into_iter().find(|(language, _)| tag.split('-').next() == Some(language));
+        let wanted = tag.split('-').next();
+        let found = CATALOGS.into_iter().find(|(language, _)| wanted == Some(language));
         let (language, catalog) = found.unwrap_or(CATALOGS[0]);
         Self { language, catalog }
     }
 
+    /// Translates a text that has a code. Any other text is returned as it is.
     pub(crate) fn translate(self, text: &Text) -> String {
         let Some(code) = text.code() else { return text.to_string() };
         let values: Vec<_> =
@@ -36,19 +42,22 @@ impl Texts {
         self.get(code, &args).trim_end().to_owned()
     }
 
+    /// The text with this ID, with its arguments filled in. An unknown ID stands in for its text.
     pub(crate) fn get(self, id: &str, args: &[(&str, &str)]) -> String {
         let mut lines = self.catalog.lines();
         let pattern =
             lines.find_map(|line| line.strip_prefix(id)?.strip_prefix(" = ")).unwrap_or(id);
-        let fill = |part: &str| match part.split_once(" }") {
-            Some((name, rest)) => {
-                let value = args.iter().find(|(known, _)| *known == name).map_or("", |arg| arg.1);
-                format!("{value}{rest}")
-            }
-            None => part.to_owned(),
-        };
-        pattern.split("{ $").map(fill).collect()
+        pattern.split("{ $").map(|part| fill_argument(part, args)).collect()
     }
+}
+
+/// Fills in one part of a pattern that was split at `{ $`. Such a part starts with `name }`, unless
+/// it is the text before the first argument.
+fn fill_argument(part: &str, args: &[(&str, &str)]) -> String {
+    let Some((name, rest)) = part.split_once(" }") else { return part.to_owned() };
+    let argument = args.iter().find(|(known, _)| *known == name);
+    let value = argument.map_or("", |&(_, value)| value);
+    format!("{value}{rest}")
 }
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! Finds a page's title, description and site in its HTML.
+//! Builds a link preview from a page's HTML: its title, its description and the name of its site.
+//! Open Graph's `og:*` values are preferred to the plain ones.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,7 @@ const DESCRIPTION_CHARS_MAX: usize = 300;
 const KEYS: [&str; 5] =
     ["og:site_name", "og:title", "og:description", "description", "content-type"];
 
-/// The first value of each key, of `title` and of `charset`.
+/// Collects the first value that is not blank for each of [`KEYS`], for `title` and for `charset`.
 fn fields(html: &str) -> BTreeMap<String, String> {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let mut fields = BTreeMap::new();
@@ -24,34 +25,40 @@ fn fields(html: &str) -> BTreeMap<String, String> {
             fields.entry(key.to_owned()).or_insert(value);
         }
     };
+
+    // The tag and the attribute that the tokenizer is in.
     let mut tag = Vec::new();
     let mut attribute = Vec::new();
+    // What the current `meta` element has said so far. Its attributes can come in any order.
     let mut key = None;
     let mut content = None;
 
-    // An image has a title of its own.
+    // An SVG image can have a `title` element too, which is not the page's title.
     let mut is_in_svg = false;
 
-    // The default emitter would queue an error for each invalid character, at a hundred times its size.
+    // The default emitter would queue an error for each invalid character, at a hundred times its
+    // size.
     let mut emitter = CallbackEmitter::new(|event: CallbackEvent<'_>, _: Span<()>| {
         match event {
             CallbackEvent::OpenStartTag { name } => {
                 is_in_svg |= name == b"svg";
-                (tag, key, content) = (name.to_vec(), None, None)
+                tag = name.to_vec();
+                key = None;
+                content = None;
             }
             CallbackEvent::AttributeName { name } => attribute = name.to_vec(),
             CallbackEvent::AttributeValue { value } if tag == b"meta" => match &*attribute {
                 b"charset" => add("charset", text(value)),
                 b"content" => content = Some(text(value)),
                 b"property" | b"name" | b"http-equiv" => {
-                    key = key.or(KEYS
-                        .into_iter()
-                        .find(|key| value.eq_ignore_ascii_case(key.as_bytes())));
+                    key = key.or(known_key(value));
                 }
                 _ => {}
             },
             CallbackEvent::CloseStartTag { .. } => {
-                key.zip(content.take()).into_iter().for_each(|(key, value)| add(key, value))
+                if let Some((key, value)) = key.zip(content.take()) {
+                    add(key, value);
+                }
             }
             CallbackEvent::String { value } if tag == b"title" && !is_in_svg => {
                 add("title", text(value))
@@ -70,56 +77,68 @@ fn fields(html: &str) -> BTreeMap<String, String> {
     fields
 }
 
+/// The entry of [`KEYS`] that equals `name`, in any letter case.
+fn known_key(name: &[u8]) -> Option<&'static str> {
+    KEYS.into_iter().find(|key| name.eq_ignore_ascii_case(key.as_bytes()))
+}
+
+/// The encoding that a content type such as `text/html; charset=utf-8` names.
 fn encoding_in(content_type: &str) -> Option<&'static Encoding> {
     let content_type = content_type.to_ascii_lowercase();
     let label = content_type.split_once("charset=")?.1.split(';').next()?;
     Encoding::for_label(label.trim_matches(['"', '\'', ' ']).as_bytes())
 }
 
-/// A text on one line, and cut to a length.
+/// The encoding that a page declares in a `meta` element.
+fn declared_encoding(bytes: &[u8]) -> Option<&'static Encoding> {
+    // Markup is ASCII in every encoding that a page can declare.
+    let fields = fields(&WINDOWS_1252.decode(bytes).0);
+    let charset = fields.get("charset").and_then(|label| Encoding::for_label(label.as_bytes()));
+    let declared = charset.or_else(|| encoding_in(fields.get("content-type")?))?;
+    Some(declared.output_encoding())
+}
+
+/// Guesses the encoding of a page that declares none.
+fn guess_encoding(bytes: &[u8]) -> &'static Encoding {
+    match str::from_utf8(bytes) {
+        Ok(_) => UTF_8,
+        // Only the last character is incomplete. The size limit may have cut it.
+        Err(error) if error.error_len().is_none() => UTF_8,
+        Err(_) => WINDOWS_1252,
+    }
+}
+
+/// Puts a text on one line, and cuts it after `max` characters.
 fn line(text: &str, max: usize) -> String {
     let words = text.split(|c: char| c.is_whitespace() || c.is_control() || is_layout_control(c));
     let line = words.filter(|word| !word.is_empty()).take(max).collect::<Vec<_>>().join(" ");
-    line.char_indices()
-        .nth(max)
-        .map_or_else(|| line.clone(), |(end, _)| format!("{}…", &line[..end]))
+    match line.char_indices().nth(max) {
+        Some((end, _)) => format!("{}…", &line[..end]),
+        None => line,
+    }
 }
 
-/// `None` if the page has no title.
+/// Builds the preview of a page, or returns `None` if the page has no title.
 pub(super) fn preview(
     link: String,
     host: &str,
     content_type: &str,
     bytes: &[u8],
 ) -> Option<PagePreview> {
-    let declared = || {
-        // Markup is ASCII in every encoding that a page can declare.
-        let fields = fields(&WINDOWS_1252.decode(bytes).0);
-        let charset = fields.get("charset").and_then(|label| Encoding::for_label(label.as_bytes()));
-        charset.or_else(|| encoding_in(fields.get("content-type")?)).map(Encoding::output_encoding)
-    };
-
-    // The limit may have cut a character.
-    let is_utf8 = str::from_utf8(bytes).map_or_else(|error| error.error_len().is_none(), |_| true);
-    let encoding = encoding_in(content_type).or_else(declared).unwrap_or(if is_utf8 {
-        UTF_8
-    } else {
-        WINDOWS_1252
-    });
-
+    let encoding = encoding_in(content_type)
+        .or_else(|| declared_encoding(bytes))
+        .unwrap_or_else(|| guess_encoding(bytes));
     let fields = fields(&encoding.decode(bytes).0);
     let first = |keys: &[&str], max| {
         keys.iter().find_map(|key| fields.get(*key)).map(|text| line(text, max))
     };
+
     let title = first(&["og:title", "title"], TITLE_CHARS_MAX).filter(|title| !title.is_empty())?;
     let site =
         first(&["og:site_name"], SITE_CHARS_MAX).unwrap_or_else(|| line(host, SITE_CHARS_MAX));
-    Some(PagePreview::new(
-        link,
-        site,
-        title,
-        first(&["og:description", "description"], DESCRIPTION_CHARS_MAX).unwrap_or_default(),
-    ))
+    let description =
+        first(&["og:description", "description"], DESCRIPTION_CHARS_MAX).unwrap_or_default();
+    Some(PagePreview::new(link, site, title, description))
 }
 
 #[cfg(test)]

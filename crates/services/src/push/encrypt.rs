@@ -7,6 +7,7 @@ use ring::error::Unspecified;
 use ring::hkdf::{HKDF_SHA256, KeyType, Prk, Salt};
 use ring::rand::{SystemRandom, generate};
 
+/// The record size that the body's header declares.
 const RECORD_BYTES: u32 = 4096;
 /// What fits in the 4096 bytes that every push service accepts (RFC 8291, section 4).
 const PLAINTEXT_BYTES_MAX: usize = 3993;
@@ -32,15 +33,18 @@ impl From<Unspecified> for EncryptError {
     }
 }
 
-/// Returns the body of the request.
+/// Encrypts a notification for a subscription's browser, and returns the body of the request.
 pub(super) fn encrypt(to: &Subscription, mut plaintext: Vec<u8>) -> Result<Vec<u8>, EncryptError> {
     if plaintext.len() > PLAINTEXT_BYTES_MAX {
         return Err(EncryptError::TooLong);
     }
-    plaintext.push(LAST_RECORD);
-    plaintext
-        .resize(plaintext.len().next_multiple_of(PADDING_BYTES).min(PLAINTEXT_BYTES_MAX + 1), 0);
 
+    plaintext.push(LAST_RECORD);
+    // The delimiter takes one byte more than the longest plaintext.
+    let padded_bytes = plaintext.len().next_multiple_of(PADDING_BYTES).min(PLAINTEXT_BYTES_MAX + 1);
+    plaintext.resize(padded_bytes, 0);
+
+    // Agree on a secret with the browser's key (RFC 8291, section 3).
     let random = SystemRandom::new();
     let private_key = EphemeralPrivateKey::generate(&ECDH_P256, &random)?;
     let public_key = private_key.compute_public_key()?;
@@ -50,6 +54,7 @@ pub(super) fn encrypt(to: &Subscription, mut plaintext: Vec<u8>) -> Result<Vec<u
             .map_err(|_| EncryptError::InvalidKey)?;
     let input: [u8; 32] = expand(&secret, &[b"WebPush: info\0", &to.p256dh, public_key.as_ref()])?;
 
+    // Derive the record's key and nonce from that secret, and encrypt in place.
     let salt: [u8; 16] = generate(&random)?.expose();
     let secret = Salt::new(HKDF_SHA256, &salt).extract(&input);
     let key: [u8; 16] = expand(&secret, &[b"Content-Encoding: aes128gcm\0"])?;
@@ -57,10 +62,12 @@ pub(super) fn encrypt(to: &Subscription, mut plaintext: Vec<u8>) -> Result<Vec<u
     let key = LessSafeKey::new(UnboundKey::new(&AES_128_GCM, &key)?);
     key.seal_in_place_append_tag(nonce, Aad::empty(), &mut plaintext)?;
 
+    // The header has the salt, the record size and our public key (RFC 8188, section 2.1).
     let key_id = public_key.as_ref();
     Ok([&salt[..], &RECORD_BYTES.to_be_bytes(), &[key_id.len() as u8], key_id, &plaintext].concat())
 }
 
+/// Derives `N` bytes with HKDF-Expand.
 fn expand<const N: usize>(secret: &Prk, info: &[&[u8]]) -> Result<[u8; N], Unspecified> {
     struct Length(usize);
 

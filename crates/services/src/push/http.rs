@@ -1,5 +1,5 @@
-//! One HTTPS request to a push service. It resolves the name once, connects only to addresses that it
-//! has checked, and follows no redirect.
+//! Sends one HTTPS request to a push service, and interprets the response. The service's name is
+//! resolved once, only addresses that have been checked are contacted, and no redirect is followed.
 
 use std::fmt::Display;
 use std::time::{Duration, SystemTime};
@@ -17,7 +17,7 @@ use tokio::net::lookup_host;
 use super::{Failure, addresses};
 use crate::system::http_client::{Tls, connect, exchange};
 
-/// A longer explanation of an error is not logged.
+/// The body of an error response is logged only if it has at most this many bytes.
 const EXPLANATION_BYTES_MAX: usize = 1024;
 
 pub(super) type PushRequest = Request<Full<Bytes>>;
@@ -25,7 +25,8 @@ pub(super) type PushRequest = Request<Full<Bytes>>;
 /// An HTTPS client that trusts the system's root certificates.
 pub(super) struct Client {
     public: Tls,
-    /// For the hosts that the operator has listed, which can also use the operator's authority.
+    /// For the hosts that the operator has listed, which may also use the operator's own
+    /// certificate authority.
     listed: Tls,
 }
 
@@ -34,7 +35,7 @@ fn failed(error: impl Display) -> Failure {
 }
 
 impl Client {
-    /// `roots` is the value of the setting `push.ca`.
+    /// `roots` is the value of the setting `push.ca`: certificates in Base64, separated by commas.
     pub(super) fn trusting(roots: &str) -> Self {
         let roots = roots.split(',').filter(|root| !root.is_empty());
         let roots = roots.filter_map(|root| STANDARD.decode(root).ok()).map(Into::into);
@@ -64,6 +65,7 @@ async fn read(response: Response<Incoming>) -> Result<(), Failure> {
     if outcome == PushOutcome::Accepted {
         return Ok(());
     }
+
     let body = Limited::new(body, EXPLANATION_BYTES_MAX).collect().await;
     let body = body.map(|body| body.to_bytes()).unwrap_or_default();
     Err((outcome, format!("{} {:?}", head.status, String::from_utf8_lossy(&body))))
@@ -71,21 +73,27 @@ async fn read(response: Response<Incoming>) -> Result<(), Failure> {
 
 /// What a response means (RFC 8030, sections 5, 7.3 and 8.4).
 fn outcome(status: StatusCode, headers: &HeaderMap, now: SystemTime) -> PushOutcome {
-    let retry_after = || {
-        let value = headers.get(RETRY_AFTER)?.to_str().ok()?;
-        let date =
-            || Some(httpdate::parse_http_date(value).ok()?.duration_since(now).unwrap_or_default());
-        value.parse().ok().map(Duration::from_secs).or_else(date)
-    };
     match status.as_u16() {
         200..=299 => PushOutcome::Accepted,
         404 | 410 => PushOutcome::Gone,
         // Microsoft's service throttles with 406.
-        406 | 408 | 429 | 500..=599 => {
-            retry_after().map_or(PushOutcome::Failed, PushOutcome::RetryAfter)
-        }
+        406 | 408 | 429 | 500..=599 => match retry_delay(headers, now) {
+            Some(delay) => PushOutcome::RetryAfter(delay),
+            None => PushOutcome::Failed,
+        },
         _ => PushOutcome::Rejected,
     }
+}
+
+/// Reads the `Retry-After` header, which is either a number of seconds or a date.
+fn retry_delay(headers: &HeaderMap, now: SystemTime) -> Option<Duration> {
+    let value = headers.get(RETRY_AFTER)?.to_str().ok()?;
+    if let Ok(seconds) = value.parse::<u64>() {
+        return Some(Duration::from_secs(seconds));
+    }
+
+    let date = httpdate::parse_http_date(value).ok()?;
+    Some(date.duration_since(now).unwrap_or_default())
 }
 
 #[cfg(test)]

@@ -1,4 +1,7 @@
-//! The request that publishes a page or an urgent message to ntfy (<https://docs.ntfy.sh/publish/#publish-as-json>).
+//! Builds the request that publishes a notification to ntfy, a service that forwards it to a phone.
+//! Only urgent messages and pages (alerts that are meant to wake a user) are sent this way.
+//!
+//! The format is described at <https://docs.ntfy.sh/publish/#publish-as-json>.
 
 use chatty_core::chat::features::account::ntfy::Ntfy;
 use chatty_core::types::message_link;
@@ -11,7 +14,7 @@ use serde_json::{Value, json};
 use super::http::PushRequest;
 use crate::texts::Texts;
 
-/// Only this one can ring until it is dismissed.
+/// Only a notification with this priority can ring until it is dismissed.
 const HIGHEST_PRIORITY: u8 = 5;
 
 fn body(push: &Push, ntfy: &Ntfy, topic: &str, allows_text: bool) -> Value {
@@ -32,18 +35,22 @@ fn body(push: &Push, ntfy: &Ntfy, topic: &str, allows_text: bool) -> Value {
     });
     if !push.web_address.is_empty() {
         let link = message_link::url(&push.web_address, push.message);
-        body["click"] = if push.is_test { push.web_address.clone() } else { link }.into();
+        let target = if push.is_test { push.web_address.clone() } else { link };
+        body["click"] = target.into();
     }
     body
 }
 
+/// The message's text is included only if both the operator (`allows_text`) and the user allow it.
 pub(super) fn request(
     push: &Push,
     ntfy: &Ntfy,
     endpoint: &Endpoint,
     allows_text: bool,
 ) -> hyper::http::Result<PushRequest> {
-    let body = body(push, ntfy, endpoint.path.trim_start_matches('/'), allows_text);
+    let topic = endpoint.path.trim_start_matches('/');
+    let body = body(push, ntfy, topic, allows_text);
+
     let mut request = Request::post("/")
         .header(HOST, endpoint.authority.to_string())
         .header(CONTENT_TYPE, "application/json");

@@ -1,7 +1,7 @@
 //! Identifies the cluster to push services (VAPID, RFC 8292).
 //!
-//! A subscription is tied to one public key. The key pair is derived from `token.key`, so every server
-//! can push to every subscription.
+//! A subscription is tied to one public key. The key pair is derived from `token.key`, so every
+//! server can push to every subscription.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -19,10 +19,10 @@ use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair as _};
 use serde_json::json;
 
-/// Changing it would invalidate all subscriptions.
+/// The label with which the key pair is derived. Changing it would invalidate all subscriptions.
 const PURPOSE: &str = "chatty web push key";
-/// A token is used for one period, because Apple asks for no more than one an hour. It expires at the
-/// end of the next period, well within the limit of 24 hours.
+/// A token is used for one period, because Apple asks for no more than one an hour. It expires at
+/// the end of the next period, well within the limit of 24 hours.
 const PERIOD: Duration = Duration::from_secs(6 * 3600);
 /// The maximum number of push services whose tokens are cached.
 const TOKENS_MAX: usize = 64;
@@ -37,24 +37,8 @@ pub(super) struct Vapid {
 
 impl Vapid {
     pub(super) fn new(token_key: &TokenKey, contact: String) -> io::Result<Self> {
-        // One candidate in 2^32 is not a valid scalar.
-        let derive = |attempt: u8| {
-            let half = |half: u8| token_key.sign(PURPOSE, &[attempt, half]).to_be_bytes();
-            let secret = [half(0), half(1)].concat();
-            let public =
-                p256::SecretKey::from_slice(&secret).ok()?.public_key().to_sec1_point(false);
-            let algorithm = &ECDSA_P256_SHA256_FIXED_SIGNING;
-            let random = SystemRandom::new();
-            EcdsaKeyPair::from_private_key_and_public_key(
-                algorithm,
-                &secret,
-                public.as_bytes(),
-                &random,
-            )
-            .ok()
-        };
-
-        let key = (0..=u8::MAX).find_map(derive);
+        // One candidate in 2^32 is not a valid scalar, so further ones are tried.
+        let key = (0..=u8::MAX).find_map(|attempt| derive_key(token_key, attempt));
         let key =
             key.ok_or_else(|| io::Error::other("cannot derive the key for push notifications"))?;
         Ok(Self { key, contact, headers: Mutex::default() })
@@ -77,6 +61,7 @@ impl Vapid {
             return Ok(header.clone());
         }
 
+        // The token is a JWT that expires at the end of the next period.
         let expires = (period + 2) * PERIOD.as_secs();
         let claims = json!({ "aud": format!("https://{to}"), "exp": expires, "sub": self.contact });
         let parts = [json!({ "typ": "JWT", "alg": "ES256" }), claims];
@@ -85,12 +70,28 @@ impl Vapid {
             URL_SAFE_NO_PAD.encode(self.key.sign(&SystemRandom::new(), signed.as_bytes())?);
         let key = URL_SAFE_NO_PAD.encode(self.key.public_key());
         let header = format!("vapid t={signed}.{signature}, k={key}");
+
         if headers.len() >= TOKENS_MAX {
             headers.pop_first();
         }
         headers.insert((period, to.clone()), header.clone());
         Ok(header)
     }
+}
+
+/// Derives a candidate for the key pair. Returns `None` if it is not a valid P-256 key.
+fn derive_key(token_key: &TokenKey, attempt: u8) -> Option<EcdsaKeyPair> {
+    let half = |index: u8| token_key.sign(PURPOSE, &[attempt, index]).to_be_bytes();
+    let secret = [half(0), half(1)].concat();
+
+    let is_compressed = false;
+    let public =
+        p256::SecretKey::from_slice(&secret).ok()?.public_key().to_sec1_point(is_compressed);
+
+    let algorithm = &ECDSA_P256_SHA256_FIXED_SIGNING;
+    let random = SystemRandom::new();
+    EcdsaKeyPair::from_private_key_and_public_key(algorithm, &secret, public.as_bytes(), &random)
+        .ok()
 }
 
 #[cfg(test)]
