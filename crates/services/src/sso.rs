@@ -1,7 +1,11 @@
 //! Single sign-on with OpenID Connect. See `docs/operate/single-sign-on.md`.
 //!
-//! This module talks to the provider, and turns a login there into a proof. The core exchanges proofs for accounts and
+//! This module talks to the identity provider, and turns a login there into a *proof*: a secret
+//! with which that user can log in at any server. The core exchanges proofs for accounts and
 //! tokens. The HTTP routes are in `gateway::web`.
+//!
+//! A *probe* is a check of whether users could log in at the provider now. Logins use the provider
+//! that the latest probe has discovered.
 
 mod admission;
 mod claims;
@@ -27,6 +31,7 @@ use openidconnect::RedirectUrl;
 use serde::Serialize;
 use tokio::sync::{Notify, watch};
 
+use claims::Claims;
 pub(crate) use error::{ErrorKind, SsoError};
 use pending_login::PendingLogin;
 use probe::Probe;
@@ -39,7 +44,7 @@ pub(crate) const CALLBACK_PATH: &str = "/sso/callback";
 /// How long a browser waits for a probe before it gets the previous result.
 const PROBE_WAIT: Duration = Duration::from_secs(2);
 
-/// One server's side of single sign-on. It needs [`probe::run`].
+/// One server's side of single sign-on. It works only while [`probe::run`] is running.
 pub(crate) struct SingleSignOn {
     key: TokenKey,
     cluster: ClusterWatch,
@@ -47,7 +52,7 @@ pub(crate) struct SingleSignOn {
     /// Lists the origins at which users open the web app.
     origins: Box<dyn Fn() -> Vec<String> + Send + Sync>,
     last_probe: watch::Sender<Option<Probe>>,
-    /// Asks for a probe.
+    /// Asks the probing task for a new probe.
     demand: Notify,
     throttle: Mutex<Throttle>,
 }
@@ -59,7 +64,7 @@ pub(crate) struct ProviderInfo {
     reachable: bool,
 }
 
-/// Where the browser goes, and what it has to keep until it is back.
+/// The provider's login page, and the encrypted state that the browser keeps until it returns.
 #[derive(Serialize)]
 pub(crate) struct StartedLogin {
     url: String,
@@ -108,16 +113,17 @@ impl SingleSignOn {
         (self.origins)().iter().filter_map(|origin| redirect_to(origin).ok()).collect()
     }
 
-    /// A client secret as it is stored.
+    /// Encrypts a client secret for storing it in the cluster settings.
     pub(crate) fn encrypt_secret(&self, secret: &Secret) -> String {
         SSO_CLIENT_SECRET.encrypt(&self.key, secret)
     }
 
     /// Tries settings against the provider, and describes them.
     pub(crate) async fn check(&self, values: &SettingValues) -> Result<String, SsoError> {
-        let mut provider =
-            Provider::discover(Arc::new(SsoSettings::read(values, &self.key)?)).await?;
+        let settings = SsoSettings::read(values, &self.key)?;
+        let mut provider = Provider::discover(Arc::new(settings)).await?;
         provider.check_client(self.redirects()).await?;
+
         let SsoSettings { issuer, admission, .. } = &*provider.settings;
         Ok(format!(
             "{issuer} responds, has signing keys, and does not reject the client.\n\
@@ -128,7 +134,8 @@ impl SingleSignOn {
         ))
     }
 
-    /// Fails while the last login, at any server, has shown that the provider rejects the stored settings.
+    /// Fails while the last login, at any server, has shown that the provider rejects the stored
+    /// settings.
     pub(crate) async fn check_last_login(&self) -> Result<(), SsoError> {
         match self.inbox.request(|replica, _| replica.is_provider_client_rejected()).await {
             Some(true) => Err(ErrorKind::Misconfigured.error(
@@ -139,6 +146,7 @@ impl SingleSignOn {
         }
     }
 
+    /// The latest probe of the current settings. If it is stale, this briefly waits for a new one.
     async fn recent_probe(&self) -> Option<Probe> {
         let mut probes = self.last_probe.subscribe();
         let values = self.values();
@@ -148,15 +156,15 @@ impl SingleSignOn {
             _ = tokio::time::timeout(PROBE_WAIT, probes.changed()).await;
         }
 
-        // Earlier settings may admit other people.
+        // A probe of earlier settings must not be used, because those may admit other people.
         self.last_probe.borrow().clone().filter(|probe| probe.values == values)
     }
 
     async fn provider(&self) -> Result<Arc<Provider>, SsoError> {
-        let probe = self.recent_probe().await;
-        probe
-            .ok_or_else(|| ErrorKind::Unavailable.error("the provider has not responded yet"))?
-            .provider
+        match self.recent_probe().await {
+            Some(probe) => probe.provider,
+            None => Err(ErrorKind::Unavailable.error("the provider has not responded yet")),
+        }
     }
 
     pub(crate) async fn info(&self) -> ProviderInfo {
@@ -195,13 +203,12 @@ impl SingleSignOn {
         if !self.throttle().try_attempt(from, Instant::now()) {
             return Err(ErrorKind::Busy.error("too many logins have failed; try again in a minute"));
         }
-        // A browser can make up the response's error, so only the provider's own answer counts as an outage.
-        let claims = async { provider.authenticate(&login, login.code_in(response)?).await }.await;
-        if claims.as_ref().err().is_none_or(|error| error.kind == ErrorKind::Misconfigured) {
-            let is_rejected = claims.is_err();
-            self.inbox.submit(move |replica, now| replica.provider_login_tried(now, is_rejected));
-            self.demand.notify_waiters();
-        }
+
+        let claims = match login.code_in(response) {
+            Ok(code) => provider.authenticate(&login, code).await,
+            Err(error) => Err(error),
+        };
+        self.report_client_status(&claims);
         let claims =
             claims.inspect_err(|error| tracing::warn!(%from, "single sign-on failed: {error}"))?;
         self.throttle().refund(from);
@@ -215,14 +222,30 @@ impl SingleSignOn {
             return Err(error);
         }
         identity.is_admin = admission.is_admin(&claims);
-        let name =
-            if identity.full_name.is_empty() { &identity.user_name } else { &identity.full_name }
-                .clone();
+
+        let name = if identity.full_name.is_empty() {
+            identity.user_name.clone()
+        } else {
+            identity.full_name.clone()
+        };
         let hint = identity.user_name.clone();
         let proof =
             self.inbox.request(move |replica, now| replica.provider_proof(now, &identity)).await;
         let proof = proof.ok_or_else(|| ErrorKind::Unavailable.error("the server is stopping"))?;
         Ok(FinishedLogin { proof, name, hint })
+    }
+
+    /// Tells the replica whether the provider rejects this client, if a login has shown that.
+    fn report_client_status(&self, login_result: &Result<Claims, SsoError>) {
+        let is_rejected = match login_result {
+            Ok(_) => false,
+            Err(error) if error.kind == ErrorKind::Misconfigured => true,
+            // A browser can make up the error in a response, so only the provider's own rejection counts as an
+            // outage.
+            Err(_) => return,
+        };
+        self.inbox.submit(move |replica, now| replica.provider_login_tried(now, is_rejected));
+        self.demand.notify_waiters();
     }
 
     fn throttle(&self) -> MutexGuard<'_, Throttle> {

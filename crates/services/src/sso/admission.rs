@@ -1,18 +1,21 @@
-//! Which of the provider's users may log in, and which are administrators.
+//! Decides which of the identity provider's users may log in, and which are administrators.
 
 use super::claims::Claims;
 use super::error::ErrorKind::{NotAdmitted, TooManyGroups};
 use super::error::SsoError;
 
-/// A user needs to match only one of the groups and domains.
+/// The operator's rules for who may log in. A user needs to match only one group or domain.
 pub(super) struct Admission {
+    /// Whether everyone with an account at the provider is admitted.
     pub(super) is_open: bool,
     pub(super) groups: Vec<String>,
     pub(super) domains: Vec<String>,
     pub(super) admin_group: Option<String>,
+    /// The name of the claim that lists a user's groups.
     pub(super) groups_claim: String,
-    /// A personal Google account can have a verified address at any domain, and keeps it when its owner leaves the
-    /// company. Only `hd` says who manages it.
+    /// Google needs its own check of the domain. A personal Google account can have a verified
+    /// address at any domain, and keeps it when its owner leaves the company. Only the `hd` claim
+    /// names the domain that manages the account.
     pub(super) is_google: bool,
 }
 
@@ -21,7 +24,7 @@ impl Admission {
         !self.groups.is_empty() || self.admin_group.is_some()
     }
 
-    /// Keycloak sends paths, such as `/staff`.
+    /// Whether the user is in a group. Keycloak sends groups as paths, so `/staff` matches `staff`.
     fn is_member(&self, claims: &Claims, group: &str) -> bool {
         let groups = claims.list(&self.groups_claim);
         groups.iter().any(|own| *own == group || own.strip_prefix('/') == Some(group))
@@ -31,26 +34,33 @@ impl Admission {
         self.admin_group.as_ref().is_some_and(|group| self.is_member(claims, group))
     }
 
+    /// Fails with the reasons if the user may not log in.
     pub(super) fn check(&self, claims: &Claims) -> Result<(), SsoError> {
         let domain = if self.is_google { claims.text("hd") } else { claims.verified_domain() };
         if self.is_open
             || self.groups.iter().any(|group| self.is_member(claims, group))
-            || domain.is_some_and(|own| {
-                self.domains.iter().any(|allowed| allowed.eq_ignore_ascii_case(own))
-            })
+            || domain.is_some_and(|domain| self.admits_domain(domain))
         {
             return Ok(());
         }
+        Err(self.refusal(claims, domain))
+    }
 
+    fn admits_domain(&self, domain: &str) -> bool {
+        self.domains.iter().any(|allowed| allowed.eq_ignore_ascii_case(domain))
+    }
+
+    /// Explains why a user with these claims and this domain is not admitted.
+    fn refusal(&self, claims: &Claims, domain: Option<&str>) -> SsoError {
         let mut reasons: Vec<String> = Vec::new();
         if !self.groups.is_empty() {
             reasons.push(match claims.get(&self.groups_claim) {
                 Some(groups) => format!("none of the user's groups is admitted: {groups}"),
                 None if self.groups_claim == "groups" && claims.has_group_overage() => {
-                    return Err(TooManyGroups.error(
+                    return TooManyGroups.error(
                         "the provider sent no groups because the user has too many; in Entra, send only the groups \
                          that are assigned to the application, or use app roles",
-                    ));
+                    );
                 }
                 None => format!("the provider sent no `{}` claim", self.groups_claim),
             });
@@ -63,7 +73,7 @@ impl Admission {
                 None => "the provider sent no email address with `email_verified`".into(),
             });
         }
-        Err(NotAdmitted.error(reasons.join(", and ")))
+        NotAdmitted.error(reasons.join(", and "))
     }
 
     /// Who is admitted, for the operator.
@@ -73,6 +83,7 @@ impl Admission {
                 if self.is_google { "any Google account" } else { "an account at the provider" };
             return format!("everyone who has {accounts}");
         }
+
         let groups = self.groups.iter().map(|group| format!("the group {group}"));
         let domains = self.domains.iter().map(|domain| format!("verified addresses at {domain}"));
         groups.chain(domains).collect::<Vec<_>>().join(", ")

@@ -1,9 +1,11 @@
-//! What the provider says about a user.
+//! Reads the claims that the identity provider makes about a user, such as their name, their email
+//! address and their groups.
 
 use chatty_core::chat::features::account::provider::ProviderIdentity;
 use serde_json::Value;
 
-/// The verified claims of the ID token, and then those from UserInfo.
+/// One JSON object for each source of claims: first the verified ID token, then the UserInfo
+/// response if there is one. The first source that has a claim wins.
 pub(super) struct Claims(pub(super) Vec<Value>);
 
 impl Claims {
@@ -19,7 +21,13 @@ impl Claims {
         self.get(name)?.as_str().filter(|text| !text.is_empty())
     }
 
-    /// A claim's items. Some providers send a single one as a string, and Zitadel's roles are an object's keys.
+    /// The texts of those claims that are present, in the order of `names`.
+    fn texts(&self, names: &[&str]) -> Vec<&str> {
+        names.iter().filter_map(|name| self.text(name)).collect()
+    }
+
+    /// A claim's items. Some providers send a single one as a string, and Zitadel's roles are an
+    /// object's keys.
     pub(super) fn list(&self, name: &str) -> Vec<&str> {
         match self.get(name) {
             Some(Value::Array(items)) => items.iter().filter_map(Value::as_str).collect(),
@@ -29,30 +37,30 @@ impl Claims {
         }
     }
 
-    /// An email address that the same source calls verified.
+    /// The user's email address, if the source that gives it also says that it is verified.
     fn verified_email(&self) -> Option<&str> {
         let verified = self.0.iter().filter(|source| source["email_verified"] == true);
         verified.filter_map(|source| source["email"].as_str()).find(|address| address.contains('@'))
     }
 
     pub(super) fn verified_domain(&self) -> Option<&str> {
-        Some(self.verified_email()?.rsplit_once('@')?.1)
+        let (_, domain) = self.verified_email()?.rsplit_once('@')?;
+        Some(domain)
     }
 
-    /// Whether Entra has left out the groups because there are too many.
+    /// Whether Microsoft Entra has left out the groups because there are too many.
     pub(super) fn has_group_overage(&self) -> bool {
         self.get("_claim_names.groups").or_else(|| self.get("hasgroups")).is_some()
     }
 
     pub(super) fn identity(&self, issuer: &str) -> ProviderIdentity {
-        let texts =
-            |names: &[&str]| names.iter().filter_map(|name| self.text(name)).collect::<Vec<_>>();
         let mut identity = ProviderIdentity::new(issuer, self.text("sub").unwrap_or_default());
-        let user_names = texts(&["preferred_username", "nickname", "email"]);
+        let user_names = self.texts(&["preferred_username", "nickname", "email"]);
         identity.user_name = user_names.first().copied().unwrap_or_default().into();
-        identity.full_name = self
-            .text("name")
-            .map_or_else(|| texts(&["given_name", "family_name"]).join(" "), Into::into);
+        identity.full_name = match self.text("name") {
+            Some(name) => name.into(),
+            None => self.texts(&["given_name", "family_name"]).join(" "),
+        };
         identity.time_zone = self.text("zoneinfo").unwrap_or_default().into();
         identity.email = self.verified_email().unwrap_or_default().into();
         identity

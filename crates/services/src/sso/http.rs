@@ -1,4 +1,5 @@
-//! Requests to the provider. The operator chose it, so it may be on a private network.
+//! The HTTP client for requests to the identity provider. The operator chose the provider, so it
+//! may have a private address, unlike the sites of link previews.
 
 use std::error::Error;
 use std::pin::Pin;
@@ -28,17 +29,26 @@ pub(super) struct HttpClient(pub(super) Tls);
 
 /// Parses one of the provider's URLs. Only a provider on this machine can do without TLS.
 pub(super) fn secure_url(text: &str) -> Result<Url, SsoError> {
-    let is_secure = |url: &Url| {
-        url.scheme() == "https" || url.scheme() == "http" && url.host_str().is_some_and(is_loopback)
-    };
-    let url = Url::parse(text).ok().filter(is_secure);
-    url.ok_or_else(|| {
-        Misconfigured.error(format!("the provider's address {text:?} is not an https:// URL"))
-    })
+    match Url::parse(text) {
+        Ok(url) if is_secure(&url) => Ok(url),
+        _ => {
+            Err(Misconfigured
+                .error(format!("the provider's address {text:?} is not an https:// URL")))
+        }
+    }
+}
+
+fn is_secure(url: &Url) -> bool {
+    match url.scheme() {
+        "https" => true,
+        "http" => url.host_str().is_some_and(is_loopback),
+        _ => false,
+    }
 }
 
 impl HttpClient {
-    /// Fetches a JSON document, also after redirects. `advice` says what to do if something else is there.
+    /// Fetches a JSON document, following redirects. If the URL has no such document, the error
+    /// ends with `advice` for the operator.
     pub(super) async fn get<T: DeserializeOwned>(
         &self,
         url: &str,
@@ -48,6 +58,7 @@ impl HttpClient {
         let mut at = secure_url(url)?;
         let mut response = self.fetch(&at, None).await?;
         for _ in 0..REDIRECTS_MAX {
+            // A redirect from HTTPS to plain HTTP is not followed.
             let is_as_secure = |next: &Url| next.scheme() == "https" || at.scheme() == "http";
             let Some(next) = location(&at, &response).filter(is_as_secure) else { break };
             response = self.fetch(&next, None).await?;
@@ -94,10 +105,11 @@ impl HttpClient {
         self.send(request.body(Vec::new()).map_err(invalid)?).await
     }
 
+    /// Sends a request within the time limit. Throttling and server errors count as an outage.
     async fn send(&self, request: HttpRequest) -> Result<HttpResponse, SsoError> {
         let url = secure_url(&request.uri().to_string())?;
-        let problem = match tokio::time::timeout(REQUEST_LIMIT, self.transfer(&url, request)).await
-        {
+        let result = tokio::time::timeout(REQUEST_LIMIT, self.transfer(&url, request)).await;
+        let problem = match result {
             Ok(Ok(response)) if matches!(response.status().as_u16(), 429 | 500..) => {
                 format!("responds with {}", response.status())
             }
@@ -108,6 +120,7 @@ impl HttpClient {
         Err(Unavailable.error(format!("{url} {problem}")))
     }
 
+    /// Connects to the URL's host, and exchanges one request and response.
     async fn transfer(
         &self,
         url: &Url,
@@ -117,6 +130,7 @@ impl HttpClient {
         *request.uri_mut() = url[Position::BeforePath..Position::AfterQuery].parse()?;
         request.headers_mut().insert(HOST, url[Position::BeforeHost..Position::AfterPort].parse()?);
         request.headers_mut().insert(USER_AGENT, HeaderValue::from_static("chatty"));
+
         let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
         let addresses = lookup_host((host, url.port_or_known_default().unwrap_or(443))).await?;
         let stream = connect(addresses.collect()).await?;
@@ -124,18 +138,31 @@ impl HttpClient {
             return Ok(exchange(stream, request, read).await??);
         }
 
-        let stream = self.0.handshake(host, stream).await.map_err(|error| {
-            match self.0.has_extra_roots() {
-                true => format!("{error}; its certificate must be the one in `--ca-file`, or be signed by that and name {host}"),
-                false => format!("{error}; if it uses a private certificate authority or a self-signed certificate, add that with `chatty-server sso setup --ca-file`"),
-            }
-        })?;
+        let handshake = self.0.handshake(host, stream).await;
+        let stream = handshake.map_err(|error| self.explain_tls_error(&error, host))?;
         Ok(exchange(stream, request, read).await??)
+    }
+
+    /// Adds advice for the operator to the error of a TLS handshake.
+    fn explain_tls_error(&self, error: &std::io::Error, host: &str) -> String {
+        if self.0.has_extra_roots() {
+            format!(
+                "{error}; its certificate must be the one in `--ca-file`, or be signed by that and name {host}"
+            )
+        } else {
+            format!(
+                "{error}; if it uses a private certificate authority or a self-signed certificate, add that with `chatty-server sso setup --ca-file`"
+            )
+        }
     }
 }
 
+/// The target of a redirect from `url`, or `None` if the response is no redirect.
 fn location(url: &Url, response: &HttpResponse) -> Option<Url> {
-    let target = response.headers().get(LOCATION).filter(|_| response.status().is_redirection())?;
+    if !response.status().is_redirection() {
+        return None;
+    }
+    let target = response.headers().get(LOCATION)?;
     url.join(target.to_str().ok()?).ok()
 }
 

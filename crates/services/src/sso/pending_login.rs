@@ -1,4 +1,5 @@
-//! A login while the user is at the provider. The browser tab holds it, encrypted, so that any server can finish it.
+//! The state of a login while the user is at the identity provider. The browser tab holds that
+//! state, encrypted, so that any server can finish the login.
 
 use std::time::{Duration, SystemTime};
 
@@ -12,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::error::ErrorKind::{InteractionRequired, InvalidState, InvalidToken, Refused};
 use super::error::SsoError;
 
-/// How long a user has at the provider.
+/// How long a user has to log in at the provider.
 const VALID_FOR: Duration = Duration::from_mins(15);
 const PURPOSE: &str = "chatty 1 pending provider logins";
 
@@ -38,10 +39,12 @@ impl PendingLogin {
         }
     }
 
+    /// Encrypts the login for the browser to keep.
     pub(super) fn seal(&self, key: &TokenKey) -> Secret {
         Secret::of(&key.encrypt(PURPOSE, &serde_json::to_vec(self).unwrap_or_default()))
     }
 
+    /// Decrypts a sealed login, and checks that it has not expired and is for this issuer.
     pub(super) fn open(
         sealed: &Secret,
         key: &TokenKey,
@@ -70,11 +73,13 @@ impl PendingLogin {
             );
         }
 
-        // RFC 9207.
+        // A provider that names itself in the response must be the expected one (RFC 9207).
         if field("iss").is_some_and(|issuer| issuer != self.issuer) {
             return Err(InvalidToken.error("the response comes from another issuer"));
         }
+
         if let Some(error) = field("error") {
+            // Errors such as `login_required` mean that a silent login needs the user after all.
             let kind = if error.ends_with("_required") { InteractionRequired } else { Refused };
             let details = field("error_description")
                 .map(|description| format!(": {description}"))

@@ -1,4 +1,9 @@
-//! Discovery, and the authorization code flow with PKCE.
+//! The OpenID Connect exchanges with the identity provider: discovering its endpoints, and the
+//! authorization code flow with PKCE.
+//!
+//! A login starts at [`Provider::login_url`]. The provider sends the browser back with a code,
+//! which [`Provider::authenticate`] redeems for the user's claims. "The client" is this chat, as it
+//! is registered at the provider.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -55,11 +60,13 @@ impl AdditionalClaims for OtherClaims {}
 pub(super) struct Provider {
     pub(super) settings: Arc<SsoSettings>,
     metadata: CoreProviderMetadata,
-    /// Keycloak lists the scopes of all its clients, and refuses a login with one that this client lacks.
+    /// Keycloak lists the scopes of all its clients, and refuses a login with one that this client
+    /// lacks.
     pub(super) refuses_groups_scope: bool,
 }
 
 impl Provider {
+    /// Fetches the provider's metadata, and checks that logins could work with it.
     pub(super) async fn discover(settings: Arc<SsoSettings>) -> Result<Self, SsoError> {
         let issuer = &settings.issuer;
         let url = format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/'));
@@ -83,7 +90,8 @@ impl Provider {
         Ok(provider)
     }
 
-    /// They are fetched for each login, so a rotation takes effect at once.
+    /// Fetches the keys that sign ID tokens. Each login does so, so that a rotation of the keys
+    /// takes effect at once.
     async fn signing_keys(&self) -> Result<JsonWebKeySet<SigningKey>, SsoError> {
         let advice = "choose a signing key at the provider";
         let keys: JsonWebKeySet<SigningKey> =
@@ -103,23 +111,36 @@ impl Provider {
         )
     }
 
-    /// The scopes besides `openid`. Some providers need `groups`, and others refuse a scope that they don't list.
+    /// The scopes besides `openid`. Some providers need `groups`, and others refuse a scope that
+    /// they don't list.
     pub(super) fn scopes(&self) -> Vec<String> {
-        let listed = self.metadata.scopes_supported();
-        let lists =
-            |scope: &str| listed.map(|all| all.iter().any(|supported| supported.as_str() == scope));
-        let standard = ["profile", "email"].into_iter().filter(|scope| lists(scope) != Some(false));
-        let needs_groups = self.settings.admission.uses_groups()
-            && lists("groups") == Some(true)
-            && !self.refuses_groups_scope;
         let mut scopes = self.settings.extra_scopes.clone();
-        scopes.extend(standard.chain(needs_groups.then_some("groups")).map(str::to_owned));
+        for scope in ["profile", "email"] {
+            if self.lists_scope(scope) != Some(false) {
+                scopes.push(scope.to_owned());
+            }
+        }
+
+        let needs_groups = self.settings.admission.uses_groups()
+            && self.lists_scope("groups") == Some(true)
+            && !self.refuses_groups_scope;
+        if needs_groups {
+            scopes.push("groups".to_owned());
+        }
+
         scopes.sort();
         scopes.dedup();
         scopes
     }
 
-    /// Where the user logs in. A silent login comes straight back, with an error if it needs the user.
+    /// Whether the provider lists a scope as supported, or `None` if it publishes no list.
+    fn lists_scope(&self, scope: &str) -> Option<bool> {
+        let listed = self.metadata.scopes_supported()?;
+        Some(listed.iter().any(|supported| supported.as_str() == scope))
+    }
+
+    /// Where the user logs in. A silent login comes straight back, with an error if it needs the
+    /// user.
     pub(super) fn login_url(
         &self,
         login: &PendingLogin,
@@ -144,19 +165,22 @@ impl Provider {
         request.url().0.into()
     }
 
-    /// The ways of sending the secret. A client may be limited to one of those that the provider lists.
+    /// The ways of sending the client secret, in the order in which to try them. A client may be
+    /// limited to one of those that the provider lists.
     fn auth_methods(&self) -> Vec<AuthType> {
         let listed = self.metadata.token_endpoint_auth_methods_supported();
         let lists = |method| listed.is_none_or(|all| all.contains(&method));
-        match [CoreClientAuthMethod::ClientSecretBasic, CoreClientAuthMethod::ClientSecretPost]
-            .map(lists)
-        {
-            [true, true] => vec![AuthType::BasicAuth, AuthType::RequestBody],
-            [true, false] => vec![AuthType::BasicAuth],
-            [false, _] => vec![AuthType::RequestBody],
+        if !lists(CoreClientAuthMethod::ClientSecretBasic) {
+            vec![AuthType::RequestBody]
+        } else if lists(CoreClientAuthMethod::ClientSecretPost) {
+            vec![AuthType::BasicAuth, AuthType::RequestBody]
+        } else {
+            vec![AuthType::BasicAuth]
         }
     }
 
+    /// Exchanges a code for tokens. If the provider rejects the client, the next way of sending the
+    /// secret is tried.
     async fn redeem(
         &self,
         login: &PendingLogin,
@@ -167,7 +191,7 @@ impl Provider {
             match self.redeem_with(method, login, code.clone()).await {
                 Ok(tokens) => return Ok(tokens),
                 Err(error) if error.kind == Misconfigured => _ = rejection.get_or_insert(error),
-                // The rejected attempt may have used up the code.
+                // An earlier rejection is the real cause, since it may have used up the code.
                 Err(error) => return Err(rejection.unwrap_or(error)),
             }
         }
@@ -189,8 +213,9 @@ impl Provider {
         request.request_async(&self.settings.http).await.map_err(token_error)
     }
 
-    /// Redeems a made-up code. A working provider that knows the client objects only to the code. Some also reject the
-    /// client for an address that isn't registered, so each address is tried.
+    /// Checks the client's settings by redeeming a made-up code. A working provider that knows the
+    /// client objects only to the code. Some also reject the client for an address that isn't
+    /// registered, so each address is tried.
     pub(super) async fn check_client(
         &mut self,
         redirects: Vec<RedirectUrl>,
@@ -211,10 +236,13 @@ impl Provider {
         Err(failure)
     }
 
-    /// Starts a silent login, to learn whether the client may use its scopes.
+    /// Starts a silent login, to learn whether the client may use its scopes. If it may not, this
+    /// tries once more without the `groups` scope.
     async fn check_scopes(&mut self, login: &PendingLogin) -> Result<(), SsoError> {
         loop {
-            let back = self.settings.http.redirect_of(&self.login_url(login, true, None)).await;
+            let is_silent = true;
+            let login_url = self.login_url(login, is_silent, None);
+            let back = self.settings.http.redirect_of(&login_url).await;
             let is_refusal = |(key, value): (Cow<'_, str>, Cow<'_, str>)| {
                 key == "error" && value == "invalid_scope"
             };
@@ -222,12 +250,13 @@ impl Provider {
                 return Ok(());
             }
 
-            if std::mem::replace(&mut self.refuses_groups_scope, true) {
+            if self.refuses_groups_scope {
                 return Err(Misconfigured.error(format!(
                     "the provider refuses the scopes `openid {}`; allow them for this client, or change `sso.scopes`",
                     self.scopes().join(" ")
                 )));
             }
+            self.refuses_groups_scope = true;
         }
     }
 
@@ -244,6 +273,7 @@ impl Provider {
             tokens.id_token().ok_or_else(|| invalid("it is missing; allow the scope openid"))?;
         let token =
             token.to_string().parse::<IdToken>().map_err(|error| invalid(&error.to_string()))?;
+
         let keys = self.signing_keys().await?;
         let client_id = &self.settings.client_id;
         // A verifier without the client secret accepts only signatures by the published keys.
@@ -257,10 +287,13 @@ impl Provider {
         let claims = token
             .into_claims(&verifier, &login.nonce)
             .map_err(|error| invalid(&with_causes(&error)))?;
-        if claims
-            .authorized_party()
-            .map_or(claims.audiences().len() > 1, |party| party != client_id)
-        {
+
+        // A token for several audiences must name this client as the party that it was issued to.
+        let is_for_this_client = match claims.authorized_party() {
+            Some(party) => party == client_id,
+            None => claims.audiences().len() <= 1,
+        };
+        if !is_for_this_client {
             return Err(invalid("this client is in its audience, but is not its authorized party"));
         }
         if claims.subject().is_empty() {
@@ -274,7 +307,9 @@ impl Provider {
         Ok(Claims([json!(claims)].into_iter().chain(info).collect()))
     }
 
-    /// The response comes straight from the provider, over TLS. A signature adds nothing to that, so any is accepted.
+    /// Fetches further claims from the UserInfo endpoint, if the provider has one. A signature on
+    /// the response is not verified, because the response comes straight from the provider, over
+    /// TLS.
     async fn user_info(
         &self,
         token: &AccessToken,
@@ -282,11 +317,7 @@ impl Provider {
     ) -> Result<Option<Value>, SsoError> {
         let Some(url) = self.metadata.userinfo_endpoint() else { return Ok(None) };
         let body = self.settings.http.get_as_bearer(url, token).await?;
-        let signed = || match body.split(|byte| *byte == b'.').collect::<Vec<_>>()[..] {
-            [_, payload, _] => serde_json::from_slice(&URL_SAFE_NO_PAD.decode(payload).ok()?).ok(),
-            _ => None,
-        };
-        let info: Option<Value> = serde_json::from_slice(&body).ok().or_else(signed);
+        let info: Option<Value> = serde_json::from_slice(&body).ok().or_else(|| jwt_payload(&body));
         let mut info = info.ok_or_else(|| {
             InvalidToken.error("its response is not JSON; turn off its encryption at the provider")
         })?;
@@ -294,6 +325,7 @@ impl Provider {
             return Err(InvalidToken.error("Invalid subject: it differs from the ID token's"));
         }
 
+        // Some providers send this boolean as a string.
         if info["email_verified"] == "true" {
             info["email_verified"] = true.into();
         }
@@ -301,6 +333,14 @@ impl Provider {
     }
 }
 
+/// The payload of a signed JWT, whose signature is not checked.
+fn jwt_payload(jwt: &[u8]) -> Option<Value> {
+    let parts: Vec<&[u8]> = jwt.split(|byte| *byte == b'.').collect();
+    let [_header, payload, _signature] = parts[..] else { return None };
+    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(payload).ok()?).ok()
+}
+
+/// Classifies a failed request to the token endpoint.
 fn token_error(error: CoreRequestTokenError<SsoError>) -> SsoError {
     use CoreErrorResponseType::{InvalidClient, UnauthorizedClient};
     match error {

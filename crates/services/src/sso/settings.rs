@@ -1,4 +1,4 @@
-//! The `sso.*` cluster settings.
+//! Reads and validates the `sso.*` cluster settings, which configure single sign-on.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -17,7 +17,7 @@ use crate::system::http_client::Tls;
 
 const GOOGLE: &str = "https://accounts.google.com";
 
-/// Settings that are complete.
+/// Validated settings, with everything that a login needs.
 pub(super) struct SsoSettings {
     pub(super) issuer: String,
     pub(super) client_id: ClientId,
@@ -47,6 +47,7 @@ impl SsoSettings {
         };
 
         secure_url(issuer)?;
+        // A secret that can't be decrypted is reported last, after the checks of the admission.
         let client_secret = values.get(SSO_CLIENT_SECRET).map(|stored| {
             SSO_CLIENT_SECRET.decrypt(key, stored).ok_or_else(|| {
                 incomplete(
@@ -73,12 +74,11 @@ impl SsoSettings {
 
         let roots =
             list(SSO_CA).into_iter().filter_map(|root| Some(STANDARD.decode(root).ok()?.into()));
+        let client_secret = client_secret.transpose()?;
         Ok(Self {
             issuer: issuer.to_owned(),
             client_id: ClientId::new(client_id.to_owned()),
-            client_secret: client_secret
-                .transpose()?
-                .map(|secret| ClientSecret::new(secret.reveal().into())),
+            client_secret: client_secret.map(|secret| ClientSecret::new(secret.reveal().into())),
             extra_scopes: list(SSO_SCOPES),
             admission,
             http: HttpClient(Tls::with_extra_roots(roots.collect())),

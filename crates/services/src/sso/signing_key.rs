@@ -20,13 +20,15 @@ const UNCOMPRESSED: u8 = 4;
 pub(super) struct SigningKey(CoreJsonWebKey);
 
 impl SigningKey {
+    /// Reads the key's coordinates as a point on P-521, the curve of ES512.
     fn as_p521(&self) -> Option<VerifyingKey> {
         let fields = json!(self.0);
         let mut point = vec![UNCOMPRESSED];
         for name in ["x", "y"] {
             let coordinate = URL_SAFE_NO_PAD.decode(fields[name].as_str()?).ok()?;
             // Some providers leave out leading zeros.
-            point.resize(point.len() + P521_COORDINATE_BYTES.checked_sub(coordinate.len())?, 0);
+            let missing_zeros = P521_COORDINATE_BYTES.checked_sub(coordinate.len())?;
+            point.resize(point.len() + missing_zeros, 0);
             point.extend(coordinate);
         }
         VerifyingKey::from_sec1_bytes(&point).ok()
@@ -46,6 +48,7 @@ impl JsonWebKey for SigningKey {
         if *algorithm != CoreJwsSigningAlgorithm::EcdsaP521Sha512 {
             return self.0.verify_signature(algorithm, message, signature);
         }
+
         let not_p521 = || SignatureVerificationError::InvalidKey("ES512 needs a P-521 key".into());
         let key = self.as_p521().ok_or_else(not_p521)?;
         Signature::from_slice(signature)
