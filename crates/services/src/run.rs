@@ -1,4 +1,8 @@
 //! Runs one server: startup, wiring of its tasks, and shutdown.
+//!
+//! [`until_stopped`] is the entry point. The server's state is in the replica, which the driver
+//! runs. All other tasks reach the replica through its inbox. A *run* lasts from one start of the
+//! server to its stop, and its ID is called the *origin*.
 
 use std::io;
 use std::path::Path;
@@ -130,10 +134,10 @@ pub fn until_stopped(
 ) -> Result<(), RunError> {
     let config = config::load(file).map_err(CheckError::from)?;
     logging::start(&config.name, &config.log)?;
-    config::FileKeys::read(&config)
-        .suspicious_sizes()
-        .iter()
-        .for_each(|warning| tracing::warn!("{warning}"));
+    for warning in config::FileKeys::read(&config).suspicious_sizes().iter() {
+        tracing::warn!("{warning}");
+    }
+
     let done = run(config, peers, web_files);
     logging::flush();
     done
@@ -149,11 +153,13 @@ fn run(config: Config, peers: Option<Peers>, web_files: WebFiles) -> Result<(), 
         .worker_threads(threads::CoreShare::of(&config).threads())
         .enable_all()
         .build()?;
+
+    // These outlive the runtime, so that the data folder stays locked until the tasks have ended.
     let mut last_resources = None;
     let done = runtime.block_on(async {
         let signals = Signals::install()?;
         let mut running = start_when_bindable(config, web_files).await?;
-        let drain_limit = peers.as_ref().map(|peer| peer.drain_limit).unwrap_or_default();
+        let drain_limit = peers.as_ref().map(|peers| peers.drain_limit).unwrap_or_default();
         if let Some((peers, me)) = peers.zip(running.endpoint.identity()) {
             running.sources.spawn(running.enrolments.clone().watch_peers(
                 peers,
@@ -173,7 +179,7 @@ fn run(config: Config, peers: Option<Peers>, web_files: WebFiles) -> Result<(), 
     done
 }
 
-/// Ends the life of a server that was removed from its cluster.
+/// Deletes the keys of a server that was removed from its cluster, and tells the operator.
 fn retire(config: &Config) -> Result<(), RunError> {
     if let Err(error) = as_owner_of(&config.data, || authority::delete_keys(config)) {
         tracing::error!("delete this server's keys by hand: {error}");
@@ -187,7 +193,8 @@ fn retire(config: &Config) -> Result<(), RunError> {
     Ok(())
 }
 
-/// Leaves the reason for `chatty health`, when a recovery has left this server out.
+/// Records for `chatty health` that the cluster was recovered without this server, and returns the
+/// error to stop with.
 fn exclude(config: &Config) -> RunError {
     let name = config.name.as_str();
     let summary = format!("{name} has stopped, because the cluster was recovered without it.");
@@ -266,7 +273,7 @@ impl RunningServer {
         Self::start_as(config, web_files, origin, Timing::default(), |store| store)
     }
 
-    /// Starts a run with this origin and these timeouts. `disk` can wrap the store.
+    /// Starts a run with this origin and these timeouts. With `disk`, tests can wrap the store.
     fn start_as<S: Store + Send + 'static>(
         config: Config,
         web_files: WebFiles,
@@ -274,18 +281,22 @@ impl RunningServer {
         timing: Timing,
         disk: impl FnOnce(FjallStore) -> S,
     ) -> Result<Self, RunError> {
+        // Claim the listen address and the data folder.
         let credentials = credentials::load(&config).map_err(CheckError::from)?;
         data_dir::check(&config.data, &credentials.identity).map_err(CheckError::from)?;
         let endpoint = check::bind(&config, &credentials)?;
         let data = DataDir::open(&config.data, &credentials.identity).map_err(CheckError::from)?;
         local_state::set_problem(&config.data, None)
             .unwrap_or_else(|error| tracing::warn!("{error}"));
+
+        // Open the database.
         let broken = |source| RunError::Store { data: config.data.clone(), source };
         let clock = Clock::start();
         let roster = data.roster().map_err(CheckError::from)?;
-        let index = config.servers.iter().position(|server| server.name == config.name);
+        // Each server passes its own position, so that they compact at different times.
+        let position = config.servers.iter().position(|server| server.name == config.name);
         let opened = as_owner_of(&config.data, || {
-            store::open_for_run(&data.database(), origin, index.unwrap_or(0)).map_err(broken)
+            store::open_for_run(&data.database(), origin, position.unwrap_or(0)).map_err(broken)
         })?;
         let store::OpenedStore { store, prev, mut loaded } = opened;
         loaded.roster = roster;
@@ -298,20 +309,24 @@ impl RunningServer {
 
         let socket = Socket::bind(&config.data)
             .map_err(|source| RunError::Control { data: config.data.clone(), source })?;
+
+        // Create the replica, and the channels through which tasks talk to it.
         let identity = Arc::new(credentials.identity.clone());
         let core = core_config(&config, &credentials, origin, prev, timing);
         let mut rng = Rng::new(seed);
         let mut replica =
             Replica::new(core, &loaded, rng.bits(), clock.now()).with_salt_key(random::bytes()?);
-        let state = watch::Sender::new(ClusterState::of(&replica));
-        let cluster = state.subscribe();
+        let cluster_state = watch::Sender::new(ClusterState::of(&replica));
+        let cluster = cluster_state.subscribe();
         let (inbox_sender, inbox) = inbox();
         let gates = Gates::default();
         let links = Links::new(identity.server, gates.clone());
         let redial_signals =
             replica.members().others().map(|to| gates.redial_signal(&to.name)).collect();
+
+        // Start storing and transferring attachments.
         let (file_ledger, ledger) = watch::channel(0);
-        let services = FileServices {
+        let file_services = FileServices {
             folder: FileFolder::in_data_folder(&config.data),
             disk_reserve: config.disk_reserve,
             token_key: credentials.token_key.clone(),
@@ -321,9 +336,11 @@ impl RunningServer {
             cluster: cluster.clone(),
         };
         let (files, file_threads) =
-            Files::start(services, &mut replica, endpoint.clone(), gates.clone())
+            Files::start(file_services, &mut replica, endpoint.clone(), gates.clone())
                 .map_err(|source| RunError::Files { data: config.data.clone(), source })?;
         let transfers = Transfers::new(files.clone());
+
+        // Dial the other servers, and start the tasks that read and write the state files.
         let greeter = Greeter {
             me: identity,
             origin,
@@ -343,6 +360,8 @@ impl RunningServer {
         ));
         sources.spawn(new_keys::record(config.data.clone(), inbox_sender.clone()));
         sources.spawn(stored_settings::follow(config.clone(), cluster.clone()));
+
+        // Set up what clients use: sessions, search, calls, IRC and the web app.
         let guests = config.guest_rules();
         replica.describe_configuration(&config.setting_values(), guests.note());
         replica.set_admits_guests(config.admits_guests_anywhere());
@@ -390,6 +409,8 @@ impl RunningServer {
             },
             &mut sources,
         );
+
+        // Start the watchdog, and the services that maintain the database.
         let reader = store.reader();
         let heartbeat = Heartbeat::default();
         let watchdog = Watchdog::start(heartbeat.clone(), config.watchdog, watchdog::end_process)?;
@@ -400,19 +421,21 @@ impl RunningServer {
             inbox_sender.clone(),
         ));
         let purges = PurgeBoard::new(config.name.clone(), links.announcements());
-        let local = LocalPurge {
+        let local_purge = LocalPurge {
             inbox: inbox_sender.clone(),
             store: store.purger(),
             search: search.clone(),
             files: files.clone(),
         };
-        sources.spawn(purge::run(purges.clone(), local, config.purge_delay));
+        sources.spawn(purge::run(purges.clone(), local_purge, config.purge_delay));
         let import = ImportService {
             inbox: inbox_sender.clone(),
             store: reader.clone(),
             files: files.clone(),
             search: search.clone(),
         };
+
+        // Start the driver, with the senders of the replica's requests to outside services.
         let counts = monitor.push_counts();
         let mut pushes = PushSender::new(
             &config,
@@ -439,14 +462,13 @@ impl RunningServer {
                 pushes.send_pending(replica);
                 emails.send_pending(replica);
                 previews.fetch_pending(replica);
-                replica
-                    .poll_app_requests()
-                    .into_iter()
-                    .for_each(|request| apps.send_to_app(request));
+                for request in replica.poll_app_requests() {
+                    apps.send_to_app(request);
+                }
             }),
             links,
             media,
-            cluster: state,
+            cluster: cluster_state,
             file_ledger,
             heartbeat,
             probe: monitor.probe(),
@@ -454,6 +476,8 @@ impl RunningServer {
         };
         let driver = Driver::start(replica, clock, inbox_sender.clone(), inbox, services)?;
         let driver = driver.spawn();
+
+        // Start monitoring, and prepare the reloading of certificates.
         sources.spawn(web::serve_monitoring(config.monitoring.clone(), web.clone()));
         let certificates = web.certificates();
         sources.spawn(monitor.clone().run(move || web_certificate(&certificates)));
@@ -467,6 +491,7 @@ impl RunningServer {
             &credentials,
             redial_signals,
         );
+
         let Identity { slot, server, .. } = credentials.identity;
         let comparer = Comparer {
             config: Config::clone(&reloader.config()),
@@ -474,6 +499,8 @@ impl RunningServer {
             inbox: inbox_sender.clone(),
         };
         sources.spawn(comparer.clone().watch());
+
+        // Schedule backups.
         let source = Source { cluster: credentials.identity.cluster, slot, server };
         sources.spawn(schedule::run(
             Config::clone(&reloader.config()),
@@ -483,6 +510,8 @@ impl RunningServer {
         ));
         sources
             .spawn(crate::backup::offsite::run(Config::clone(&reloader.config()), monitor.backups));
+
+        // Finally, accept browsers, the operator's commands, and connections to the endpoint.
         web.start_listening(sessions_max, &mut sources);
         let context = OperatorContext {
             inbox: inbox_sender.clone(),
@@ -539,6 +568,7 @@ impl RunningServer {
 
         // Peers that miss the close will time out.
         let _ = self.endpoint.wait_idle(CLOSE_LIMIT).await;
+
         let status = self.cluster.borrow().status;
         match ended {
             Ok(Ok(())) if status == MemberStatus::Excluded => Err(exclude(&self.reloader.config())),
@@ -595,12 +625,9 @@ fn index_settings(config: &Config) -> IndexSettings {
 
 /// The state of the web app's certificate, for the monitor.
 fn web_certificate(certificates: &web::Certificates) -> WebCertificate {
-    WebCertificate {
-        validity: certificates
-            .validity()
-            .map(|validity| (validity.not_before(), validity.not_after())),
-        has_order_failed: certificates.https_error().is_some(),
-    }
+    let validity =
+        certificates.validity().map(|validity| (validity.not_before(), validity.not_after()));
+    WebCertificate { validity, has_order_failed: certificates.https_error().is_some() }
 }
 
 #[cfg(test)]

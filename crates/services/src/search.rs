@@ -96,17 +96,18 @@ impl SearchIndex {
 
     fn search(&self, query: &SearchQuery) -> Result<Found, StoreError> {
         let snapshot = self.snapshot.borrow().clone();
-        let candidates =
-            match snapshot.as_ref().map(|snapshot| snapshot.candidates(&self.store, query)) {
-                None => None,
-                Some(Ok(candidates)) => candidates,
-                Some(Err(IndexError::Store(error))) => return Err(error),
-                Some(Err(error)) => {
-                    // If the queue is full, the index is about to be rebuilt anyway.
-                    let _ = self.commands.try_send(Command::Rebuild(error));
-                    None
-                }
-            };
+        let proposed = snapshot.as_ref().map(|snapshot| snapshot.candidates(&self.store, query));
+        let candidates = match proposed {
+            None => None,
+            Some(Ok(candidates)) => candidates,
+            Some(Err(IndexError::Store(error))) => return Err(error),
+            // The index is unusable, so it is rebuilt, and this search scans the database instead.
+            Some(Err(error)) => {
+                // If the queue is full, the index is about to be rebuilt anyway.
+                let _ = self.commands.try_send(Command::Rebuild(error));
+                None
+            }
+        };
 
         self.store.with_view(|view| match candidates {
             Some(keys) => search::check(view, query, keys.newest_first().map(Ok), CANDIDATES_MAX),

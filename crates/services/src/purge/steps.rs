@@ -1,4 +1,8 @@
-//! What one server does for a purge.
+//! The steps that one server takes for a purge, which removes deleted text from its files.
+//!
+//! [`LocalPurge::prepare`] makes sure that the linked servers know of every deletion.
+//! [`LocalPurge::purge`] then has the replica erase the deleted events, and rewrites the database
+//! so that no file still holds their text.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -19,7 +23,7 @@ use crate::search::SearchIndex;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How long other servers have to store what this one holds.
 const REPLICATION_LIMIT: Duration = Duration::from_secs(15);
-/// The same with sites, which report that only with their pings.
+/// The same limit in a cluster with sites, which report what they have stored only in their pings.
 const SITE_REPLICATION_LIMIT: Duration = Duration::from_secs(60);
 /// How long the replica has to scan its disk for what is expired or deleted.
 const SCAN_LIMIT: Duration = Duration::from_mins(30);
@@ -38,12 +42,11 @@ impl LocalPurge {
     pub(super) async fn prepare(&self) -> Outcome {
         self.request(Replica::apply_retention).await?;
         self.wait_for_scan(|replica| !replica.is_applying_retention()).await?;
+
         let held = Arc::new(self.request(|replica, _| replica.broadcast().held()).await?);
         let events = held.clone();
-        self.wait(self.replication_limit().await?, move |replica| {
-            replica.servers_behind(&events).is_empty()
-        })
-        .await?;
+        let limit = self.replication_limit().await?;
+        self.wait(limit, move |replica| replica.servers_behind(&events).is_empty()).await?;
 
         let behind = self.request(move |replica, _| replica.servers_behind(&held)).await?;
         if behind.is_empty() {
@@ -61,12 +64,14 @@ impl LocalPurge {
         let began = Instant::now();
         self.on_disk(|store| store.check_space()).await?;
         let is_all_erased = self.erase().await?;
-        let deleted = self.files.delete_removed().await;
+        let attachments_deleted = self.files.delete_removed().await;
+
         let search = self.search.clone();
         let rewrite = move |store: &Purger| {
             let copy = store.begin()?;
-            // After the start, so that it covers the same deletions, and before the swap, which
-            // records that no purge is needed.
+            // The index is purged after the copy has begun, so that both cover the same deletions.
+            // It is purged before the copy replaces the database, because that step records that no
+            // purge is needed any more.
             search.purge().map_err(PurgeError::Delete)?;
             copy.finish()
         };
@@ -88,7 +93,7 @@ impl LocalPurge {
             );
         }
 
-        if let Err(error) = deleted {
+        if let Err(error) = attachments_deleted {
             problems.push(format!("The attachment of a deleted message remains, because {error}"));
         }
 
@@ -99,6 +104,7 @@ impl LocalPurge {
                 damaged.display()
             ));
         }
+
         if problems.is_empty() { Ok(done) } else { Err(format!("{done}. {}", problems.join(". "))) }
     }
 
@@ -113,22 +119,26 @@ impl LocalPurge {
     async fn erase(&self) -> Result<bool, String> {
         let held = Arc::new(self.request(|replica, _| replica.broadcast().held()).await?);
         let events = held.clone();
-        self.wait(self.replication_limit().await?, move |replica| {
-            let can_wait = replica.has_quorum() && replica.broadcast().not_replicated(&events) > 0;
-            replica.durable().covers_all(&events) && !can_wait
+        let limit = self.replication_limit().await?;
+        self.wait(limit, move |replica| {
+            // Without a quorum, waiting for replication would be in vain.
+            let awaits_replication =
+                replica.has_quorum() && replica.broadcast().not_replicated(&events) > 0;
+            replica.durable().covers_all(&events) && !awaits_replication
         })
         .await?;
 
-        let start = move |replica: &mut Replica, now| {
+        let start_erasing = move |replica: &mut Replica, now| {
             replica.erase_now(now);
             replica.durable().covers_all(&held) && replica.broadcast().not_replicated(&held) == 0
         };
-        let is_replicated = self.request(start).await?;
+        let is_replicated = self.request(start_erasing).await?;
         self.wait_for_scan(|replica| !replica.is_erasing()).await?;
         if is_replicated {
             return Ok(true);
         }
 
+        // Some events are not replicated. That matters only if something still waits to be erased.
         let has_cutoffs = self.request(|replica, _| replica.has_pending_cutoffs()).await?;
         Ok(!has_cutoffs && !self.on_disk(|store| Ok(store.has_queued_deletions()?)).await?)
     }
@@ -142,12 +152,14 @@ impl LocalPurge {
         Ok(())
     }
 
-    /// The Unix millisecond since which files may have held erased text, if they do.
+    /// Since when a purge has been needed, in Unix milliseconds. `None` if no file holds erased
+    /// text.
     pub(super) async fn needed_since_ms(&self) -> Result<Option<u64>, String> {
         self.on_disk(|store| Ok(store.needed_since_ms()?)).await
     }
 
-    /// Runs blocking work on the store. Damage and a failed swap end the run.
+    /// Runs blocking work on the store. If the database is damaged, or its rewritten copy can't be
+    /// swapped in, this also stops the server.
     async fn on_disk<T: Send + 'static>(
         &self,
         work: impl FnOnce(&Purger) -> Result<T, PurgeError> + Send + 'static,
@@ -155,18 +167,25 @@ impl LocalPurge {
         let store = self.store.clone();
         let run = move || as_owner_of(store.data_folder(), || work(&store));
         let done = tokio::task::spawn_blocking(run).await;
-        done.map_err(|panic| format!("internal error: {panic}"))?.map_err(|error| {
-            match &error {
-                PurgeError::Read(StoreError::Corrupt(reason)) => {
-                    self.inbox.send(InboxEvent::Damaged(reason.clone()));
-                }
-                PurgeError::Swap(_) => self.inbox.send(InboxEvent::Fatal(error.to_string())),
-                _ => {}
-            }
+        let result = done.map_err(|panic| format!("internal error: {panic}"))?;
+
+        result.map_err(|error| {
+            self.stop_if_fatal(&error);
             error.to_string()
         })
     }
 
+    fn stop_if_fatal(&self, error: &PurgeError) {
+        match error {
+            PurgeError::Read(StoreError::Corrupt(reason)) => {
+                self.inbox.send(InboxEvent::Damaged(reason.clone()));
+            }
+            PurgeError::Swap(_) => self.inbox.send(InboxEvent::Fatal(error.to_string())),
+            _ => {}
+        }
+    }
+
+    /// Runs `call` on the replica, and returns its result.
     async fn request<T: Send + 'static>(
         &self,
         call: impl FnOnce(&mut Replica, Now) -> T + Send + 'static,
@@ -192,9 +211,11 @@ impl LocalPurge {
     }
 
     async fn wait_for_scan(&self, is_done: fn(&Replica) -> bool) -> Result<(), String> {
-        let is_in_time = self.wait(SCAN_LIMIT, is_done).await?;
-        let reason = "erasing deleted messages is taking too long; check the server's log and disk";
-        is_in_time.then_some(()).ok_or_else(|| reason.to_owned())
+        if self.wait(SCAN_LIMIT, is_done).await? {
+            return Ok(());
+        }
+        Err("erasing deleted messages is taking too long; check the server's log and disk"
+            .to_owned())
     }
 }
 

@@ -14,7 +14,7 @@ use crate::run::RunError;
 const COUNT_VARIABLE: &str = "CHATTY_MENDED";
 /// More restarts than this within [`WINDOW`] mean that the disk is failing.
 const RESTARTS_MAX: u32 = 3;
-/// See [`RESTARTS_MAX`].
+/// The count starts again once this much time has passed since the last restart.
 const WINDOW: Duration = Duration::from_secs(600);
 
 /// Re-executes the program. Returns only if that is impossible or pointless.
@@ -42,20 +42,22 @@ pub fn restart(damage: String) -> RunError {
 
 /// Returns the path of this executable. If an upgrade replaced the file, the kernel still provides
 /// the old one.
-pub fn program(was: io::Result<PathBuf>) -> PathBuf {
-    was.ok().filter(|file| file.exists()).unwrap_or_else(|| "/proc/self/exe".into())
+pub fn program(current_exe: io::Result<PathBuf>) -> PathBuf {
+    current_exe.ok().filter(|file| file.exists()).unwrap_or_else(|| "/proc/self/exe".into())
 }
 
 /// Returns the number of this restart, given the variable's previous value.
 fn next_count(before: &str, now: u64) -> u32 {
-    let parse = |note: &str| {
-        let (count, at) = note.split_once(' ')?;
-        Some((count.parse::<u32>().ok()?, at.parse::<u64>().ok()?))
-    };
-    match parse(before) {
+    match parse_variable(before) {
         Some((count, at)) if now.saturating_sub(at) < WINDOW.as_secs() => count.saturating_add(1),
         _ => 1,
     }
+}
+
+/// Splits the value of [`COUNT_VARIABLE`] into the count and the Unix time in seconds.
+fn parse_variable(value: &str) -> Option<(u32, u64)> {
+    let (count, at) = value.split_once(' ')?;
+    Some((count.parse().ok()?, at.parse().ok()?))
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use std::thread::available_parallelism;
 
 use crate::config::Config;
 
-/// Two let encryption and the replica run in parallel. More would only hurt cache locality.
+/// Two threads let encryption and the replica run in parallel. More would only hurt cache locality.
 const THREADS_MAX: usize = 2;
 
 /// This machine's cores, and the cluster's servers on it.
@@ -23,10 +23,12 @@ impl CoreShare {
     }
 
     fn new<'a>(cores: usize, addresses: impl IntoIterator<Item = &'a str>) -> Self {
+        // The servers with a loopback address are the ones known to share this machine.
         let is_local = |address: &&str| {
             address.parse().is_ok_and(|address: SocketAddr| address.ip().is_loopback())
         };
-        Self { cores, servers: addresses.into_iter().filter(is_local).count().max(1) }
+        let local_servers = addresses.into_iter().filter(is_local).count();
+        Self { cores, servers: local_servers.max(1) }
     }
 
     /// The number of threads for connections and the replica. A second one without a core of its

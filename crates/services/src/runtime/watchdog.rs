@@ -7,6 +7,7 @@
 
 use std::fmt::Write as _;
 use std::io::{self, Write as _};
+use std::path::Path;
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
@@ -22,6 +23,10 @@ const CHECKS: u32 = 30;
 const REPORT_LIMIT: Duration = Duration::from_secs(1);
 /// The maximum number of threads in the report.
 const THREADS: usize = 64;
+// Positions in `/proc/self/task/*/stat`, counted from the first field after the thread's name.
+const STAT_STATE: usize = 0;
+const STAT_USER_TICKS: usize = 11;
+const STAT_SYSTEM_TICKS: usize = 12;
 
 /// Measures how long the loop has been stalled.
 #[derive(Debug)]
@@ -31,6 +36,7 @@ struct StallDetector {
     /// was frozen too.
     gap_max: Duration,
     checked_at: Duration,
+    /// The heartbeat's count at the last check. It changes whenever the loop makes progress.
     beats: u64,
     stalled: Duration,
 }
@@ -56,6 +62,7 @@ impl StallDetector {
     }
 }
 
+/// The time between two checks.
 fn period(limit: Duration) -> Duration {
     limit / CHECKS
 }
@@ -76,13 +83,14 @@ impl Watchdog {
         limit: Duration,
         end: impl FnOnce(String) + Send + 'static,
     ) -> io::Result<Self> {
+        // Nothing is ever sent. Dropping the sender wakes the thread and ends it.
         let (alive, gone) = mpsc::channel();
         let began = Instant::now();
         let mut detector = StallDetector::new(limit, Duration::ZERO, heartbeat.beats());
         std::thread::Builder::new().name("watchdog".into()).spawn(move || {
             while gone.recv_timeout(period(limit)) == Err(mpsc::RecvTimeoutError::Timeout) {
-                if let Some(still) = detector.check(began.elapsed(), heartbeat.beats()) {
-                    return end(stall_report(still, heartbeat.description()));
+                if let Some(stalled) = detector.check(began.elapsed(), heartbeat.beats()) {
+                    return end(stall_report(stalled, heartbeat.description()));
                 }
             }
         })?;
@@ -107,38 +115,44 @@ pub fn end_process(text: String) {
     std::process::exit(EXIT_CODE.into());
 }
 
-fn stall_report(still: Duration, doing: &str) -> String {
+/// Describes the stall, and what each of the process's threads is doing.
+fn stall_report(stalled: Duration, doing: &str) -> String {
     let mut report = format!(
         "the event loop has been stalled for {:.1} s; it is stuck at: {doing}. The watchdog is terminating the \
          process. Threads (name, state, CPU ticks, kernel wait channel):\n",
-        still.as_secs_f64()
+        stalled.as_secs_f64()
     );
 
-    let tasks = std::fs::read_dir("/proc/self/task");
-    for task in tasks.into_iter().flatten().flatten().take(THREADS) {
-        let file = |name| std::fs::read_to_string(task.path().join(name)).unwrap_or_default();
-        let stat = file("stat");
-
-        // The fields after the name, which is in parentheses and may contain spaces.
-        let fields: Vec<&str> =
-            stat.rsplit_once(") ").map_or("", |(_, rest)| rest).split(' ').collect();
-        let field = |n: usize| fields.get(n).copied().unwrap_or("?");
-        let _ = writeln!(
-            report,
-            "  {:<16} {} {}+{} {}",
-            file("comm").trim(),
-            field(0),
-            field(11),
-            field(12),
-            file("wchan").trim()
-        );
-
-        // For root only.
-        for line in file("stack").lines() {
-            let _ = writeln!(report, "    {line}");
-        }
+    let Ok(tasks) = std::fs::read_dir("/proc/self/task") else { return report };
+    for task in tasks.flatten().take(THREADS) {
+        describe_thread(&task.path(), &mut report);
     }
     report
+}
+
+/// Adds a thread to the report. `folder` is the thread's folder in `/proc`.
+fn describe_thread(folder: &Path, report: &mut String) {
+    let file = |name: &str| std::fs::read_to_string(folder.join(name)).unwrap_or_default();
+    let stat = file("stat");
+
+    // The thread's name is in parentheses, and may contain spaces.
+    let after_name = stat.rsplit_once(") ").map_or("", |(_, rest)| rest);
+    let fields: Vec<&str> = after_name.split(' ').collect();
+    let field = |index: usize| fields.get(index).copied().unwrap_or("?");
+    let _ = writeln!(
+        report,
+        "  {:<16} {} {}+{} {}",
+        file("comm").trim(),
+        field(STAT_STATE),
+        field(STAT_USER_TICKS),
+        field(STAT_SYSTEM_TICKS),
+        file("wchan").trim()
+    );
+
+    // Only root can read the kernel stack.
+    for line in file("stack").lines() {
+        let _ = writeln!(report, "    {line}");
+    }
 }
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! The steps of one outgoing HTTP request. Callers decide which addresses may be contacted, and set the time limit.
+//! The steps of one outgoing HTTP request: [`connect`], [`Tls::handshake`] for HTTPS, and
+//! [`exchange`]. Callers decide which addresses may be contacted, and set the time limit.
 
 use std::io;
 use std::net::SocketAddr;
@@ -58,8 +59,9 @@ impl Tls {
     }
 }
 
-/// Also accepts a server whose certificate is itself one of the extra roots. OpenSSL marks a self-signed certificate as
-/// an authority's, and a chain can't end with such a one.
+/// Verifies certificate chains as usual, but also accepts a server whose certificate is itself one
+/// of the extra roots. OpenSSL marks a self-signed certificate as a certificate authority's, and
+/// the usual verification rejects such a certificate for a server.
 #[derive(Debug)]
 struct TrustedCertificates {
     extra_roots: Vec<CertificateDer<'static>>,
@@ -115,7 +117,8 @@ fn connector(extra_roots: Vec<CertificateDer<'static>>) -> Result<TlsConnector, 
     Ok(Arc::new(config.with_no_client_auth()).into())
 }
 
-/// Connects to the first address that answers, alternating between IPv6 and IPv4 in case one is broken.
+/// Connects to the first address that answers, alternating between IPv6 and IPv4 in case one is
+/// broken.
 pub async fn connect(mut addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
     let mut error = io::Error::other("it has no address");
     let mut next = 0;
@@ -131,7 +134,8 @@ pub async fn connect(mut addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
     Err(error)
 }
 
-/// Sends a request, and keeps the connection open until `read` is done with the response. It follows no redirect.
+/// Sends a request, and keeps the connection open until `read` is done with the response. It
+/// follows no redirect.
 pub async fn exchange<F: Future>(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     request: Request<Full<Bytes>>,
@@ -143,7 +147,8 @@ pub async fn exchange<F: Future>(
         .await?;
     let exchange = async { Ok(read(sender.send_request(request).await?).await) };
 
-    // The exchange reports the connection's errors, and may finish after the connection has.
+    // The connection must be polled for the exchange to make progress. This future never finishes,
+    // because the exchange reports the connection's errors, and may outlast the connection.
     let drive = async {
         _ = connection.await;
         std::future::pending().await

@@ -1,13 +1,16 @@
-//! How much memory a server may count on.
+//! Finds out how much memory a server may count on, from Linux's `/proc` and control groups. The
+//! server fits its limits into that budget.
 
 use std::fs;
 use std::path::Path;
 
-/// The limit of this process's control group, or half of the machine's memory if that is less.
+/// The budget in bytes: the limit of this process's control group, or half of the machine's memory
+/// if that is less.
 pub(crate) fn budget() -> u64 {
     budget_under(Path::new("/"))
 }
 
+/// Computes the budget from the files under `root`, which tests can replace.
 fn budget_under(root: &Path) -> u64 {
     let read = |file: &Path| fs::read_to_string(root.join(file)).unwrap_or_default();
     let half_machine = read("proc/meminfo".as_ref()).lines().find_map(|line| {
@@ -17,16 +20,20 @@ fn budget_under(root: &Path) -> u64 {
     let groups = read("proc/self/cgroup".as_ref());
 
     let mut limits: Vec<_> = half_machine.into_iter().collect();
-    for (controllers, group) in
-        groups.lines().filter_map(|line| line.split_once(':')?.1.split_once(":/"))
-    {
+    for line in groups.lines() {
+        // A line has the form `ID:CONTROLLERS:/GROUP`.
+        let Some((_id, rest)) = line.split_once(':') else { continue };
+        let Some((controllers, group)) = rest.split_once(":/") else { continue };
+
+        // Version 2 of control groups names no controllers, and version 1 has a line for memory.
         let (mount, file) = match controllers {
             "" => ("sys/fs/cgroup", "memory.max"),
             "memory" => ("sys/fs/cgroup/memory", "memory.limit_in_bytes"),
             _ => continue,
         };
 
-        // A container sees its own group at the top, whatever its name.
+        // The limits of all parent groups apply too. That includes the top one, which is where a
+        // container sees its own group, whatever its name.
         let files =
             Path::new(group).ancestors().map(|ancestor| Path::new(mount).join(ancestor).join(file));
         limits.extend(files.filter_map(|file| read(&file).trim().parse::<u64>().ok()));
