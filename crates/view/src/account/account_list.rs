@@ -1,4 +1,7 @@
 //! Loads the administrators' list of accounts, page by page.
+//!
+//! A server that is too old to search accounts is asked for a *census* instead, which is a plain
+//! list of users. The census is then filtered here.
 
 use std::collections::BTreeMap;
 
@@ -18,19 +21,22 @@ use crate::session::{NO_CONVERSATION, Session};
 /// The most accounts that are listed. Searching finds the others.
 const LISTED_MAX: usize = 5000;
 
+/// The progress of loading the list.
 #[derive(Clone, Debug, Default)]
 pub(super) struct AccountLoader {
     /// The pending request, or else the one for the next page.
     request: ListAccounts,
-    /// The latest request's ticket, and its page once that has arrived.
+    /// The latest request's ticket.
     ticket: Option<Ticket>,
+    /// That request's page, from its arrival until the response that follows it.
     page: Option<AccountPage>,
     /// The external members on that page.
     external: BTreeMap<AccountId, External>,
     /// Whether that request is a census, because the server is too old to search.
     is_census: bool,
-    /// They replace the list once there are `wanted` of them, so that a reload doesn't shorten it.
+    /// The users from all pages of the current search so far.
     loaded: Vec<ManagedUser>,
+    /// How many users to load before they replace the list, so that a reload doesn't shorten it.
     wanted: usize,
 }
 
@@ -39,6 +45,7 @@ impl AccountLoader {
         self.ticket.is_some()
     }
 
+    /// Starts a search. Repeating the previous one loads as many users as the list already shows.
     pub(super) fn search(
         &mut self,
         request: ListAccounts,
@@ -101,22 +108,23 @@ impl AccountLoader {
                 list.status = RequestStatus::Failed(reason.clone());
             }
             LoadResult::Done if self.is_census => {
-                let users = self.select(&state.users);
+                let users = self.search_census(&state.users);
                 *list = AccountList { users, has_more: false, status: RequestStatus::Done };
             }
             LoadResult::Done => self.add_page(list, session),
         }
     }
 
+    /// Adds the page that has arrived, and then requests the next one or shows the list.
     fn add_page(&mut self, list: &mut AccountList, session: &mut Session) {
         let page = self.page.take().unwrap_or_default();
         // A user who is renamed between two pages can be on both.
         self.loaded.retain(|user| page.accounts.iter().all(|new| new.account != user.account));
-        let user = |info: AccountInfo| ManagedUser {
+        let with_external = |info: AccountInfo| ManagedUser {
             external: self.external.get(&info.account).copied().map(Into::into),
             ..info.into()
         };
-        self.loaded.extend(page.accounts.into_iter().map(user));
+        self.loaded.extend(page.accounts.into_iter().map(with_external));
         self.request.after = page.next;
 
         let has_more = self.request.after.is_some() && self.loaded.len() < LISTED_MAX;
@@ -128,8 +136,8 @@ impl AccountLoader {
         }
     }
 
-    /// Searches a census.
-    fn select(&self, everyone: &[UserSummary]) -> Vec<ManagedUser> {
+    /// Applies the request's query and filter to a census, and sorts the result by nickname.
+    fn search_census(&self, everyone: &[UserSummary]) -> Vec<ManagedUser> {
         let query = self.request.query.trim().trim_start_matches('@').to_lowercase();
         let mut users: Vec<ManagedUser> = everyone
             .iter()

@@ -1,4 +1,7 @@
-//! Accepting an invitation, and confirming the identity that a personal one offers.
+//! The `/accept` command, which accepts an invitation.
+//!
+//! A personal invitation also offers an *identity*: a person from an imported chat, with their
+//! rooms and direct messages. The user claims that identity for their account with `/accept yes`.
 
 use chatty_protocol::features::invite::{ClaimIdentity, IdentityOffer, UseInvitation};
 use chatty_protocol::types::secret::Secret;
@@ -14,8 +17,9 @@ pub(super) const CONFIRMATION: &str = "yes";
 /// The identity that waits for the user's confirmation.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct IdentityClaim {
-    /// An offer whose response, which tells its link, is about to arrive.
+    /// An offer that has just arrived. The response that follows it says which link it belongs to.
     received: Option<IdentityOffer>,
+    /// The offer that the user can confirm, with the secret of its link.
     offered: Option<(Secret, IdentityOffer)>,
 }
 
@@ -47,6 +51,7 @@ impl IdentityClaim {
         )
     }
 
+    /// The request that claims the offered identity, if there is one.
     pub(super) fn request(&self) -> Option<ClaimIdentity> {
         self.offered.as_ref().map(|(secret, _)| ClaimIdentity::new(secret.clone()))
     }
@@ -68,8 +73,8 @@ impl IdentityClaim {
     }
 
     pub(crate) fn render(&self) -> Option<OfferedIdentity> {
-        let IdentityOffer { nick, full_name, public_rooms, private_rooms, .. } =
-            self.offered.as_ref()?.1.clone();
+        let (_, offer) = self.offered.as_ref()?;
+        let IdentityOffer { nick, full_name, public_rooms, private_rooms, .. } = offer.clone();
         Some(OfferedIdentity { nick, full_name, public_rooms, private_rooms })
     }
 }

@@ -42,7 +42,8 @@ impl Account {
         session.request_feature(conv, RequestPurpose::ClusterRooms { action, behind: 0 }, &first);
     }
 
-    /// Handles the rooms that arrived after the first `behind`.
+    /// Continues a scan after a page of rooms has arrived. `behind` is the number of rooms that
+    /// earlier pages had. The scan ends when the action's room is found, or after the last page.
     pub(crate) fn on_cluster_rooms(
         &self,
         conv: ConversationId,
@@ -58,7 +59,10 @@ impl Account {
         let found = rooms.iter().find(is_match).map(|summary| summary.id);
         let count = rooms.len();
 
+        // A full page means that there may be more rooms after its last one.
+        let is_page_full = count.saturating_sub(behind) >= LIST_ENTRIES_MAX;
         let last = rooms.last().map(|summary| summary.id);
+
         match (action, found, last) {
             (ClusterRoomAction::Appoint(person, _), Some(room), _) => {
                 appoint(conv, room, &person, session)
@@ -67,7 +71,7 @@ impl Account {
                 let text = tr!("view-room-deleted", "Deleted {name} and all its messages.", name);
                 session.request_feature(conv, RequestPurpose::Done(text), &DeleteRoom { room });
             }
-            (action, _, Some(last)) if count.saturating_sub(behind) >= LIST_ENTRIES_MAX => {
+            (action, _, Some(last)) if is_page_full => {
                 let next = RequestPurpose::ClusterRooms { action, behind: count };
                 session.request_feature(conv, next, &GetCensus::Rooms(last));
             }
@@ -109,6 +113,8 @@ impl Account {
         );
     }
 
+    /// Deletes a room by name. A room without a conversation here is first looked up in the list of
+    /// all rooms.
     pub(crate) fn delete_room(
         &mut self,
         name: &str,
@@ -133,6 +139,7 @@ impl Account {
     }
 }
 
+/// Makes a user a moderator of a room.
 pub(super) fn appoint(
     conv: ConversationId,
     room: RoomId,
@@ -154,10 +161,10 @@ fn describe_room(RoomSummary { name, members, moderators, .. }: &RoomSummary) ->
         1 => tr!("view-one-member", "1 member"),
         _ => tr!("view-members", "{count} members", count = members),
     };
-    let ops = if *moderators == 0 {
+    let no_moderator = if *moderators == 0 {
         format!(", {}", tr!("view-no-moderator", "no moderator"))
     } else {
         String::new()
     };
-    format!("  {name}, {members}{ops}")
+    format!("  {name}, {members}{no_moderator}")
 }

@@ -48,7 +48,8 @@ impl Account {
         let origin = (conversations.active_id(), composer.draft(conversations).to_owned());
         let purpose = RequestPurpose::CreateRoom(NewRoom { name: name.clone(), origin });
         if is_private {
-            // Unlike a room that is made private afterwards, a group is never public, not even briefly.
+            // A private room is created as a named group. Unlike a room that is made private
+            // afterwards, a group is never public, not even briefly.
             session.request_feature(
                 NO_CONVERSATION,
                 purpose,
@@ -75,6 +76,7 @@ impl Account {
         self.state.directory.rooms.clear();
     }
 
+    /// Collects which rooms are archived or restricted, until [`Self::on_directory`] applies that.
     pub(crate) fn on_directory_marks(&mut self, marks: DirectoryMarks) {
         self.directory_marks.archived.extend(marks.archived);
         self.directory_marks.restricted.extend(marks.restricted);
@@ -88,7 +90,9 @@ impl Account {
 
     pub(crate) fn on_directory(&mut self, rooms: Vec<RoomInfo>) {
         let marks = std::mem::take(&mut self.directory_marks);
-        let [archived, restricted] = [marks.archived, marks.restricted].map(BTreeSet::from_iter);
+        let archived = BTreeSet::from_iter(marks.archived);
+        let restricted = BTreeSet::from_iter(marks.restricted);
+
         let marked = |room: RoomInfo| DirectoryRoom {
             is_archived: archived.contains(&room.id),
             can_be_default: !archived.contains(&room.id) && !restricted.contains(&room.id),
@@ -118,7 +122,8 @@ fn check_new_name(name: &str, conversations: &Conversations) -> Result<(), Strin
         }
     }
 
-    // A server takes its founder's request for an existing room as a retry, and reports success.
+    // This must be checked here: if a room's founder asks to create it again, the server takes that
+    // for a retry and reports success.
     let known = conversations.get(&conversations.room_named(name));
     if known.is_some_and(|known| known.listed_at.is_some()) {
         Err(name_taken(name))

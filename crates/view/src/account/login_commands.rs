@@ -1,4 +1,7 @@
-//! The login commands that take two steps: `/login` and then `/verify CODE`, and `/approve CODE` and then `/approve yes`.
+//! The login commands that take two steps:
+//!
+//! - `/login` and then `/verify CODE`, for an account with a second factor
+//! - `/approve CODE` and then `/approve yes`, to log in another device that shows the code
 
 use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::account::approval::{ApproveDevice, FindApproval, WaitingDevice};
@@ -25,7 +28,7 @@ pub(crate) enum LoginStep {
     Checking(Login),
     /// The user has been asked for a code.
     NeedsCode(Login),
-    /// A waiting device's name has arrived, ahead of the response that says for which code.
+    /// The name of a waiting device has arrived. The response that follows says which code it has.
     Found(String),
     /// The user has been asked whether to approve this device.
     Confirming { code: String, name: String },
@@ -34,11 +37,17 @@ pub(crate) enum LoginStep {
 impl LoginStep {
     /// Forgets the password or the device, unless this input answers the question about it.
     pub(crate) fn on_input(&mut self, input: &ParsedInput) {
-        match (&*self, input) {
-            (Self::Checking(_) | Self::Found(_), _)
-            | (Self::NeedsCode(_), ParsedInput::Account(AccountCommand::Verify(_)))
-            | (Self::Confirming { .. }, ParsedInput::Account(AccountCommand::Approve(_))) => {}
-            _ => *self = Self::Idle,
+        let keeps_step = match self {
+            // These steps wait for the server, not for the user.
+            Self::Checking(_) | Self::Found(_) => true,
+            Self::NeedsCode(_) => matches!(input, ParsedInput::Account(AccountCommand::Verify(_))),
+            Self::Confirming { .. } => {
+                matches!(input, ParsedInput::Account(AccountCommand::Approve(_)))
+            }
+            Self::Idle => false,
+        };
+        if !keeps_step {
+            *self = Self::Idle;
         }
     }
 
@@ -56,10 +65,8 @@ impl LoginStep {
         session: &Session,
     ) {
         let Self::Checking(login) = self else { return };
-        if matches!(
-            session.client().login_refusal(),
-            Some(ErrorReason::CodeRequired | ErrorReason::WrongCode)
-        ) {
+        let refusal = session.client().login_refusal();
+        if matches!(refusal, Some(ErrorReason::CodeRequired | ErrorReason::WrongCode)) {
             *self = Self::NeedsCode(login.clone());
             ask_for_code(composer, conversations, session);
         } else if !session.client().is_logging_in() {

@@ -1,4 +1,5 @@
-//! The forms for second factors, single sign-on, approvals and app passwords.
+//! Executes the actions of the account's security forms, and stores what the server says in reply.
+//! The forms cover second factors, single sign-on, approving other devices, and app passwords.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::FeatureUpdate as _;
@@ -36,15 +37,16 @@ impl Account {
         let security = &mut self.state.security;
         match action {
             SecurityAction::LogIn { name, password, code, change } => {
-                let is_current = security.status.as_ref().is_some_and(|status| status.name == name);
+                let is_current_account =
+                    security.status.as_ref().is_some_and(|status| status.name == name);
                 let login = Login { name: name.clone(), password, device };
                 if code.reveal().is_empty() && change.is_none() {
                     // Older servers know only this request.
                     composer.log_in(name, &login, conversations, session)?;
                 } else {
-                    let login =
-                        LoginWithCode::new(login, code, change.map(login_change).transpose()?);
-                    if is_current {
+                    let change = change.map(login_change).transpose()?;
+                    let login = LoginWithCode::new(login, code, change);
+                    if is_current_account {
                         session.reauthenticate(&login)?;
                     } else {
                         composer.log_in(name, &login, conversations, session)?;
@@ -53,18 +55,7 @@ impl Account {
                 self.state.status = RequestStatus::LoggingIn;
             }
             SecurityAction::ProviderLogIn { proof, account } => {
-                let login = |choice| ProviderLogin::new(proof, device, choice);
-                match account {
-                    ProviderAccount::Existing => session.log_in(&login(AccountChoice::Existing)),
-                    ProviderAccount::Create => session.log_in(&login(AccountChoice::Create)),
-                    ProviderAccount::Current => {
-                        session.reauthenticate(&login(AccountChoice::Existing))
-                    }
-                    ProviderAccount::LinkGuest => {
-                        let token = session.client().token().to_vec();
-                        session.reauthenticate(&login(AccountChoice::LinkGuest { token }))
-                    }
-                }?;
+                log_in_with_provider(proof, account, device, session)?;
                 self.state.status = RequestStatus::LoggingIn;
             }
             SecurityAction::AwaitApproval(seed) => {
@@ -100,7 +91,7 @@ impl Account {
         Ok(())
     }
 
-    /// Ends the login from a form.
+    /// Records that a form's login has failed, and what the form should ask for next.
     pub(super) fn fail_login(&mut self, message: String, reason: Option<ErrorReason>) {
         self.state.status = RequestStatus::Failed(message);
         self.state.security.refusal = match reason {
@@ -117,17 +108,40 @@ impl Account {
         }
     }
 
-    /// The renewal that is due at this time, if any.
+    /// Says whether the user should log in at the single sign-on provider again. That is due when
+    /// less than half of their last login's lifetime is left, and urgent at less than a quarter.
     pub(crate) fn renewal(&self, now_ms: u64) -> Option<Renewal> {
         let status = self.state.security.status.as_ref()?;
-        let (provider, by_ms) = status.provider.as_ref().zip(status.renew_by_ms)?;
+        let provider = status.provider.as_ref()?;
+        let by_ms = status.renew_by_ms?;
+
+        let lifetime_ms = status.confirmation_ms;
         let left_ms = by_ms.saturating_sub(now_ms);
-        let is_urgent = left_ms < status.confirmation_ms / 4;
-        (left_ms < status.confirmation_ms / 2).then(|| Renewal {
-            provider: provider.clone(),
-            by_ms,
-            is_urgent,
-        })
+        if left_ms >= lifetime_ms / 2 {
+            return None;
+        }
+
+        let is_urgent = left_ms < lifetime_ms / 4;
+        Some(Renewal { provider: provider.clone(), by_ms, is_urgent })
+    }
+}
+
+/// Logs in with a server's proof that the user has logged in at the single sign-on provider.
+fn log_in_with_provider(
+    proof: Secret,
+    account: ProviderAccount,
+    device: String,
+    session: &mut Session,
+) -> Result<(), Failure> {
+    let login = |choice| ProviderLogin::new(proof, device, choice);
+    match account {
+        ProviderAccount::Existing => session.log_in(&login(AccountChoice::Existing)),
+        ProviderAccount::Create => session.log_in(&login(AccountChoice::Create)),
+        ProviderAccount::Current => session.reauthenticate(&login(AccountChoice::Existing)),
+        ProviderAccount::LinkGuest => {
+            let token = session.client().token().to_vec();
+            session.reauthenticate(&login(AccountChoice::LinkGuest { token }))
+        }
     }
 }
 

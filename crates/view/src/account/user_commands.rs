@@ -38,9 +38,11 @@ const DAY_MS: u64 = 86_400_000;
 pub(crate) fn parse_command(command: &str, rest: &str) -> Result<AccountCommand, String> {
     let (first, more) = split(rest);
     let nick = || required_nick(command, first);
+    let secret = || if rest.is_empty() { None } else { Some(Secret::new(rest)) };
+
     Ok(match command {
-        "password" => AccountCommand::Password((!rest.is_empty()).then(|| Secret::new(rest))),
-        "verify" => AccountCommand::Verify((!rest.is_empty()).then(|| Secret::new(rest))),
+        "password" => AccountCommand::Password(secret()),
+        "verify" => AccountCommand::Verify(secret()),
         "approve" if rest.is_empty() => return Err(incomplete(command)),
         "approve" => AccountCommand::Approve(rest.to_owned()),
         "logout" => AccountCommand::LogOut(rest.to_owned()),
@@ -50,8 +52,8 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Result<AccountCommand,
         "delete-account" => AccountCommand::Delete(Deletion::parse(command, rest)?),
         "free" => AccountCommand::FreeName(nick()?),
         "appoint" => match split(more) {
-            ("as" | "--as", what) if !what.is_empty() => {
-                AccountCommand::ClusterRole(nick()?, parse_cluster_role(what)?)
+            ("as" | "--as", role) if !role.is_empty() => {
+                AccountCommand::ClusterRole(nick()?, parse_cluster_role(role)?)
             }
             (room, _) => AccountCommand::Appoint(nick()?, optional_target(command, room)?),
         },
@@ -73,7 +75,7 @@ fn parse_cluster_role(typed: &str) -> Result<Rank, String> {
 }
 
 impl AccountCommand {
-    /// The nickname of the user that it is about.
+    /// The nickname of the user that the command is about.
     fn target_nick(&self) -> Option<&str> {
         match self {
             Self::Whois(nick)
@@ -93,6 +95,7 @@ impl AccountCommand {
 }
 
 impl Account {
+    /// Starts a command. Most begin with a lookup, and continue in [`Self::on_lookup`].
     pub(crate) fn run_command(
         &mut self,
         active: ConversationId,
@@ -125,6 +128,8 @@ impl Account {
             );
         }
 
+        // `Who` looks up one user if it gets `@nick` in place of a room. The remaining commands
+        // name no user, and are about devices.
         match command.target_nick().map(|nick| format!("@{nick}")) {
             Some(room) => session.request(
                 active,
@@ -240,7 +245,8 @@ impl Account {
         conversations.show_note(conv, EntryKind::Info, text, session);
     }
 
-    /// Logs out the device with this name, or the only one whose name contains it.
+    /// Logs out the device with this name, or the only one whose name contains it. If there is no
+    /// such device, this lists them all.
     fn log_out(
         &self,
         conv: ConversationId,
@@ -258,15 +264,23 @@ impl Account {
     }
 
     fn device_named(&self, typed: &str) -> Option<(DeviceId, String)> {
-        let typed = Some(typed.to_lowercase()).filter(|typed| !typed.is_empty())?;
+        let typed = typed.to_lowercase();
+        if typed.is_empty() {
+            return None;
+        }
+
         let devices = &self.state.devices;
-        let whole = devices.iter().find(|device| device.name.to_lowercase() == typed);
-        let mut near = devices.iter().filter(|device| device.name.to_lowercase().contains(&typed));
-        let found = match (whole, near.next(), near.next()) {
-            (Some(whole), ..) => whole,
-            (None, Some(only), None) => only,
-            _ => return None,
-        };
+        if let Some(exact) = devices.iter().find(|device| device.name.to_lowercase() == typed) {
+            return Some((exact.id, exact.name.clone()));
+        }
+
+        let mut partial =
+            devices.iter().filter(|device| device.name.to_lowercase().contains(&typed));
+        let found = partial.next()?;
+        let is_ambiguous = partial.next().is_some();
+        if is_ambiguous {
+            return None;
+        }
         Some((found.id, found.name.clone()))
     }
 
@@ -280,7 +294,8 @@ impl Account {
         conversations: &mut Conversations,
         session: &mut Session,
     ) {
-        let (next, text) = match (std::mem::take(&mut self.state.password_change), typed) {
+        let entered_so_far = std::mem::take(&mut self.state.password_change);
+        let (next, text) = match (entered_so_far, typed) {
             (_, None) => (
                 PasswordChange::Nothing,
                 tr!(
@@ -371,12 +386,13 @@ fn show_whois(
     conversations: &mut Conversations,
     session: &Session,
 ) {
-    let there = conversations.get(&conv).map(|c| c.members.people.as_slice());
-    let there = there.unwrap_or_default().iter().find(|one| one.account == person.account);
+    // The conversation's member list has the user's role there, and why they are away.
+    let members = conversations.get(&conv).map(|shown| shown.members.people.as_slice());
+    let member = members.unwrap_or_default().iter().find(|member| member.account == person.account);
     let mut reason = "";
-    if let Some(there) = there {
-        person.rank = there.role.into();
-        if let Presence::Away { reason: given, .. } = &there.presence {
+    if let Some(member) = member {
+        person.rank = member.role.into();
+        if let Presence::Away { reason: given, .. } = &member.presence {
             reason = given.as_str();
         }
     }
@@ -392,7 +408,8 @@ fn show_whois(
 }
 
 fn describe_device(device: &DeviceSummary, now_ms: u64) -> String {
-    let since = match (device.is_current, now_ms.saturating_sub(device.since_ms) / DAY_MS) {
+    let days = now_ms.saturating_sub(device.since_ms) / DAY_MS;
+    let since = match (device.is_current, days) {
         (true, _) => tr!("view-this-device", "this device"),
         (false, 0) => tr!("view-device-today", "since today"),
         (false, 1) => tr!("view-device-one-day", "for a day"),
