@@ -180,14 +180,14 @@ impl Inner {
             sending.await.unwrap_or_else(|_| Err((PushOutcome::Failed, "timed out".into())));
 
         if push.subscription.is_ntfy() {
-            // An ntfy topic can't expire, so "gone" means a wrong address. Someone on call must not lose their
-            // subscription because of that.
+            // An ntfy topic can't expire, so "gone" means a wrong address. Someone on call must not
+            // lose their subscription because of that.
             if let Err((outcome @ PushOutcome::Gone, _)) = &mut response {
                 *outcome = PushOutcome::Rejected;
             }
         } else {
-            // Only Web Push is recorded. With ntfy, a rejection may be due to one user's wrong token, which
-            // says nothing about the service.
+            // Only Web Push is recorded. With ntfy, a rejection may be due to one user's wrong
+            // token, which says nothing about the service.
             let outcome = match &response {
                 Ok(()) => PushOutcome::Accepted,
                 Err((outcome, _)) => *outcome,
@@ -213,8 +213,8 @@ impl Inner {
         let authorization = self.vapid.authorization(&endpoint.authority, SystemTime::now());
         let mut request = Request::post(&endpoint.path);
 
-        // The push service keeps only the latest push of a topic. These pushes get a topic of their own, so
-        // that an ordinary one can't replace them.
+        // The push service keeps only the latest push of a topic. These pushes get a topic of their
+        // own, so that an ordinary one can't replace them.
         let has_own_topic = push.urgent_round.is_some() || push.occasion.is_some();
         let urgent = has_own_topic.then_some(push.message.mid);
         if let Some(topic) = payload::topic(&push.subscription, push.message.room, urgent) {

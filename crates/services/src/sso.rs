@@ -240,8 +240,8 @@ impl SingleSignOn {
         let is_rejected = match login_result {
             Ok(_) => false,
             Err(error) if error.kind == ErrorKind::Misconfigured => true,
-            // A browser can make up the error in a response, so only the provider's own rejection counts as an
-            // outage.
+            // A browser can make up the error in a response, so only the provider's own rejection
+            // counts as an outage.
             Err(_) => return,
         };
         self.inbox.submit(move |replica, now| replica.provider_login_tried(now, is_rejected));
