@@ -42,7 +42,8 @@ impl Account {
             Token::unverified(session.client().token()).is_some_and(|token| token.is_of_guest());
     }
 
-    /// Whether the user is a guest who has something to lose: they have sent a message, or own the chat.
+    /// Whether the user is a guest who has something to lose: they have sent a message, or own the
+    /// chat.
     pub(crate) const fn should_offer_password(&self) -> bool {
         self.state.is_guest && (self.state.has_posted || self.state.chat.is_owner)
     }
