@@ -1,4 +1,8 @@
-//! The Activity pane's input: choosing a filter and an item. The view decides whether it is open.
+//! Handles keys in the Activity pane, which lists the user's mentions, thread replies and saved
+//! messages.
+//!
+//! The view owns the list (an [`ActivityPanel`]) and decides whether it is open. This file tracks
+//! the selected item and turns keys into actions for the view. `widgets/activity.rs` draws it.
 
 use chatty_view::{ActivityFilter, ActivityPanel, AttentionAction, RequestStatus, Snapshot};
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
@@ -29,7 +33,7 @@ pub enum ActivityKey {
     Toggle,
     /// Moves the selection up by this many items.
     Up(usize),
-    /// Moves it down.
+    /// Moves the selection down by this many items.
     Down(usize),
     /// Shows the filter to the left.
     PreviousFilter,
@@ -64,22 +68,27 @@ impl ActivityKey {
             (KeyModifiers::ALT, KeyCode::Char('1'..='9' | 'a') | KeyCode::Up | KeyCode::Down)
             | (KeyModifiers::CONTROL, KeyCode::Char('k' | 'l' | 's' | 'z'))
             | (_, KeyCode::F(1)) => return None,
-            (KeyModifiers::NONE, code) => match code {
-                KeyCode::Esc => Self::Toggle,
-                KeyCode::Up => Self::Up(1),
-                KeyCode::Down => Self::Down(1),
-                KeyCode::PageUp => Self::Up(PAGE),
-                KeyCode::PageDown => Self::Down(PAGE),
-                KeyCode::Home => Self::Up(usize::MAX),
-                KeyCode::End => Self::Down(usize::MAX),
-                KeyCode::Left | KeyCode::BackTab => Self::PreviousFilter,
-                KeyCode::Right | KeyCode::Tab => Self::NextFilter,
-                KeyCode::Enter => Self::Open,
-                KeyCode::Delete | KeyCode::Char('x') => Self::Dismiss,
-                _ => Self::Ignore,
-            },
+            (KeyModifiers::NONE, code) => Self::of_unmodified(code),
             _ => Self::Ignore,
         })
+    }
+
+    /// Maps a key that was pressed alone or with Shift.
+    fn of_unmodified(code: KeyCode) -> Self {
+        match code {
+            KeyCode::Esc => Self::Toggle,
+            KeyCode::Up => Self::Up(1),
+            KeyCode::Down => Self::Down(1),
+            KeyCode::PageUp => Self::Up(PAGE),
+            KeyCode::PageDown => Self::Down(PAGE),
+            KeyCode::Home => Self::Up(usize::MAX),
+            KeyCode::End => Self::Down(usize::MAX),
+            KeyCode::Left | KeyCode::BackTab => Self::PreviousFilter,
+            KeyCode::Right | KeyCode::Tab => Self::NextFilter,
+            KeyCode::Enter => Self::Open,
+            KeyCode::Delete | KeyCode::Char('x') => Self::Dismiss,
+            _ => Self::Ignore,
+        }
     }
 }
 
@@ -87,10 +96,12 @@ impl ActivityKey {
 #[derive(Debug, Default)]
 pub struct ActivityPane {
     filter: ActivityFilter,
+    /// The index of the selected item.
     at: usize,
     /// The selected item's ID, so that a new item doesn't move another one under the selection.
     selected: Option<String>,
-    /// Whether any items have appeared since it was opened. The first unread one is selected then.
+    /// Whether any items have appeared since the pane was opened. When the first items appear, the
+    /// first unread one is selected.
     has_loaded: bool,
 }
 
@@ -100,6 +111,7 @@ impl ActivityPane {
         if self.filter != panel.filter {
             *self = Self { filter: panel.filter, ..Self::default() };
         }
+
         let same = panel.items.iter().position(|item| Some(&item.id) == self.selected.as_ref());
         let unread = panel.items.iter().position(|item| item.is_unread && !self.has_loaded);
         self.has_loaded |= !panel.items.is_empty();
@@ -115,20 +127,13 @@ impl ActivityPane {
     ) -> Vec<AttentionAction> {
         let Some(panel) = panel else {
             self.has_loaded = false;
-            let opens = key == ActivityKey::Toggle;
-            return opens
-                .then_some(AttentionAction::OpenActivity(self.filter))
-                .into_iter()
-                .collect::<Vec<_>>();
+            if key == ActivityKey::Toggle {
+                return vec![AttentionAction::OpenActivity(self.filter)];
+            }
+            return Vec::new();
         };
 
         let at = self.sync(panel);
-        let neighbour = |by: usize| {
-            let now = FILTERS.iter().position(|(filter, _)| *filter == panel.filter);
-            let (filter, _) = FILTERS[(now.unwrap_or_default() + by) % FILTERS.len()];
-            vec![AttentionAction::OpenActivity(filter)]
-        };
-
         match key {
             ActivityKey::Toggle => {
                 *self = Self::default();
@@ -143,21 +148,19 @@ impl ActivityPane {
                 let wants_more = self.at + 1 >= panel.items.len()
                     && panel.has_more
                     && panel.status != RequestStatus::Pending;
-                wants_more
-                    .then_some(AttentionAction::LoadMoreActivity)
-                    .into_iter()
-                    .collect::<Vec<_>>()
+                if wants_more { vec![AttentionAction::LoadMoreActivity] } else { Vec::new() }
             }
-            ActivityKey::PreviousFilter => neighbour(FILTERS.len() - 1),
-            ActivityKey::NextFilter => neighbour(1),
+            ActivityKey::PreviousFilter => vec![open_filter_after(panel.filter, FILTERS.len() - 1)],
+            ActivityKey::NextFilter => vec![open_filter_after(panel.filter, 1)],
             ActivityKey::Click(at) => {
                 self.select(at, panel);
                 self.on_key(ActivityKey::Open, Some(panel))
             }
-            // The pane covers the conversation, so it has to make way.
-            ActivityKey::Open => panel.items.get(at).map_or_else(Vec::new, |item| {
+            ActivityKey::Open => {
+                let Some(item) = panel.items.get(at) else { return Vec::new() };
+                // The pane covers the conversation, so it must close for the item to be seen.
                 vec![AttentionAction::OpenItem(item.id.clone()), AttentionAction::CloseActivity]
-            }),
+            }
             ActivityKey::Dismiss => {
                 let Some(item) = panel.items.get(at) else { return Vec::new() };
                 self.select(at + 1, panel);
@@ -170,7 +173,8 @@ impl ActivityPane {
         }
     }
 
-    /// Selects the item at this index, or the last. The selection outlasts a list that is still loading.
+    /// Selects the item at this index, or the last item. An empty list leaves the selection as it
+    /// is, because the list may still be loading.
     fn select(&mut self, at: usize, panel: &ActivityPanel) {
         let at = at.min(panel.items.len().saturating_sub(1));
         if let Some(item) = panel.items.get(at) {
@@ -178,6 +182,13 @@ impl ActivityPane {
             self.selected = Some(item.id.clone());
         }
     }
+}
+
+/// The action that opens the filter `steps` to the right of `current`, wrapping around at the end.
+fn open_filter_after(current: ActivityFilter, steps: usize) -> AttentionAction {
+    let index = FILTERS.iter().position(|(filter, _)| *filter == current).unwrap_or_default();
+    let (filter, _) = FILTERS[(index + steps) % FILTERS.len()];
+    AttentionAction::OpenActivity(filter)
 }
 
 #[cfg(test)]

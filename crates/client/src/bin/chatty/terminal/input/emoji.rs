@@ -18,10 +18,12 @@ const NAME_MIN_LEN: usize = 2;
 /// The open emoji picker.
 #[derive(Debug)]
 pub struct EmojiPicker {
+    /// The message to react to.
     entry: EntryId,
     /// The message's reactions when the picker opened, so that its rows don't move.
     reactions: Vec<ReactionSummary>,
     query: Editor,
+    /// The index of the selected row.
     at: usize,
 }
 
@@ -55,7 +57,8 @@ impl EmojiPicker {
             SwitcherKey::Confirm | SwitcherKey::Click(_) => {
                 let at = if let SwitcherKey::Click(at) = key { at } else { open.at };
                 let (emoji, _) = open.rows().into_iter().nth(at)?;
-                return Some(Action::ToggleReaction(picker.take()?.entry, emoji));
+                let entry = picker.take()?.entry;
+                return Some(Action::ToggleReaction(entry, emoji));
             }
         }
         None
@@ -72,40 +75,58 @@ impl EmojiPicker {
         }
     }
 
-    /// Each emoji with its label. Without a query, the message's reactions come first.
+    /// The emoji that match the query, each with its label.
     fn rows(&self) -> Vec<(String, String)> {
-        let named = |emoji: &str, name: &str| (emoji.to_owned(), format!("{emoji} :{name}:"));
         let typed = self.query.text().trim().replace(' ', "_");
         if typed.is_empty() {
-            let used = self.reactions.iter().map(|reaction| {
-                (
-                    reaction.emoji.clone(),
-                    format!("{}  {}", reaction_label(reaction), reactor_names(reaction)),
-                )
-            });
-            let common = COMMON.iter().filter_map(|name| Some(named(lookup(name)?, name)));
-            let is_unused =
-                |emoji: &String| self.reactions.iter().all(|reaction| reaction.emoji != *emoji);
-            return used.chain(common.filter(|(emoji, _)| is_unused(emoji))).collect();
+            return self.rows_without_query();
         }
 
         match lookup(&typed) {
+            // The query is the emoji itself, not a name.
             Some(emoji) if !typed.is_ascii() => vec![(emoji.to_owned(), emoji.to_owned())],
-            _ => complete(&typed).iter().map(|found| named(found.emoji, found.name)).collect(),
+            _ => complete(&typed).iter().map(|found| named_row(found.emoji, found.name)).collect(),
         }
     }
+
+    /// The message's reactions, followed by the common emoji that are not among them.
+    fn rows_without_query(&self) -> Vec<(String, String)> {
+        let mut rows = Vec::new();
+        for reaction in &self.reactions {
+            let label = format!("{}  {}", reaction_label(reaction), reactor_names(reaction));
+            rows.push((reaction.emoji.clone(), label));
+        }
+
+        for name in COMMON {
+            if let Some(emoji) = lookup(name)
+                && self.reactions.iter().all(|reaction| reaction.emoji != emoji)
+            {
+                rows.push(named_row(emoji, name));
+            }
+        }
+        rows
+    }
+}
+
+/// A row of the picker: the emoji, and a label such as `🎉 :tada:`.
+fn named_row(emoji: &str, name: &str) -> (String, String) {
+    (emoji.to_owned(), format!("{emoji} :{name}:"))
 }
 
 /// The emoji that Tab offers for a `:name` before the cursor.
 pub fn completions(editor: &Editor) -> Vec<NamedEmoji> {
-    typed_name(editor).filter(|name| name.len() >= NAME_MIN_LEN).map(complete).unwrap_or_default()
+    match typed_name(editor) {
+        Some(name) if name.len() >= NAME_MIN_LEN => complete(name),
+        _ => Vec::new(),
+    }
 }
 
 /// Replaces a whole `:name:` before the cursor with its emoji.
 pub fn expand(editor: &mut Editor) {
     let name = typed_name(editor).and_then(|name| name.strip_suffix(':'));
     if let Some(emoji) = name.and_then(lookup) {
-        editor.replace_to_cursor(editor.before().len() - editor.word().len(), emoji);
+        let word_start = editor.before().len() - editor.word().len();
+        editor.replace_to_cursor(word_start, emoji);
     }
 }
 
@@ -113,7 +134,10 @@ pub fn expand(editor: &mut Editor) {
 fn typed_name(editor: &Editor) -> Option<&str> {
     let name = editor.word().strip_prefix(':').filter(|name| !name.starts_with(':'))?;
     let is_code = editor.before().matches('`').count() % 2 == 1;
-    (!is_code && password_at(editor.text()).is_none()).then_some(name)
+    if is_code || password_at(editor.text()).is_some() {
+        return None;
+    }
+    Some(name)
 }
 
 #[cfg(test)]

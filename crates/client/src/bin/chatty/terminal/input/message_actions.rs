@@ -1,4 +1,6 @@
-//! Selects messages and does what the keys in `selection.rs` ask for.
+//! Selects a message in the timeline and acts on it, for example to react to it or copy its link.
+//!
+//! `selection.rs` maps each key to a [`SelectionAction`], and this file executes that action.
 
 use chatty_view::commands::messages::MessageCommand;
 use chatty_view::{Action, EntryId, TimelineEntry};
@@ -10,7 +12,7 @@ use crate::terminal::platform::clipboard;
 use crate::terminal::state::Focus;
 use crate::terminal::{TerminalApp, write_raw};
 
-/// How far the selection looks for the next message, past events.
+/// How many entries are searched for the next one that can be selected.
 const SKIPPED_MAX: usize = 100;
 
 impl TerminalApp {
@@ -19,18 +21,21 @@ impl TerminalApp {
         self.entries(1, Some(id)).pop().filter(|entry| entry.id == id)
     }
 
+    /// Up to `count` entries that end at `last`, oldest first.
     fn entries(&self, count: usize, last: Option<EntryId>) -> Vec<TimelineEntry> {
         self.snapshot_at(count, last).active.map(|active| active.entries).unwrap_or_default()
     }
 
-    /// Selects a visible message: a failed one, else one to acknowledge, else the one that the user jumped to, else
-    /// the last.
+    /// Selects a visible message. In order of preference, that is one that failed to send, one to
+    /// acknowledge, the one that the user jumped to, or the last.
     pub(crate) fn start_selection(&mut self) {
         let Some(active) = self.snapshot(self.area.height.into()).active else { return };
+
         // Entries that arrived since the last frame count as visible.
         let top = active.entries.iter().position(|entry| Some(entry.id) == self.drawn.highest);
         let visible = || active.entries.iter().skip(top.unwrap_or_default()).rev();
         let target = active.focus.filter(|focus| !focus.is_first_unread).map(|focus| focus.entry);
+
         let found = visible()
             .find(|entry| has_failed(entry))
             .or_else(|| visible().find(|entry| needs_acknowledgement(entry)))
@@ -52,25 +57,13 @@ impl TerminalApp {
         self.focus = Focus::Line(entry.id);
         match action {
             SelectionAction::Stay => {}
-            SelectionAction::Previous => {
-                self.cleared = None;
-                let above = self.entries(SKIPPED_MAX, Some(entry.id));
-                match above.iter().rev().skip(1).find(|candidate| is_selectable(candidate)) {
-                    Some(previous) => self.focus = Focus::Line(previous.id),
-                    None => self.load_older(),
-                }
-            }
-            SelectionAction::Next => {
-                let below = self.entries(SKIPPED_MAX + 1, self.below(Some(entry.id), SKIPPED_MAX));
-                let mut below = below.iter().skip_while(|other| other.id != entry.id).skip(1);
-                match below.find(|candidate| is_selectable(candidate)) {
-                    Some(next) => self.focus = Focus::Line(next.id),
-                    None => self.focus = Focus::Composer,
-                }
-            }
+            SelectionAction::Previous => self.select_message_above(entry.id),
+            SelectionAction::Next => self.select_message_below(entry.id),
             SelectionAction::Leave(action) => {
                 self.focus = Focus::Composer;
-                action.into_iter().for_each(|action| self.view.act(action));
+                if let Some(action) = action {
+                    self.view.act(action);
+                }
             }
             SelectionAction::ConfirmDelete => self.focus = Focus::ConfirmDelete(entry.id),
             SelectionAction::React => self.picker = Some(EmojiPicker::new(&entry)),
@@ -87,11 +80,33 @@ impl TerminalApp {
                 if let Some(link) = &entry.link {
                     write_raw(&clipboard::copy(&format!("#{link}")))?;
                 }
-                // A terminal does not report whether it has copied the text.
+                // A terminal does not report whether it has copied the text, so show the link too.
                 self.view.act(Action::ShowLink(entry.id));
             }
         }
         Ok(())
+    }
+
+    /// Selects the nearest message above an entry. If there is none, older entries are fetched.
+    fn select_message_above(&mut self, id: EntryId) {
+        self.cleared = None;
+        let entries = self.entries(SKIPPED_MAX, Some(id));
+        let mut above = entries.iter().rev().skip(1);
+        match above.find(|candidate| is_selectable(candidate)) {
+            Some(previous) => self.focus = Focus::Line(previous.id),
+            None => self.load_older(),
+        }
+    }
+
+    /// Selects the nearest message below an entry. If there is none, the composer gets the focus.
+    fn select_message_below(&mut self, id: EntryId) {
+        let last = self.below(Some(id), SKIPPED_MAX);
+        let entries = self.entries(SKIPPED_MAX + 1, last);
+        let mut below = entries.iter().skip_while(|other| other.id != id).skip(1);
+        match below.find(|candidate| is_selectable(candidate)) {
+            Some(next) => self.focus = Focus::Line(next.id),
+            None => self.focus = Focus::Composer,
+        }
     }
 
     /// Opens a message at its place in the conversation's timeline.

@@ -8,9 +8,9 @@ use super::editor::{Edited, Editor};
 /// What a key does in the switcher. The emoji picker and the search panel use the same keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SwitcherKey {
-    /// Opens it.
+    /// Opens the switcher.
     Open,
-    /// Closes it, if it is open.
+    /// Closes the switcher, if it is open.
     Close,
     /// Selects the previous row.
     Up,
@@ -48,8 +48,10 @@ impl SwitcherKey {
 #[derive(Debug, Default)]
 pub struct Switcher {
     query: Editor,
+    /// The index of the highlighted row.
     at: usize,
-    /// Whether the user has selected the marked row since the last edit, as opposed to it being the first match.
+    /// Whether the user has chosen the highlighted row since the last edit. If not, it is only
+    /// highlighted because it is the first match.
     is_selected: bool,
     /// The conversations as of the last edit of the query, so that a new mention doesn't reorder
     /// the rows under the user's selection.
@@ -81,6 +83,15 @@ enum MatchQuality {
     Subsequence,
 }
 
+/// The sort key of a matching conversation. The fields are compared in order, and `false` is first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct MatchRank {
+    quality: MatchQuality,
+    has_no_mentions: bool,
+    is_read: bool,
+    name: String,
+}
+
 /// Handles a key, whether or not the switcher is open. A choice closes it and returns an action for
 /// the view.
 pub fn on_key(
@@ -97,11 +108,16 @@ pub fn on_key(
             let open = switcher.as_mut()?;
             // Enter after a half-typed name must not create a room.
             let may_create = matches!(open.rows().get(open.at), Some(SwitcherRow::Room(_)));
-            if !may_create || std::mem::replace(&mut open.is_selected, true) {
+            if !may_create || open.is_selected {
                 return switcher.take()?.choice();
             }
+            open.is_selected = true;
         }
-        SwitcherKey::Click(at) => return Switcher { at, ..switcher.take()? }.choice(),
+        SwitcherKey::Click(at) => {
+            let mut closed = switcher.take()?;
+            closed.at = at;
+            return closed.choice();
+        }
         SwitcherKey::Up => {
             let switcher = switcher.as_mut()?;
             switcher.at = switcher.at.saturating_sub(1);
@@ -114,17 +130,13 @@ pub fn on_key(
         SwitcherKey::Edit(key) => {
             let switcher = switcher.as_mut()?;
             if switcher.query.key(key) == Edited::Text {
-                switcher.at = 0;
-                switcher.is_selected = false;
-                switcher.list = list.to_vec();
+                switcher.on_query_changed(list);
             }
         }
         SwitcherKey::Paste(text) => {
             let switcher = switcher.as_mut()?;
             switcher.query.insert(text.trim().lines().next().unwrap_or_default());
-            switcher.at = 0;
-            switcher.is_selected = false;
-            switcher.list = list.to_vec();
+            switcher.on_query_changed(list);
         }
     }
     None
@@ -153,6 +165,15 @@ impl Switcher {
         }
     }
 
+    /// Returns to the first match, and takes the current conversations.
+    fn on_query_changed(&mut self, list: &[ConversationSummary]) {
+        self.at = 0;
+        self.is_selected = false;
+        self.list = list.to_vec();
+    }
+
+    /// Applies a change that may reorder the rows, and selects the same row afterwards. If that row
+    /// is gone, the first is selected.
     fn keeping_selection(&mut self, change: impl FnOnce(&mut Self)) {
         let marked = self.choice();
         change(self);
@@ -179,52 +200,89 @@ impl Switcher {
     /// leading `@` matches only users, and `#` only rooms.
     pub fn rows(&self) -> Vec<SwitcherRow<'_>> {
         let typed = self.query.text().trim();
-        let (mark, name) = match typed.split_at_checked(1) {
-            Some((mark @ ("#" | "@"), name)) => (mark, name),
+        let (sigil, name) = match typed.split_at_checked(1) {
+            Some((sigil @ ("#" | "@"), name)) => (sigil, name),
             _ => ("", typed),
         };
         let letters = name.to_lowercase();
-        let is_wanted = |entry: &&ConversationSummary| match entry.id {
-            ConversationId::Room(_) if entry.group.is_some() => mark != "#",
-            ConversationId::Room(_) => mark != "@",
-            ConversationId::Person(_) => mark != "#",
-        };
 
-        let mut found = Vec::new();
-        for entry in self.list.iter().filter(is_wanted) {
-            let known = entry.name.to_lowercase();
-            let full_name = entry.full_name.as_deref().map(str::to_lowercase);
-            let names = full_name.iter().chain([&known]);
-            if let Some(fit) = names.filter_map(|name| match_quality(name, &letters)).min() {
-                found.push(((fit, entry.mentions == 0, entry.unread == 0, known), entry));
+        let mut rows = Vec::new();
+        let mut has_exact_match = false;
+        for (rank, entry) in self.matching_conversations(sigil, &letters) {
+            has_exact_match |= rank.quality == MatchQuality::Exact;
+            rows.push(SwitcherRow::Known(entry));
+        }
+        if name.is_empty() {
+            return rows;
+        }
+
+        if sigil != "@" {
+            for (quality, room) in self.matching_unjoined_rooms(&letters) {
+                has_exact_match |= quality == MatchQuality::Exact;
+                rows.push(SwitcherRow::Unjoined(room));
             }
         }
 
-        found.sort_by(|(a, _), (b, _)| a.cmp(b));
-        let is_joined = |room: &DirectoryRoom| {
-            self.list.iter().any(|entry| entry.id == ConversationId::Room(room.id))
-        };
-        let mut unjoined: Vec<(MatchQuality, &str)> = (self.directory.iter())
-            .filter(|_| mark != "@" && !name.is_empty())
-            .filter_map(|room| Some((match_quality(&room.name.to_lowercase(), &letters)?, room)))
-            .filter(|(_, room)| !is_joined(room))
-            .map(|(fit, room)| (fit, room.name.as_str()))
-            .collect();
-        unjoined.sort_unstable();
-
-        let is_there = found.first().is_some_and(|((fit, ..), _)| *fit == MatchQuality::Exact)
-            || unjoined.first().is_some_and(|(fit, _)| *fit == MatchQuality::Exact);
-        let new = (!is_there && !name.is_empty()).then(|| match mark {
-            "@" => SwitcherRow::Person(name.to_owned()),
-            _ => SwitcherRow::Room(name.to_owned()),
-        });
-        let known = found.into_iter().map(|(_, entry)| SwitcherRow::Known(entry));
-        known
-            .chain(unjoined.into_iter().map(|(_, name)| SwitcherRow::Unjoined(name)))
-            .chain(new)
-            .collect()
+        if !has_exact_match {
+            rows.push(match sigil {
+                "@" => SwitcherRow::Person(name.to_owned()),
+                _ => SwitcherRow::Room(name.to_owned()),
+            });
+        }
+        rows
     }
 
+    /// The user's conversations that match the lowercase `letters`, best first. `sigil` is the
+    /// query's leading `#` or `@`, or empty.
+    fn matching_conversations(
+        &self,
+        sigil: &str,
+        letters: &str,
+    ) -> Vec<(MatchRank, &ConversationSummary)> {
+        let mut found = Vec::new();
+        for entry in &self.list {
+            let is_wanted = match entry.id {
+                // A group conversation is presented like a direct one.
+                ConversationId::Room(_) if entry.group.is_some() => sigil != "#",
+                ConversationId::Room(_) => sigil != "@",
+                ConversationId::Person(_) => sigil != "#",
+            };
+            if !is_wanted {
+                continue;
+            }
+
+            let name = entry.name.to_lowercase();
+            let full_name = entry.full_name.as_deref().map(str::to_lowercase);
+            let names = full_name.iter().chain([&name]);
+            let best = names.filter_map(|name| match_quality(name, letters)).min();
+            let Some(quality) = best else { continue };
+
+            let has_no_mentions = entry.mentions == 0;
+            let is_read = entry.unread == 0;
+            found.push((MatchRank { quality, has_no_mentions, is_read, name }, entry));
+        }
+
+        found.sort_by(|(a, _), (b, _)| a.cmp(b));
+        found
+    }
+
+    /// The names of the rooms that match the lowercase `letters` and that the user has not joined,
+    /// best first.
+    fn matching_unjoined_rooms(&self, letters: &str) -> Vec<(MatchQuality, &str)> {
+        let mut found = Vec::new();
+        for room in &self.directory {
+            let Some(quality) = match_quality(&room.name.to_lowercase(), letters) else { continue };
+            let is_joined = self.list.iter().any(|entry| entry.id == ConversationId::Room(room.id));
+            if !is_joined {
+                found.push((quality, room.name.as_str()));
+            }
+        }
+
+        found.sort_unstable();
+        found
+    }
+
+    /// The action for the selected row.
     fn choice(&self) -> Option<Action> {
         self.rows().into_iter().nth(self.at).map(SwitcherRow::choice)
     }
@@ -261,6 +319,7 @@ fn match_quality(name: &str, letters: &str) -> Option<MatchQuality> {
         return Some(MatchQuality::Contains);
     }
 
+    // Each letter must occur in the name, somewhere after the previous letter.
     let mut rest = name.chars();
     let mut wanted = letters.chars().filter(|c| !c.is_whitespace());
     wanted.all(|letter| rest.any(|c| c == letter)).then_some(MatchQuality::Subsequence)

@@ -1,4 +1,8 @@
-//! Text changes: typing, cutting, pasting, undo and history.
+//! The operations that change the [`Editor`]'s text: typing, cutting, pasting, undo, and recalling
+//! a text from the history of submitted ones.
+//!
+//! A text that contains a password is kept out of the undo steps, the cut text and the history.
+//! Where a method takes `last`, that is what the previous key did.
 
 use std::collections::VecDeque;
 
@@ -13,7 +17,7 @@ const CHANGES_MAX: usize = 200;
 /// The size limit of the history, and of the undo steps.
 const BYTES_MAX: usize = 8 * 1024 * 1024;
 
-/// At `at`, the text `removed` was replaced by `inserted_len` bytes.
+/// An undo step: at the offset `at`, the text `removed` was replaced by `inserted_len` bytes.
 #[derive(Debug)]
 pub(super) struct Change {
     at: usize,
@@ -23,11 +27,11 @@ pub(super) struct Change {
 
 impl Editor {
     /// Types a character. A word is one undo step.
-    pub(super) fn type_char(&mut self, last: LastEdit, sign: char) {
+    pub(super) fn type_char(&mut self, last: LastEdit, character: char) {
         let mut bytes = [0; 4];
-        let typed = sign.encode_utf8(&mut bytes);
-        let goes_on = last == LastEdit::Typed && !sign.is_whitespace();
-        if let Some(change) = self.changes.back_mut().filter(|_| goes_on) {
+        let typed = character.encode_utf8(&mut bytes);
+        let continues_word = last == LastEdit::Typed && !character.is_whitespace();
+        if continues_word && let Some(change) = self.changes.back_mut() {
             change.inserted_len += typed.len();
             self.swap(self.cursor, self.cursor, typed);
         } else {
@@ -73,6 +77,7 @@ impl Editor {
         self.swap(from, to, with);
     }
 
+    /// Replaces a range without recording an undo step, and puts the cursor after the new text.
     fn swap(&mut self, from: usize, to: usize, with: &str) {
         let had_password = self.password.is_some();
         self.text.replace_range(from..to, "");
@@ -92,6 +97,7 @@ impl Editor {
         }
     }
 
+    /// Shows the history entry with this index. One past the last entry is the user's draft.
     pub(super) fn recall(&mut self, at: usize) {
         if at > self.history.len() || at == self.at {
             return;
@@ -105,8 +111,8 @@ impl Editor {
         self.at = at;
     }
 
-    /// Adds the new text to the history if an older one is being edited, because it would otherwise
-    /// be lost.
+    /// Moves the draft into the history if a history entry is being edited in its place. The draft
+    /// would otherwise be lost.
     pub(super) fn keep_draft(&mut self) {
         let draft = std::mem::take(&mut self.draft);
         if self.at < self.history.len() {
@@ -114,6 +120,7 @@ impl Editor {
         }
     }
 
+    /// Adds a text to the history, unless it is blank, repeats the last entry or has a password.
     pub(super) fn remember(&mut self, text: String) {
         let is_new = !text.trim().is_empty() && self.history.back() != Some(&text);
         if is_new && password_at(&text).is_none() {
@@ -124,36 +131,41 @@ impl Editor {
 }
 
 /// Drops the oldest entries until the rest is within the limits. The newest always stays.
-fn bound<T>(of: &mut VecDeque<T>, count_max: usize, bytes: impl Fn(&T) -> usize) {
-    let mut sum: usize = of.iter().map(&bytes).sum();
-    while of.len() > count_max || (of.len() > 1 && sum > BYTES_MAX) {
-        sum -= of.pop_front().map_or(0, |oldest| bytes(&oldest));
+fn bound<T>(entries: &mut VecDeque<T>, count_max: usize, bytes: impl Fn(&T) -> usize) {
+    let mut sum: usize = entries.iter().map(&bytes).sum();
+    while entries.len() > count_max || (entries.len() > 1 && sum > BYTES_MAX) {
+        sum -= entries.pop_front().map_or(0, |oldest| bytes(&oldest));
     }
 }
 
 /// Normalizes line endings to `\n`, and removes control characters and byte order marks.
 pub(super) fn clean(text: &str) -> String {
-    let is_odd = |c: char| match c {
-        '\n' | '\t' => false,
-        '\u{2028}' | '\u{2029}' | '\u{feff}' => true,
-        c => c.is_control(),
-    };
-
     let mut clean = String::with_capacity(text.len());
     let mut rest = text;
-    while let Some(at) = rest.find(is_odd) {
-        let (plain, odd) = rest.split_at(at);
+    while let Some(at) = rest.find(needs_cleaning) {
+        let (plain, unclean) = rest.split_at(at);
         clean.push_str(plain);
-        let mut signs = odd.chars();
-        let sign = signs.next();
-        rest = signs.as_str();
-        if sign == Some('\r') {
+
+        let mut characters = unclean.chars();
+        let character = characters.next();
+        rest = characters.as_str();
+        if character == Some('\r') {
             rest = rest.strip_prefix('\n').unwrap_or(rest);
         }
-        if matches!(sign, Some('\r' | '\u{2028}' | '\u{2029}')) {
+        if matches!(character, Some('\r' | '\u{2028}' | '\u{2029}')) {
             clean.push('\n');
         }
     }
     clean.push_str(rest);
     clean
+}
+
+/// Whether [`clean`] replaces or removes this character.
+fn needs_cleaning(character: char) -> bool {
+    match character {
+        '\n' | '\t' => false,
+        // The line separator, the paragraph separator and the byte order mark.
+        '\u{2028}' | '\u{2029}' | '\u{feff}' => true,
+        _ => character.is_control(),
+    }
 }
