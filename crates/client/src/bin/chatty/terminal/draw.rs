@@ -2,13 +2,17 @@
 //!
 //! The conversation list, the timeline and the member list are side by side. A narrow window drops
 //! the member list first, then the conversation list. Both remain available by keyboard.
+//!
+//! Drawing has two inputs. `screen` is the snapshot, which holds the chat's data, and `own` is the
+//! terminal's own state, such as the text being typed. This file divides the window into areas,
+//! and the modules in `widgets` fill them.
 
 pub mod canvas;
 
 #[cfg(test)]
 mod tests;
 
-use chatty_view::{ConnectionState, ConversationId, Snapshot};
+use chatty_view::{ActiveConversation, ConnectionState, ConversationId, Snapshot};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -24,10 +28,11 @@ use super::{
 const MEMBERS_MIN_WIDTH: u16 = 90;
 /// The minimum width at which the conversation list is shown.
 const LIST_MIN_WIDTH: u16 = 60;
-/// The smallest readable window.
+/// The columns and rows of the smallest readable window.
 const MIN_SIZE: (u16, u16) = (20, 5);
-/// The minimum heights for the hint line and for padding between the parts.
-const HELP_MIN_HEIGHT: u16 = 8;
+/// The minimum height at which the row of key hints is shown.
+const HINTS_MIN_HEIGHT: u16 = 8;
+/// The minimum height at which the timeline has a spare row above and below it.
 const PADDING_MIN_HEIGHT: u16 = 12;
 
 /// Draws a frame and returns its layout.
@@ -44,11 +49,11 @@ pub fn draw(
         return canvas.drawn;
     }
 
-    let help = u16::from(area.height >= HELP_MIN_HEIGHT);
+    let hint_rows = u16::from(area.height >= HINTS_MIN_HEIGHT);
     let columns = Columns::of(area, screen, own.sidebars);
-    draw_sidebars(&mut canvas, area, &columns, help, screen, own);
-    draw_middle(&mut canvas, columns.middle, help, columns.list_visibility(), screen, own);
-    if help > 0 {
+    draw_sidebars(&mut canvas, area, &columns, hint_rows, screen, own);
+    draw_middle(&mut canvas, columns.middle, hint_rows, columns.list_visibility(), screen, own);
+    if hint_rows > 0 {
         let width = area.width.saturating_sub(columns.members_width() + 2);
         let row = Rect::new(area.x + 1, area.bottom() - 1, width, 1);
         footer::draw_hints(&mut canvas, row, screen, own);
@@ -80,11 +85,13 @@ impl Columns {
     fn of(area: Rect, screen: &Snapshot, sides: Sidebars) -> Self {
         let is_room =
             matches!(&screen.active, Some(active) if matches!(active.id, ConversationId::Room(_)));
-        let shows = |from: u16| sides == Sidebars::Shown && area.width >= from;
-        let list = if shows(LIST_MIN_WIDTH) { (area.width / 4).clamp(16, 28) } else { 0 };
-        let members_width =
-            if is_room && shows(MEMBERS_MIN_WIDTH) { (area.width / 9).clamp(12, 20) } else { 0 };
-        let mut columns = Self { list, members: members_width, middle: area };
+        let shows_list = sides == Sidebars::Shown && area.width >= LIST_MIN_WIDTH;
+        let shows_members = is_room && sides == Sidebars::Shown && area.width >= MEMBERS_MIN_WIDTH;
+        let list = if shows_list { (area.width / 4).clamp(16, 28) } else { 0 };
+        let members = if shows_members { (area.width / 9).clamp(12, 20) } else { 0 };
+
+        // The list's separator takes one column, and so does each of the middle's two margins.
+        let mut columns = Self { list, members, middle: area };
         let left = if list > 0 { list + 1 } else { 0 };
         columns.middle.x += left + 1;
         columns.middle.width = area.width.saturating_sub(left + columns.members_width() + 2);
@@ -107,12 +114,12 @@ fn draw_sidebars(
     canvas: &mut Canvas<'_>,
     area: Rect,
     columns: &Columns,
-    help: u16,
+    hint_rows: u16,
     screen: &Snapshot,
     own: &UiState<'_>,
 ) {
     if columns.list > 0 {
-        let rows = area.height - help;
+        let rows = area.height - hint_rows;
         let width = columns.list;
         header::draw_cluster(canvas, Rect::new(area.x + 1, area.y, width - 2, 1), screen);
 
@@ -126,6 +133,7 @@ fn draw_sidebars(
         conversation_list::draw(canvas, list, &screen.conversations, own.list_from);
         canvas.vertical_line(area.x + width, area.y, rows);
     }
+
     if columns.members > 0
         && let Some(active) = &screen.active
     {
@@ -136,64 +144,97 @@ fn draw_sidebars(
     }
 }
 
-/// Draws the header, the timeline and the composer, from top to bottom.
+/// Draws the header, the timeline and the composer, from top to bottom. The Activity pane or the
+/// search panel replaces all three while it is open.
 fn draw_middle(
     canvas: &mut Canvas<'_>,
     area: Rect,
-    help: u16,
+    hint_rows: u16,
     list: header::ListVisibility,
     screen: &Snapshot,
     own: &UiState<'_>,
 ) {
-    let pane = Rect { height: area.height - help, ..area };
+    let pane = Rect { height: area.height - hint_rows, ..area };
     if let Some(selected) = own.activity {
         return activity::draw(canvas, pane, screen, selected, own.zone);
     }
     if let Some(panel) = own.search {
         return search_results::draw(canvas, pane, panel, screen, own.zone);
     }
-    let row = |y: u16| Rect { y, height: 1, ..area };
+
+    let header_end = draw_header(canvas, area, list, screen, own);
+
     let active = screen.active.as_ref();
-    match (active, &screen.connection) {
-        (Some(active), _) => header::draw_conversation(canvas, row(area.y), screen, active, list),
-        (None, ConnectionState::Connecting { .. }) => {
-            canvas.text(area.x, area.y, area.width, "Connecting to a server", canvas.theme.dim);
+    let composer_rows = footer::rows(&own.composer, area.height);
+    let composer_top = area.bottom() - hint_rows - composer_rows;
+    let composer_area = Rect { y: composer_top, height: composer_rows, ..area };
+    footer::draw_composer(canvas, composer_area, active, &own.composer);
+
+    if let Some(active) = active {
+        let timeline_end = draw_status_rows(canvas, area, composer_top, screen, active, own);
+        let padding = u16::from(area.height >= PADDING_MIN_HEIGHT);
+        let timeline_top = header_end + padding;
+        let height = timeline_end.saturating_sub(timeline_top);
+        let timeline_area = Rect { y: timeline_top, height, ..area };
+        timeline::draw(canvas, timeline_area, active, screen.clock_ms, own);
+
+        if padding > 0 && canvas.drawn.unread == UnreadPosition::Above && !own.has_shown_unread {
+            header::draw_unread_above(canvas, Rect { y: header_end, height: 1, ..area });
         }
-        (None, _) => {}
     }
-    let mut top = area.y + 1;
+
+    draw_switcher(canvas, area, composer_top, own);
+}
+
+/// Draws the conversation's title and any notices about the connection. Returns the first row below
+/// them.
+fn draw_header(
+    canvas: &mut Canvas<'_>,
+    area: Rect,
+    list: header::ListVisibility,
+    screen: &Snapshot,
+    own: &UiState<'_>,
+) -> u16 {
+    if let Some(active) = &screen.active {
+        header::draw_conversation(canvas, Rect { height: 1, ..area }, screen, active, list);
+    } else if matches!(screen.connection, ConnectionState::Connecting { .. }) {
+        canvas.text(area.x, area.y, area.width, "Connecting to a server", canvas.theme.dim);
+    }
+
+    let mut y = area.y + 1;
     let mut notices = header::connection_notice(screen, canvas.theme, area.width);
     notices.extend(status::sites_note(screen, own, canvas.theme, area.width));
     for notice in notices.iter().take(usize::from(area.height / 4)) {
-        canvas.put(area.x, top, area.width, notice);
-        top += 1;
+        canvas.put(area.x, y, area.width, notice);
+        y += 1;
     }
+    y
+}
 
-    let air = u16::from(area.height >= PADDING_MIN_HEIGHT);
-    let boxed = footer::rows(&own.composer, area.height);
-    let bottom = area.bottom() - help - boxed;
-    footer::draw_composer(canvas, Rect { y: bottom, height: boxed, ..area }, active, &own.composer);
-
-    let Some(active) = active else {
-        draw_switcher(canvas, area, bottom, own);
-        return;
-    };
-    let status = status::status_line(active, own, canvas.theme, area.width);
-    let status = status.or_else(|| (air > 0).then(Vec::new));
-    let mut end = bottom;
+/// Draws the rows between the composer and the timeline, from the bottom up. Returns the row at
+/// which the timeline must end.
+fn draw_status_rows(
+    canvas: &mut Canvas<'_>,
+    area: Rect,
+    composer_top: u16,
+    screen: &Snapshot,
+    active: &ActiveConversation,
+    own: &UiState<'_>,
+) -> u16 {
+    let mut status = status::status_line(active, own, canvas.theme, area.width);
+    if status.is_none() && area.height >= PADDING_MIN_HEIGHT {
+        // The status line's row stays, as the padding below the timeline.
+        status = Some(Vec::new());
+    }
     let banner = status::banner(active, own.focus, canvas.theme, area.width);
     let options = status::thread_options(screen, canvas.theme, area.width);
+
+    let mut y = composer_top;
     for line in banner.iter().chain(&options).chain(&status) {
-        end -= 1;
-        canvas.put(area.x, end, area.width, line);
+        y -= 1;
+        canvas.put(area.x, y, area.width, line);
     }
-    let height = end.saturating_sub(top + air);
-    let text = Rect { y: top + air, height, ..area };
-    timeline::draw(canvas, text, active, screen.clock_ms, own);
-    if air > 0 && canvas.drawn.unread == UnreadPosition::Above && !own.has_shown_unread {
-        header::draw_unread_above(canvas, row(top));
-    }
-    draw_switcher(canvas, area, bottom, own);
+    y
 }
 
 /// Draws the quick switcher or the emoji picker over the area between the header and the composer.
@@ -201,10 +242,7 @@ fn draw_switcher(canvas: &mut Canvas<'_>, area: Rect, bottom: u16, own: &UiState
     if let Some(switcher) = own.switcher {
         canvas.drawn.shown.clear();
         let y = area.y + 1;
-        conversation_list::draw_switcher(
-            canvas,
-            Rect { y, height: bottom.saturating_sub(y), ..area },
-            switcher,
-        );
+        let covered = Rect { y, height: bottom.saturating_sub(y), ..area };
+        conversation_list::draw_switcher(canvas, covered, switcher);
     }
 }

@@ -1,4 +1,5 @@
-//! The Activity pane: its filters and a page of items. It replaces the conversation.
+//! Draws the Activity pane, which lists the user's mentions, thread replies and saved messages in
+//! place of the conversation. `input/activity.rs` handles its keys.
 
 use chatty_view::{
     Action, ActivityFilter, ActivityItem, ActivityKind, ActivityPanel, AttentionAction,
@@ -28,20 +29,22 @@ pub fn draw(
 ) {
     let (Some(activity), Some(panel)) = (&screen.activity, open_panel(screen)) else { return };
     let theme = canvas.theme;
+
     let is_saved = panel.filter == ActivityFilter::Saved;
     let title = if is_saved { "Saved" } else { "Activity" };
-    let taken = canvas.text(area.x, area.y, area.width, title, theme.unread.patch(theme.accent));
+    let title_width =
+        canvas.text(area.x, area.y, area.width, title, theme.unread.patch(theme.accent));
     if !is_saved && activity.unread > 0 {
-        let room = area.width.saturating_sub(taken + 2);
+        let available = area.width.saturating_sub(title_width + 2);
         let unread = StyledSpan::new(format!("{} unread  ", activity.unread), theme.alert);
         let mut notes = vec![
             unread,
             button("Mark all as read", AttentionAction::MarkActivityRead, theme.accent),
         ];
-        if row_width(&notes) > room {
+        if row_width(&notes) > available {
             notes.pop();
         }
-        canvas.put(area.x + taken + 2, area.y, room, &notes);
+        canvas.put(area.x + title_width + 2, area.y, available, &notes);
     }
     canvas.put(area.x, area.y + 1, area.width, &filters(panel.filter, theme, area.width));
 
@@ -67,21 +70,30 @@ pub fn button(
 
 /// All filters with the current one in brackets, or only that one if they don't fit.
 fn filters(current: ActivityFilter, theme: &Theme, width: u16) -> Row<'static> {
-    let label = |(filter, name): (ActivityFilter, &str)| {
-        let (text, style) = match filter == current {
-            true => (format!("[{name}] "), theme.accent),
-            false => (format!("{name} "), theme.dim),
-        };
-        button(text, AttentionAction::OpenActivity(filter), style)
-    };
-    let all: Row<'_> = FILTERS.map(label).into();
+    let all: Row<'static> = FILTERS.map(|named| filter_button(named, current, theme)).into();
+    // The space after the last filter doesn't have to fit.
     if row_width(&all) <= width.saturating_add(1) {
         return all;
     }
-    FILTERS.into_iter().filter(|(filter, _)| *filter == current).map(label).collect()
+
+    let only_current = FILTERS.into_iter().filter(|(filter, _)| *filter == current);
+    only_current.map(|named| filter_button(named, current, theme)).collect()
 }
 
-/// Why items may be missing. It is empty if none are.
+fn filter_button(
+    (filter, name): (ActivityFilter, &str),
+    current: ActivityFilter,
+    theme: &Theme,
+) -> StyledSpan<'static> {
+    let action = AttentionAction::OpenActivity(filter);
+    if filter == current {
+        button(format!("[{name}] "), action, theme.accent)
+    } else {
+        button(format!("{name} "), action, theme.dim)
+    }
+}
+
+/// The note that says why the list is empty or incomplete. Otherwise its text is empty.
 fn status(panel: &ActivityPanel, theme: &Theme) -> StyledSpan<'static> {
     let text = match (&panel.status, panel.filter) {
         (RequestStatus::Failed(reason), _) => return StyledSpan::new(reason.clone(), theme.alert),
@@ -100,6 +112,7 @@ fn status(panel: &ActivityPanel, theme: &Theme) -> StyledSpan<'static> {
     StyledSpan::new(text, theme.dim)
 }
 
+/// An item's first row: the unread mark, the title and the time.
 fn heading(
     item: &ActivityItem,
     is_selected: bool,
@@ -114,14 +127,15 @@ fn heading(
         ActivityKind::Urgent => theme.alert,
         _ => theme.unread,
     };
-    let room = width.saturating_sub(text_width(mark) + text_width(&time) + 2);
+    let available = width.saturating_sub(text_width(mark) + text_width(&time) + 2);
     vec![
         StyledSpan::new(mark, theme.alert),
-        StyledSpan::new(truncate(&item.title, room), style),
+        StyledSpan::new(truncate(&item.title, available), style),
         StyledSpan::new(format!("  {time}"), theme.dim),
     ]
 }
 
+/// The rows below an item's heading: the author and an excerpt of the message.
 fn excerpt<'i>(item: &'i ActivityItem, theme: &Theme, width: u16) -> Vec<Row<'i>> {
     let author = format!("{}: ", item.author.label());
     let mut spans = vec![StyledSpan::new(author, theme.author(&item.author.nick))];

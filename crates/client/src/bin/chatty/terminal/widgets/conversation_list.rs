@@ -4,12 +4,14 @@
 //! Only visible rows are built. A list that is longer than the screen is paged, so that it stays
 //! still while the user clicks or moves within a page.
 
+use std::ops::Range;
+
 use chatty_view::{ConversationId, ConversationSummary};
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 
 use crate::terminal::draw::canvas::Canvas;
-use crate::terminal::state::{ClickTarget, SwitcherView};
+use crate::terminal::state::{ClickTarget, SwitcherMatch, SwitcherView};
 use crate::terminal::theme::Theme;
 use crate::terminal::wrap::{Row, StyledSpan, row_width, text_width};
 
@@ -28,26 +30,20 @@ pub fn draw(
     list: &[ConversationSummary],
     from: Option<usize>,
 ) {
+    // Dormant conversations have only old, imported messages. They sort last and are not listed.
     let list = &list[..list.partition_point(|entry| !entry.is_dormant)];
     let rows = Rows::of(list);
+
     let page = usize::from(area.height.saturating_sub(1)).max(1);
     let active_row = list.iter().position(|entry| entry.is_active).map_or(0, |at| rows.row_of(at));
-    let start = from.unwrap_or(active_row / page * page).min(rows.count.saturating_sub(page));
+    let active_page_start = active_row / page * page;
+    let start = from.unwrap_or(active_page_start).min(rows.count.saturating_sub(page));
+    let end = rows.count.min(start + page);
     canvas.drawn.list = area;
     canvas.drawn.list_from = start;
 
-    let end = rows.count.min(start + page);
     if rows.count > page {
-        let seen =
-            format!("{} to {} of {}", rows.entry_at(start) + 1, rows.entry_at(end), list.len());
-        let is_out = |at: usize| !(start..end).contains(&rows.row_of(at));
-        let out = list.iter().enumerate().filter(|(at, _)| is_out(*at));
-        let calls: u32 = out.map(|(_, entry)| u32::from(entry.mentions)).sum();
-        let calls = if calls > 0 { format!("@{calls}") } else { String::new() };
-        let room = area.width.saturating_sub(2);
-        let taken = text_width(&calls) + u16::from(!calls.is_empty());
-        canvas.text(area.x + 1, area.y, room.saturating_sub(taken), &seen, canvas.theme.dim);
-        canvas.text_right(area.x + 1, area.y, room, &calls, canvas.theme.alert);
+        draw_range(canvas, area, list, &rows, start..end);
     }
 
     for (row, y) in (start..end).zip(area.y + 1..area.bottom()) {
@@ -59,6 +55,29 @@ pub fn draw(
             draw_entry(canvas, Rect::new(area.x, y, area.width, 1), at, entry);
         }
     }
+}
+
+/// Draws which conversations are visible, such as `1 to 20 of 45`, and how many mentions the others
+/// have.
+fn draw_range(
+    canvas: &mut Canvas<'_>,
+    area: Rect,
+    list: &[ConversationSummary],
+    rows: &Rows,
+    visible: Range<usize>,
+) {
+    let first = rows.entry_at(visible.start) + 1;
+    let last = rows.entry_at(visible.end);
+    let range = format!("{first} to {last} of {}", list.len());
+
+    let hidden = list.iter().enumerate().filter(|(at, _)| !visible.contains(&rows.row_of(*at)));
+    let mentions: u32 = hidden.map(|(_, entry)| u32::from(entry.mentions)).sum();
+    let badge = if mentions > 0 { format!("@{mentions}") } else { String::new() };
+
+    let room = area.width.saturating_sub(2);
+    let taken = text_width(&badge) + u16::from(!badge.is_empty());
+    canvas.text(area.x + 1, area.y, room.saturating_sub(taken), &range, canvas.theme.dim);
+    canvas.text_right(area.x + 1, area.y, room, &badge, canvas.theme.alert);
 }
 
 /// Draws the Activity pane's entry, with its shortcut and its number of unread items.
@@ -81,7 +100,9 @@ pub fn draw_activity(canvas: &mut Canvas<'_>, row: Rect, unread: u32, is_open: b
 
 /// Maps entries to rows, allowing for the blank row between rooms and direct conversations.
 struct Rows {
+    /// The number of rows, including the blank one.
     count: usize,
+    /// The index of the blank row, if the list has both kinds of conversation.
     blank: Option<usize>,
 }
 
@@ -104,12 +125,14 @@ impl Rows {
     }
 }
 
+/// Draws one conversation: its shortcut, its name, and its draft mark and unread count. `at` is its
+/// index in the list.
 fn draw_entry(canvas: &mut Canvas<'_>, row: Rect, at: usize, entry: &ConversationSummary) {
     let theme = canvas.theme;
-    let has_news = entry.unread > 0 || entry.mentions > 0;
+    let has_unread = entry.unread > 0 || entry.mentions > 0;
     let style = if entry.is_active {
         theme.selected
-    } else if has_news {
+    } else if has_unread {
         theme.unread
     } else {
         theme.dim
@@ -119,39 +142,46 @@ fn draw_entry(canvas: &mut Canvas<'_>, row: Rect, at: usize, entry: &Conversatio
         canvas.text(row.x + 1, row.y, 1, &(at + 1).to_string(), theme.dim);
     }
 
-    let mut news: Row<'_> = Vec::new();
+    let mut badges: Row<'_> = Vec::new();
     if entry.has_draft && !entry.is_active {
-        news.push(StyledSpan::new("…", theme.dim));
+        badges.push(StyledSpan::new("…", theme.dim));
     }
 
-    if has_news {
-        let gap = if news.is_empty() { "" } else { " " };
-        news.push(StyledSpan::new(gap, theme.dim));
-        news.push(unread_badge(entry.unread, entry.mentions, theme));
+    if has_unread {
+        let gap = if badges.is_empty() { "" } else { " " };
+        badges.push(StyledSpan::new(gap, theme.dim));
+        badges.push(unread_badge(entry.unread, entry.mentions, theme));
     }
 
     // One column is free on the right. Three are used on the left: space, shortcut, space.
     let room = row.width.saturating_sub(4);
-    let taken = row_width(&news);
-    canvas.put(row.x + 3 + room.saturating_sub(taken), row.y, taken, &news);
+    let taken = row_width(&badges);
+    canvas.put(row.x + 3 + room.saturating_sub(taken), row.y, taken, &badges);
+
     let gap = u16::from(taken > 0);
-    let sign = if entry.is_private { text_width(PRIVATE_MARK) + 1 } else { 0 };
-    let room = room.saturating_sub(taken + gap + sign);
-    let named = canvas.text(row.x + 3, row.y, room, &entry.name, style);
+    let mark_width = if entry.is_private { text_width(PRIVATE_MARK) + 1 } else { 0 };
+    let room = room.saturating_sub(taken + gap + mark_width);
+    let name_width = canvas.text(row.x + 3, row.y, room, &entry.name, style);
     if entry.is_private {
-        canvas.text(row.x + 4 + named, row.y, text_width(PRIVATE_MARK), PRIVATE_MARK, theme.dim);
+        canvas.text(
+            row.x + 4 + name_width,
+            row.y,
+            text_width(PRIVATE_MARK),
+            PRIVATE_MARK,
+            theme.dim,
+        );
     }
 }
 
 /// The number of mentions, or else of unread messages.
-fn unread_badge(unread: u8, calls: u8, theme: &Theme) -> StyledSpan<'static> {
-    match calls {
+fn unread_badge(unread: u8, mentions: u8, theme: &Theme) -> StyledSpan<'static> {
+    match mentions {
         0 => StyledSpan::new(count(unread), theme.dim),
-        calls => StyledSpan::new(format!("@{}", count(calls)), theme.alert),
+        mentions => StyledSpan::new(format!("@{}", count(mentions)), theme.alert),
     }
 }
 
-/// An unread count, in which 100 stands for 100 or more.
+/// Formats an unread count. From 100 on, it is shown as `99+`.
 pub fn count(unread: impl Into<u32>) -> String {
     let unread = unread.into();
     if unread < 100 { unread.to_string() } else { "99+".to_owned() }
@@ -160,10 +190,32 @@ pub fn count(unread: impl Into<u32>) -> String {
 /// Draws the quick switcher or the emoji picker over the timeline.
 pub fn draw_switcher(canvas: &mut Canvas<'_>, area: Rect, switcher: &SwitcherView) {
     let theme = canvas.theme;
-    let most = area.height.saturating_sub(2).min(MATCHES_MAX);
-    let shown = u16::try_from(switcher.matches.len()).unwrap_or(u16::MAX).min(most);
+    // The query takes one row above the matches, and the border takes one below them.
+    let shown_max = area.height.saturating_sub(2).min(MATCHES_MAX);
+    let shown = u16::try_from(switcher.matches.len()).unwrap_or(u16::MAX).min(shown_max);
     canvas.clear(Rect { height: area.height.min(shown + 2), ..area });
 
+    draw_query(canvas, area, switcher);
+
+    let page = usize::from(shown).max(1);
+    let start = switcher.at / page * page;
+    let visible = switcher.matches.iter().enumerate().skip(start).take(page);
+    for ((at, found), y) in visible.zip(area.y + 1..area.bottom()) {
+        let row = Rect::new(area.x, y, area.width, 1);
+        canvas.drawn.hits.push((row, ClickTarget::SwitcherMatch(at)));
+        let is_selected = at == switcher.at;
+        draw_match(canvas, row, found, is_selected);
+    }
+
+    if area.height > shown + 1 {
+        let border = "─".repeat(area.width.into());
+        canvas.text(area.x, area.y + shown + 1, area.width, &border, theme.dim);
+    }
+}
+
+/// Draws the switcher's query, or its placeholder, and puts the cursor there.
+fn draw_query(canvas: &mut Canvas<'_>, area: Rect, switcher: &SwitcherView) {
+    let theme = canvas.theme;
     let room = area.width.saturating_sub(2);
     canvas.text(area.x, area.y, 1, "▏", theme.accent);
     let (text, style) = match switcher.typed.as_str() {
@@ -171,32 +223,23 @@ pub fn draw_switcher(canvas: &mut Canvas<'_>, area: Rect, switcher: &SwitcherVie
         typed => (typed, Style::new()),
     };
     canvas.text(area.x + 1, area.y, room, text, style);
+
     let cursor = area.x + 1 + text_width(&switcher.typed).min(room);
     canvas.drawn.cursor = Some(Position::new(cursor, area.y));
+}
 
-    let page = usize::from(shown).max(1);
-    let start = switcher.at / page * page;
-    let found = switcher.matches.iter().enumerate().skip(start).take(page);
-    for ((at, found), y) in found.zip(area.y + 1..area.bottom()) {
-        let (sign, style) =
-            if at == switcher.at { ("›", theme.selected) } else { (" ", Style::new()) };
-        canvas
-            .drawn
-            .hits
-            .push((Rect::new(area.x, y, area.width, 1), ClickTarget::SwitcherMatch(at)));
-        canvas.text(area.x, y, 1, sign, theme.accent);
+/// Draws one of the switcher's matches, with its unread count on the right.
+fn draw_match(canvas: &mut Canvas<'_>, row: Rect, found: &SwitcherMatch, is_selected: bool) {
+    let theme = canvas.theme;
+    let (pointer, style) = if is_selected { ("›", theme.selected) } else { (" ", Style::new()) };
+    canvas.text(row.x, row.y, 1, pointer, theme.accent);
 
-        let mut left = room;
-        if found.unread > 0 || found.mentions > 0 {
-            let news = [unread_badge(found.unread, found.mentions, theme)];
-            let taken = row_width(&news);
-            left = room.saturating_sub(taken + 1);
-            canvas.put(area.x + 3 + left, y, taken, &news);
-        }
-        canvas.text(area.x + 2, y, left, &found.label, style);
+    let mut label_width = row.width.saturating_sub(2);
+    if found.unread > 0 || found.mentions > 0 {
+        let badge = [unread_badge(found.unread, found.mentions, theme)];
+        let badge_width = row_width(&badge);
+        label_width = label_width.saturating_sub(badge_width + 1);
+        canvas.put(row.x + 3 + label_width, row.y, badge_width, &badge);
     }
-    let below = "─".repeat(area.width.into());
-    if area.height > shown + 1 {
-        canvas.text(area.x, area.y + shown + 1, area.width, &below, theme.dim);
-    }
+    canvas.text(row.x + 2, row.y, label_width, &found.label, style);
 }

@@ -1,4 +1,5 @@
-//! The bottom rows: the composer and the key hints for the current state.
+//! Draws the bottom rows: the composer, in which the user types, and below it the hints for the
+//! keys that apply at the moment.
 
 use chatty_view::{
     Action, ActiveConversation, ActivityFilter, ComposerMode, Member, Presence, Snapshot,
@@ -23,10 +24,10 @@ const ROWS_MAX: u16 = 8;
 /// The space between two hints.
 const GAP: &str = "   ";
 
-/// The composer's height in a window of this height.
+/// The composer's height in a window of this height. It takes at most a third of the window.
 pub fn rows(composer: &ComposerLayout, height: u16) -> u16 {
-    let written = u16::try_from(composer.rows.len()).unwrap_or(u16::MAX);
-    written.clamp(1, ROWS_MAX.min(height / 3).max(1))
+    let row_count = u16::try_from(composer.rows.len()).unwrap_or(u16::MAX);
+    row_count.clamp(1, ROWS_MAX.min(height / 3).max(1))
 }
 
 /// Draws the composer. If not all its rows fit, the cursor's row is centred.
@@ -38,14 +39,14 @@ pub fn draw_composer(
 ) {
     let theme = canvas.theme;
     let (column, row) = composer.cursor;
-    let written = u16::try_from(composer.rows.len()).unwrap_or(u16::MAX);
-    let first = row.saturating_sub(area.height / 2).min(written.saturating_sub(area.height));
+    let row_count = u16::try_from(composer.rows.len()).unwrap_or(u16::MAX);
+    let first = row.saturating_sub(area.height / 2).min(row_count.saturating_sub(area.height));
     let width = area.width.saturating_sub(1).max(1);
     for y in area.top()..area.bottom() {
         canvas.text(area.x, y, 1, "▏", theme.accent);
     }
 
-    if written <= 1 && composer.rows.iter().all(String::is_empty) {
+    if row_count <= 1 && composer.rows.iter().all(String::is_empty) {
         let hint = match active {
             Some(ActiveConversation { read_only_reason: Some(reason), .. }) => reason.clone(),
             Some(ActiveConversation { thread: Some(_), .. }) => "Reply in thread".to_owned(),
@@ -59,8 +60,10 @@ pub fn draw_composer(
         canvas.text(area.x + 1, y, width, text, Style::new());
     }
     canvas.drawn.composer = Rect { x: area.x + 1, width, ..area };
-    let below = row.saturating_sub(first).min(area.height.saturating_sub(1));
-    canvas.drawn.cursor = Some(Position::new(area.x + 1 + column.min(width - 1), area.y + below));
+
+    let cursor_x = area.x + 1 + column.min(width - 1);
+    let cursor_y = area.y + row.saturating_sub(first).min(area.height.saturating_sub(1));
+    canvas.drawn.cursor = Some(Position::new(cursor_x, cursor_y));
 }
 
 /// Draws as many key hints as fit, the most useful first.
@@ -101,16 +104,17 @@ fn selection_hints(selected: Selected<'_>, focus: Focus) -> Vec<SelectionHint> {
         hints.push(leave("Enter", "resend", Some(Action::Retry(entry.id))));
         hints.push(leave("Del", "discard", Some(Action::Dismiss(entry.id))));
     } else {
-        let keys = MESSAGE_KEYS.iter();
-        hints.extend(keys.filter_map(|binding| {
-            Some((binding.key.into(), binding.label, (binding.action)(selected)?))
-        }));
+        for binding in MESSAGE_KEYS.iter() {
+            if let Some(action) = (binding.action)(selected) {
+                hints.push((binding.key.into(), binding.label, action));
+            }
+        }
     }
     hints.push(leave("Esc", "back", None));
     hints
 }
 
-/// Moves the hints closer together if that makes more of them fit.
+/// Draws the hints for the selected message, closer together if that makes more of them fit.
 fn draw_selection_hints(canvas: &mut Canvas<'_>, row: Rect, hints: &[SelectionHint]) {
     let theme = canvas.theme;
     let line = |gap: &'static str| {
@@ -131,11 +135,13 @@ fn draw_selection_hints(canvas: &mut Canvas<'_>, row: Rect, hints: &[SelectionHi
         line
     };
 
-    // Of equally long lines, the last wins.
+    // `max_by_key` returns the last of equally long lines, which has the widest gap.
     let longest = [" ", "  ", GAP].map(line).into_iter().max_by_key(Vec::len);
     canvas.put(row.x, row.y, row.width, &longest.unwrap_or_default());
 }
 
+/// The hints for whatever receives the keys, other than a selected message. The most useful is
+/// first.
 fn hints(screen: &Snapshot, own: &UiState<'_>, drawn: &FrameLayout) -> Vec<&'static str> {
     if own.quit_prompt == QuitPrompt::Asked {
         return vec!["Ctrl-C again: quit", "any other key: stay"];
@@ -178,8 +184,19 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, drawn: &FrameLayout) -> Vec<&'sta
         return vec!["Select with the mouse", "Esc back"];
     }
 
+    conversation_hints(screen, own, drawn)
+}
+
+/// The hints while the user reads a conversation or a thread, or writes a new message.
+fn conversation_hints(
+    screen: &Snapshot,
+    own: &UiState<'_>,
+    drawn: &FrameLayout,
+) -> Vec<&'static str> {
+    let active = screen.active.as_ref();
     let is_empty = own.composer.rows.iter().all(String::is_empty);
     let select = if is_empty { "Tab select" } else { "Alt-S select" };
+
     let mut keys = Vec::new();
     let entries = active.iter().flat_map(|active| &active.entries);
     if entries.filter(|entry| drawn.shown.contains(&entry.id)).any(needs_acknowledgement) {
@@ -196,16 +213,37 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, drawn: &FrameLayout) -> Vec<&'sta
         return keys;
     }
 
+    add_timeline_hints(&mut keys, screen, own, drawn);
+    keys.extend(["PgUp scroll", "/help", select]);
+    if screen.search.is_none() {
+        keys.push("Ctrl-S search");
+    }
+    keys
+}
+
+/// Adds the hints for moving between and within conversations. Some go before those in `keys`.
+fn add_timeline_hints(
+    keys: &mut Vec<&'static str>,
+    screen: &Snapshot,
+    own: &UiState<'_>,
+    drawn: &FrameLayout,
+) {
+    let active = screen.active.as_ref();
     let is_back = active.is_some_and(|active| is_scrolled_back(active, own));
     let is_unread_above = drawn.unread == UnreadPosition::Above && !own.has_shown_unread;
-    let has_news = screen
+    let has_unread_elsewhere = screen
         .conversations
         .iter()
         .any(|entry| !entry.is_active && (entry.unread > 0 || entry.mentions > 0));
+
     keys.push("Ctrl-K jump");
     if let Some(activity) = &screen.activity {
-        keys.extend((activity.unread > 0).then_some("Alt-0 activity"));
-        keys.extend(activity.notifications.is_quiet.then_some("Notifications paused"));
+        if activity.unread > 0 {
+            keys.push("Alt-0 activity");
+        }
+        if activity.notifications.is_quiet {
+            keys.push("Notifications paused");
+        }
     }
 
     if active.is_some_and(|active| is_away(active, &screen.me)) {
@@ -227,15 +265,9 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, drawn: &FrameLayout) -> Vec<&'sta
     if is_unread_above {
         keys.push("Alt-U first unread");
     }
-    if has_news {
+    if has_unread_elsewhere {
         keys.push("Alt-A next unread");
     }
-
-    keys.extend(["PgUp scroll", "/help", select]);
-    if screen.search.is_none() {
-        keys.push("Ctrl-S search");
-    }
-    keys
 }
 
 /// Whether the user has set themselves away, according to the room's member list.

@@ -19,45 +19,48 @@ const OUTAGE_NOTICE_MS: u64 = 2000;
 /// Draws the user's name, the current server and the cluster's status, as far as they fit.
 pub fn draw_cluster(canvas: &mut Canvas<'_>, row: Rect, screen: &Snapshot) {
     let theme = canvas.theme;
-    let mut signs = server_indicators(&screen.servers, theme);
-    if let Some(mine) = screen.servers.iter().find(|server| server.is_current) {
-        signs.insert(0, StyledSpan::new(format!("{} ", mine.name), theme.dim));
+    let mut indicators = server_indicators(&screen.servers, theme);
+    if let Some(current) = screen.servers.iter().find(|server| server.is_current) {
+        indicators.insert(0, StyledSpan::new(format!("{} ", current.name), theme.dim));
     }
 
-    let taken = row_width(&signs);
+    let taken = row_width(&indicators);
     let gap = 2;
     let mut x = row.x;
     if taken + gap + text_width(&screen.me) <= row.width {
         x += canvas.text(x, row.y, row.width, &screen.me, theme.unread) + gap;
     }
-    canvas.put(x, row.y, row.right().saturating_sub(x), &signs);
+    canvas.put(x, row.y, row.right().saturating_sub(x), &indicators);
 }
 
 /// An indicator for each server, with the current one first, next to its name. Too many to fit are
 /// shown as a count.
 fn server_indicators(servers: &[ServerStatus], theme: &Theme) -> Row<'static> {
-    const SIGNS_MAX: usize = 7;
-    if servers.len() > SIGNS_MAX {
+    const INDICATORS_MAX: usize = 7;
+    if servers.len() > INDICATORS_MAX {
         let up = servers.iter().filter(|server| server.is_up).count();
         return vec![StyledSpan::new(format!("● {up} of {}", servers.len()), theme.accent)];
     }
 
-    let (mine, others): (Vec<_>, Vec<_>) = servers.iter().partition(|server| server.is_current);
-    let sign = |server: &ServerStatus| match server {
-        ServerStatus { is_current: true, .. } => ("◉", theme.accent),
-        ServerStatus { is_up: true, .. } => ("●", theme.accent),
-        _ => ("○", theme.alert),
-    };
-
+    let (current, others): (Vec<_>, Vec<_>) = servers.iter().partition(|server| server.is_current);
     let mut row = Vec::new();
-    for server in mine.into_iter().chain(others) {
+    for server in current.into_iter().chain(others) {
         if !row.is_empty() {
             row.push(StyledSpan::new(" ", Style::new()));
         }
-        let (sign, style) = sign(server);
-        row.push(StyledSpan::new(sign, style));
+        row.push(server_indicator(server, theme));
     }
     row
+}
+
+fn server_indicator(server: &ServerStatus, theme: &Theme) -> StyledSpan<'static> {
+    if server.is_current {
+        StyledSpan::new("◉", theme.accent)
+    } else if server.is_up {
+        StyledSpan::new("●", theme.accent)
+    } else {
+        StyledSpan::new("○", theme.alert)
+    }
 }
 
 /// Whether the conversation list is on the screen.
@@ -65,7 +68,8 @@ fn server_indicators(servers: &[ServerStatus], theme: &Theme) -> Row<'static> {
 pub enum ListVisibility {
     /// It is shown.
     Visible,
-    /// It doesn't fit, so the header shows Activity, the mentions elsewhere and the cluster's status.
+    /// It doesn't fit, so the header shows Activity, the mentions elsewhere and the cluster's
+    /// status.
     Hidden,
 }
 
@@ -77,8 +81,19 @@ pub fn draw_conversation(
     active: &ActiveConversation,
     list: ListVisibility,
 ) {
-    let theme = canvas.theme;
-    let mut notes: Vec<Row<'_>> = Vec::new();
+    let notes = status_notes(screen, active, list, canvas.theme);
+    let end = draw_notes(canvas, row, &notes, active);
+    draw_title(canvas, Rect { width: end.saturating_sub(row.x), ..row }, active);
+}
+
+/// The notes for the right of the header, from left to right.
+fn status_notes(
+    screen: &Snapshot,
+    active: &ActiveConversation,
+    list: ListVisibility,
+    theme: &Theme,
+) -> Vec<Row<'static>> {
+    let mut notes: Vec<Row<'static>> = Vec::new();
     if active.is_private && list == ListVisibility::Visible {
         notes.push(vec![StyledSpan::new("private", theme.dim)]);
     }
@@ -87,8 +102,8 @@ pub fn draw_conversation(
     }
 
     if let Some(call) = screen.calls.calls.iter().find(|call| call.conversation == active.id) {
-        notes
-            .push(vec![StyledSpan::new(format!("{} in a call", call.members.len()), theme.accent)]);
+        let text = format!("{} in a call", call.members.len());
+        notes.push(vec![StyledSpan::new(text, theme.accent)]);
     }
 
     if active.pins > 0 {
@@ -103,31 +118,48 @@ pub fn draw_conversation(
         }
 
         let others = screen.conversations.iter().filter(|entry| !entry.is_active);
-        let calls: u32 = others.map(|entry| u32::from(entry.mentions)).sum();
-        if calls > 0 {
-            notes.push(vec![StyledSpan::new(format!("@{calls}"), theme.alert)]);
+        let mentions: u32 = others.map(|entry| u32::from(entry.mentions)).sum();
+        if mentions > 0 {
+            notes.push(vec![StyledSpan::new(format!("@{mentions}"), theme.alert)]);
         }
         notes.push(server_indicators(&screen.servers, theme));
     }
+    notes
+}
+
+/// Draws as many notes as fit, from right to left. Returns the column at which the title must end.
+fn draw_notes(
+    canvas: &mut Canvas<'_>,
+    row: Rect,
+    notes: &[Row<'_>],
+    active: &ActiveConversation,
+) -> u16 {
+    const GAP: u16 = 2;
+    // The name takes priority over the notes, and so does the thread's label.
+    let label_width = if active.thread.is_some() { text_width("  Thread ×") } else { 0 };
+    let reserved = text_width(&active.name).min(row.width / 2) + label_width;
 
     let mut end = row.right();
     for note in notes.iter().rev() {
-        let taken = row_width(note);
-        // The name takes priority over the notes, and so does the thread's label.
-        let label = if active.thread.is_some() { text_width("  Thread ×") } else { 0 };
-        let needed = text_width(&active.name).min(row.width / 2) + label;
-        if end.saturating_sub(row.x) < taken + 2 + needed {
+        let width = row_width(note);
+        if end.saturating_sub(row.x) < width + GAP + reserved {
             break;
         }
 
-        end -= taken;
-        canvas.put(end, row.y, taken, note);
-        end -= 2;
+        end -= width;
+        canvas.put(end, row.y, width, note);
+        end -= GAP;
     }
+    end
+}
 
-    let room = end.saturating_sub(row.x);
-    let name = theme.unread.patch(theme.accent);
-    let mut taken = canvas.text(row.x, row.y, room, &active.name, name) + 1;
+/// Draws the conversation's name, followed by the open thread's label, the other user's summary or
+/// the topic.
+fn draw_title(canvas: &mut Canvas<'_>, row: Rect, active: &ActiveConversation) {
+    let theme = canvas.theme;
+    let room = row.width;
+    let name_style = theme.unread.patch(theme.accent);
+    let mut taken = canvas.text(row.x, row.y, room, &active.name, name_style) + 1;
     if active.is_private {
         let left = room.saturating_sub(taken);
         taken += canvas.text(row.x + taken, row.y, left, PRIVATE_MARK, theme.dim) + 1;
@@ -155,7 +187,8 @@ pub fn draw_unread_above(canvas: &mut Canvas<'_>, row: Rect) {
 }
 
 /// The notice shown while no server answers: for how long, which servers are tried, and why they
-/// fail.
+/// fail. It also tells the user why the session has ended, or that their server is cut off from the
+/// majority.
 pub fn connection_notice(screen: &Snapshot, theme: &Theme, width: u16) -> Vec<Row<'static>> {
     let status = match &screen.connection {
         ConnectionState::Connecting { elapsed_ms, errors } if *elapsed_ms >= OUTAGE_NOTICE_MS => {
@@ -169,11 +202,11 @@ pub fn connection_notice(screen: &Snapshot, theme: &Theme, width: u16) -> Vec<Ro
                     screen.servers.iter().map(|server| server.name.as_str()).collect();
                 status.push(StyledSpan::new(format!("Trying {}", names.join(", ")), theme.dim));
             }
-            status.extend(errors.iter().map(|errors| StyledSpan::new(errors.clone(), theme.dim)));
+            status.extend(errors.iter().map(|error| StyledSpan::new(error.clone(), theme.dim)));
             status
         }
-        ConnectionState::Closed(errors) if !errors.is_empty() => {
-            vec![StyledSpan::new(format!("Session ended: {errors}"), theme.alert)]
+        ConnectionState::Closed(reason) if !reason.is_empty() => {
+            vec![StyledSpan::new(format!("Session ended: {reason}"), theme.alert)]
         }
         ConnectionState::Connected if screen.is_cut_off => {
             vec![StyledSpan::new(CUT_OFF_NOTICE, theme.alert)]

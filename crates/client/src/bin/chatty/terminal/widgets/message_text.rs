@@ -23,37 +23,38 @@ pub struct TextLayout<'t> {
 }
 
 impl TextLayout<'_> {
-    /// Wraps `lead`, the text and the `notes` after it. Returns at least one row.
+    /// Wraps a text into at least one row. `lead` goes before the text, and `notes` after it.
     pub fn rows<'l>(self, lead: Row<'l>, spans: &'l [TextSpan], notes: Row<'l>) -> Vec<Row<'l>> {
         let mut rows = Vec::new();
-        let mut flow = lead;
+        // Inline spans collect here until a block or the end of the text, and are wrapped together.
+        let mut paragraph = lead;
         for span in spans {
             let Some(block) = self.block(span) else {
-                flow.extend(inline(self.theme, span, self.style));
+                paragraph.extend(inline(self.theme, span, self.style));
                 continue;
             };
 
-            if has_text(&flow) {
-                rows.extend(wrap(&flow, self.width));
+            if has_text(&paragraph) {
+                rows.extend(wrap(&paragraph, self.width));
             }
-            flow.clear();
+            paragraph.clear();
             rows.extend(block);
         }
 
         for note in notes {
-            if has_text(&flow) {
-                flow.push(StyledSpan::new("  ", self.style));
+            if has_text(&paragraph) {
+                paragraph.push(StyledSpan::new("  ", self.style));
             }
-            flow.push(note);
+            paragraph.push(note);
         }
 
-        if has_text(&flow) || rows.is_empty() {
-            rows.extend(wrap(&flow, self.width));
+        if has_text(&paragraph) || rows.is_empty() {
+            rows.extend(wrap(&paragraph, self.width));
         }
         rows
     }
 
-    /// The rows of a span, if it is a block.
+    /// The rows of a code block, a quote or a list. Returns `None` for a span within a line.
     fn block(self, span: &TextSpan) -> Option<Vec<Row<'_>>> {
         Some(match span {
             TextSpan::CodeBlock(code) => self.indented(CODE_INDENT, CODE_INDENT, |inner| {
@@ -79,6 +80,7 @@ impl TextLayout<'_> {
     }
 
     /// Puts `first` before the first row of a block, and the equally wide `rest` before the others.
+    /// `block` lays the block out in the width that remains.
     fn indented<'l>(
         self,
         first: &str,
@@ -113,7 +115,8 @@ pub fn inline<'l>(theme: &Theme, span: &'l TextSpan, style: Style) -> Row<'l> {
         TextSpan::Link(text) => {
             vec![StyledSpan::new(text, link).clickable(ClickTarget::Link(url_of(text)))]
         }
-        // A label can be misleading, so the target is always shown, and only the target is the link.
+        // A label can be misleading, so the target is always shown, and only the target is the
+        // link.
         TextSpan::LabelledLink { label, url } => {
             let mut row = nested(label, style);
             row.push(StyledSpan::new(" (", style));

@@ -15,8 +15,9 @@ pub fn is_scrolled_back(active: &ActiveConversation, own: &UiState<'_>) -> bool 
     active.newer > 0 || active.has_unloaded_newer || own.rows_below > 0
 }
 
-/// The first that applies: that a link was copied, emoji completions, who reacted to the selected
-/// message, the way to newer messages, the running transfers, and who is typing.
+/// The status line. It shows the first of these that applies: that a link was copied, emoji
+/// completions, who reacted to the selected message, that there are newer messages below, the
+/// running transfers, and who is typing.
 pub fn status_line(
     active: &ActiveConversation,
     own: &UiState<'_>,
@@ -26,6 +27,7 @@ pub fn status_line(
     let line = |text: &str, style| vec![StyledSpan::new(truncate(text, width), style)];
     let selected = active.entries.iter().find(|entry| own.focus == Focus::Line(entry.id));
     let reactions = selected.map(|entry| entry.reactions.as_slice()).unwrap_or_default();
+
     if let Focus::LinkCopied(_) = own.focus {
         Some(line("Link copied. It is also shown at the end.", theme.accent))
     } else if !own.emoji.is_empty() {
@@ -37,11 +39,7 @@ pub fn status_line(
             .map(|reaction| format!("{} {}", reaction.emoji, reactor_names(reaction)));
         Some(line(&names.collect::<Vec<_>>().join("  "), Style::new()))
     } else if is_scrolled_back(active, own) {
-        let text = match active.newer {
-            _ if active.unread > 0 => format!("more below, {} unread", count(active.unread)),
-            newer if newer > 0 && !active.has_unloaded_newer => format!("{newer} more below"),
-            _ => "more below".to_owned(),
-        };
+        let text = more_below_text(active);
         Some(vec![StyledSpan::new(rule(&text, width), theme.accent).clickable(ClickTarget::Newest)])
     } else if let Some(transfers) = &own.transfers {
         Some(line(&format!("{transfers} (/cancel)"), theme.dim))
@@ -50,7 +48,17 @@ pub fn status_line(
     }
 }
 
-/// A row for each site that is out of reach.
+fn more_below_text(active: &ActiveConversation) -> String {
+    if active.unread > 0 {
+        format!("more below, {} unread", count(active.unread))
+    } else if active.newer > 0 && !active.has_unloaded_newer {
+        format!("{} more below", active.newer)
+    } else {
+        "more below".to_owned()
+    }
+}
+
+/// A row for each of the cluster's sites that is unreachable. These are shown below the header.
 pub fn sites_note(
     screen: &Snapshot,
     own: &UiState<'_>,
@@ -75,22 +83,35 @@ fn typing_text(nicks: &[String]) -> Option<String> {
     })
 }
 
-/// The open thread's checkboxes: where the next reply goes, and whether the user follows the thread.
+/// The open thread's checkboxes: where the next reply goes, and whether the user follows the
+/// thread.
 pub fn thread_options(screen: &Snapshot, theme: &Theme, width: u16) -> Option<Row<'static>> {
+    // These checkboxes send `AttentionAction`s, which are only offered together with Activity.
     let active = screen.active.as_ref().filter(|_| screen.activity.is_some())?;
     let thread = active.thread.as_ref()?;
-    let checkbox = |label: &str, is_on: bool, set: fn(bool) -> AttentionAction, room: u16| {
-        let (mark, style) = if is_on { ('x', theme.accent) } else { (' ', theme.dim) };
-        button(truncate(&format!("[{mark}] {label}"), room), set(!is_on), style)
-    };
-    let follow = checkbox("Follow", thread.is_following, AttentionAction::SetFollowing, width);
+
+    let follow =
+        checkbox("Follow", thread.is_following, AttentionAction::SetFollowing, theme, width);
     let also = checkbox(
         &format!("Also send to {}", active.name),
         thread.also_sends_to_room,
         AttentionAction::SetAlsoSendToRoom,
+        theme,
         width.saturating_sub(text_width(&follow.text) + 2),
     );
     Some(vec![also, StyledSpan::new("  ", theme.dim), follow])
+}
+
+/// A checkbox with its label. `set` makes the action for a click from the new value.
+fn checkbox(
+    label: &str,
+    is_on: bool,
+    set: fn(bool) -> AttentionAction,
+    theme: &Theme,
+    width: u16,
+) -> StyledSpan<'static> {
+    let (mark, style) = if is_on { ('x', theme.accent) } else { (' ', theme.dim) };
+    button(truncate(&format!("[{mark}] {label}"), width), set(!is_on), style)
 }
 
 /// The row directly above the composer, if Enter does something other than send a new message.
