@@ -1,5 +1,6 @@
 //! The types shared by the event loop and the drawing code: the terminal's own state, and the
-//! layout of a frame. Everything else comes from the view.
+//! layout of a frame. Everything else comes from the view (the `chatty_view` crate), which holds
+//! the chat's state. The formatting of local times and durations is here too.
 
 use chatty_protocol::features::account::notifications::OFFSETS_MAX;
 use chatty_protocol::id::AccountId;
@@ -88,7 +89,7 @@ pub struct SwitcherView {
 /// A row of the quick switcher.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SwitcherMatch {
-    /// Its text.
+    /// The row's text.
     pub label: String,
     /// The number of unread messages.
     pub unread: u8,
@@ -99,36 +100,34 @@ pub struct SwitcherMatch {
 impl SwitcherView {
     /// Builds the labels for an open switcher.
     pub fn of(open: &switcher::Switcher) -> Self {
-        let row = |row: SwitcherRow<'_>| match row {
-            SwitcherRow::Known(entry) => {
-                let mark = if matches!(entry.id, ConversationId::Person(_)) { "@" } else { "" };
-                let label = format!("{mark}{}", entry.name);
-                SwitcherMatch { label, unread: entry.unread, mentions: entry.mentions }
-            }
-            SwitcherRow::Unjoined(name) => {
-                SwitcherMatch { label: format!("join #{name}"), ..SwitcherMatch::default() }
-            }
-            SwitcherRow::Room(name) => {
-                let is_asking = open.is_selected() && open.at() + 1 == open.rows().len();
-                let prompt = if is_asking { "Press Enter to " } else { "" };
-                SwitcherMatch {
-                    label: format!("{prompt}join or create #{name}"),
-                    ..SwitcherMatch::default()
-                }
-            }
-            SwitcherRow::Person(name) => {
-                SwitcherMatch { label: format!("message @{name}"), ..SwitcherMatch::default() }
-            }
-        };
-
-        let found = open.rows().into_iter().map(row).collect();
+        let matches = open.rows().into_iter().map(|row| switcher_match(open, row)).collect();
         Self {
             placeholder: "Jump to a room or person",
             typed: open.query().text().to_owned(),
-            matches: found,
+            matches,
             at: open.at(),
         }
     }
+}
+
+/// The label and the counts for one row of the open switcher.
+fn switcher_match(open: &switcher::Switcher, row: SwitcherRow<'_>) -> SwitcherMatch {
+    let label = match row {
+        SwitcherRow::Known(entry) => {
+            let sigil = if matches!(entry.id, ConversationId::Person(_)) { "@" } else { "" };
+            let label = format!("{sigil}{}", entry.name);
+            return SwitcherMatch { label, unread: entry.unread, mentions: entry.mentions };
+        }
+        SwitcherRow::Unjoined(name) => format!("join #{name}"),
+        SwitcherRow::Room(name) => {
+            // This row is always the last one.
+            let is_asking = open.is_selected() && open.at() + 1 == open.rows().len();
+            let prompt = if is_asking { "Press Enter to " } else { "" };
+            format!("{prompt}join or create #{name}")
+        }
+        SwitcherRow::Person(name) => format!("message @{name}"),
+    };
+    SwitcherMatch { label, ..SwitcherMatch::default() }
 }
 
 /// What receives the keys.
@@ -212,13 +211,13 @@ pub struct FrameLayout {
     pub shown: Vec<EntryId>,
     /// The highest entry that is at least partly visible.
     pub highest: Option<EntryId>,
-    /// How many of its rows are above the top edge.
+    /// How many rows of the highest entry are above the top edge.
     pub rows_above: usize,
     /// Where the unread entries start.
     pub unread: UnreadPosition,
     /// The area of the conversation list.
     pub list: Rect,
-    /// Its first visible row.
+    /// The first visible row of the conversation list.
     pub list_from: usize,
     /// The area of the composer's text.
     pub composer: Rect,
@@ -247,34 +246,46 @@ impl LocalZone {
         self.0.to_datetime(timestamp(unix_ms)).date()
     }
 
-    /// `16:02`.
+    /// The time of day, such as `16:02`.
     pub fn minute(&self, unix_ms: u64) -> String {
         self.0.to_datetime(timestamp(unix_ms)).strftime("%H:%M").to_string()
     }
 
-    /// `16:02` for a time today, and otherwise `17 Dec`, with the year if it is not the current one.
+    /// `16:02` for a time today, and otherwise `17 Dec`, with the year if it is not the current
+    /// one.
     pub fn time_or_day(&self, unix_ms: u64, now_ms: u64) -> String {
-        match (self.day(unix_ms), self.day(now_ms)) {
-            (day, today) if day == today => self.minute(unix_ms),
-            (day, today) if day.year() == today.year() => day.strftime("%-d %b").to_string(),
-            (day, _) => day.strftime("%-d %b %Y").to_string(),
+        let day = self.day(unix_ms);
+        let today = self.day(now_ms);
+        if day == today {
+            self.minute(unix_ms)
+        } else if day.year() == today.year() {
+            day.strftime("%-d %b").to_string()
+        } else {
+            day.strftime("%-d %b %Y").to_string()
         }
     }
 
-    /// From which Unix millisecond the zone is how many minutes ahead of UTC, starting with the current offset.
+    /// The zone's current offset and its upcoming changes. Each pair is the Unix millisecond from
+    /// which an offset applies, and that offset in minutes ahead of UTC. The first applies from 0.
     pub fn offsets(&self, now_ms: u64) -> Vec<(u64, i16)> {
-        let minutes = |offset: Offset| i16::try_from(offset.seconds() / 60).unwrap_or_default();
-        let changes = self.0.following(timestamp(now_ms)).map_while(|change| {
-            let from_ms = u64::try_from(change.timestamp().as_millisecond()).ok()?;
-            let is_near = from_ms.saturating_sub(now_ms) < OFFSETS_AHEAD_MS;
-            is_near.then(|| (from_ms, minutes(change.offset())))
-        });
-        let current = (0, minutes(self.0.to_offset(timestamp(now_ms))));
-        std::iter::once(current).chain(changes).take(OFFSETS_MAX).collect()
+        let now = timestamp(now_ms);
+        let mut offsets = vec![(0, offset_minutes(self.0.to_offset(now)))];
+        for change in self.0.following(now) {
+            let Ok(from_ms) = u64::try_from(change.timestamp().as_millisecond()) else { break };
+            if from_ms.saturating_sub(now_ms) >= OFFSETS_AHEAD_MS || offsets.len() >= OFFSETS_MAX {
+                break;
+            }
+            offsets.push((from_ms, offset_minutes(change.offset())));
+        }
+        offsets
     }
 }
 
-/// Saturates, because a server's clock can have any value.
+fn offset_minutes(offset: Offset) -> i16 {
+    i16::try_from(offset.seconds() / 60).unwrap_or_default()
+}
+
+/// Converts Unix milliseconds. It saturates, because a server's clock can have any value.
 fn timestamp(unix_ms: u64) -> Timestamp {
     let timestamp = i64::try_from(unix_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
     timestamp.unwrap_or(Timestamp::MAX)

@@ -34,9 +34,9 @@ pub struct Theme {
 /// it is wrapped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HyperlinkMode {
-    /// They are. Terminals without support ignore them.
+    /// Links are hyperlinks. Terminals without support ignore them.
     Osc8,
-    /// They are not, because the terminal would print the sequence.
+    /// Links are plain text, because the terminal would print the sequence.
     Plain,
 }
 
@@ -103,13 +103,15 @@ impl Theme {
     /// many terminals set to their text and background colours.
     pub fn from_env(variable: impl Fn(&str) -> Option<String>) -> Self {
         let is_plain = variable("NO_COLOR").is_some_and(|value| !value.is_empty());
-        let ground: Option<u8> =
+        let background: Option<u8> =
             variable("COLORFGBG").and_then(|both| both.rsplit(';').next()?.parse().ok());
-        let mut theme = match ground {
+        let mut theme = match background {
             _ if is_plain => Self::PLAIN,
+            // Of the sixteen colours, 7 is light grey and 9 to 15 are the bright ones.
             Some(7 | 9..=15) => Self::LIGHT,
             _ => Self::DARK,
         };
+
         let term = variable("TERM").unwrap_or_default();
         if ["linux", "dumb", "eterm"].iter().any(|old| term.starts_with(old)) {
             theme.links = HyperlinkMode::Plain;
@@ -118,8 +120,8 @@ impl Theme {
     }
 
     /// Adapts the theme to the terminal's background. The colourless theme suits both.
-    pub fn with_background(self, ground: Background) -> Self {
-        let theme = match ground {
+    pub fn with_background(self, background: Background) -> Self {
+        let theme = match background {
             _ if self.names.is_empty() => self,
             Background::Dark => Self::DARK,
             Background::Light => Self::LIGHT,
@@ -129,9 +131,11 @@ impl Theme {
 
     /// The style of a name, whose colour is the same in every session.
     pub fn name(&self, nick: &str) -> Style {
-        let [first, ..] = stable_hash(&nick.to_lowercase()).to_be_bytes();
-        let colour = self.names.get(usize::from(first) % self.names.len().max(1));
-        colour.map_or(Style::new(), |colour| Style::new().fg(*colour))
+        if self.names.is_empty() {
+            return Style::new();
+        }
+        let [first_byte, ..] = stable_hash(&nick.to_lowercase()).to_be_bytes();
+        Style::new().fg(self.names[usize::from(first_byte) % self.names.len()])
     }
 
     /// The style of a name as a message's author.
@@ -142,8 +146,9 @@ impl Theme {
 
 /// A hash that is the same in every session (FNV-1a).
 pub fn stable_hash(text: &str) -> u32 {
-    let add = |sum: u32, byte: u8| (sum ^ u32::from(byte)).wrapping_mul(0x0100_0193);
-    text.bytes().fold(0x811c_9dc5, add)
+    const OFFSET_BASIS: u32 = 0x811c_9dc5;
+    const PRIME: u32 = 0x0100_0193;
+    text.bytes().fold(OFFSET_BASIS, |hash, byte| (hash ^ u32::from(byte)).wrapping_mul(PRIME))
 }
 
 #[cfg(test)]

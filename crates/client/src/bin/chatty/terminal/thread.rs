@@ -1,5 +1,5 @@
-//! The thread view. An open thread takes the place of the conversation's entries in each snapshot, so
-//! drawing, scrolling and selection work on it unchanged.
+//! The thread view. An open thread takes the place of the conversation's entries in each snapshot,
+//! so drawing, scrolling and selection work on it unchanged.
 
 use chatty_view::{
     Action, ActiveConversation, EntryId, EntryKind, HistoryState, Snapshot, TimelineEntry, Viewport,
@@ -26,20 +26,18 @@ impl ThreadView {
     /// Replaces the conversation's entries with the part of the thread that is in the viewport.
     pub fn show(self, active: &mut ActiveConversation, viewport: &Viewport) {
         let Some(thread) = &mut active.thread else { return };
+
         // The root appears once all replies after it are loaded.
-        let root = thread.root.take().filter(|_| thread.history == HistoryState::Complete);
-        let root = root.map(|mut root| {
+        let mut root = thread.root.take().filter(|_| thread.history == HistoryState::Complete);
+        if let Some(root) = &mut root {
+            // The replies follow it here, so it needs no summary of them.
             root.reply_count = 0;
             root.thread = None;
-            root
-        });
-
+        }
         let mut entries: Vec<_> = root.into_iter().chain(thread.replies.drain(..)).collect();
-        let is_new_note = |entry: &TimelineEntry| {
-            matches!(entry.kind, EntryKind::Info | EntryKind::Error)
-                && Some(entry.id) > self.opened_after
-        };
-        for note in active.entries.drain(..).filter(is_new_note) {
+
+        // Errors and command output arrive in the conversation. Merge the new ones in by time.
+        for note in active.entries.drain(..).filter(|entry| self.is_new_note(entry)) {
             let before = entries.iter().rposition(|entry| entry.time_ms <= note.time_ms);
             entries.insert(before.map_or(0, |index| index + 1), note);
         }
@@ -58,13 +56,20 @@ impl ThreadView {
         active.focus = thread.focus;
         active.unread = 0;
     }
+
+    /// Whether an entry is an error or command output that appeared after the thread was opened.
+    fn is_new_note(self, entry: &TimelineEntry) -> bool {
+        matches!(entry.kind, EntryKind::Info | EntryKind::Error)
+            && Some(entry.id) > self.opened_after
+    }
 }
 
 impl TerminalApp {
     /// Follows the view when it opens or closes a thread.
     pub(super) fn sync_thread(&mut self) {
         let active = self.view.snapshot(&Viewport::default()).active;
-        if active.is_some_and(|active| active.thread.is_some()) == self.thread.is_some() {
+        let is_open_in_view = active.is_some_and(|active| active.thread.is_some());
+        if is_open_in_view == self.thread.is_some() {
             return;
         }
 
@@ -83,10 +88,10 @@ impl TerminalApp {
     /// A snapshot with up to `count` entries of the timeline or the open thread, ending at `last`.
     pub(super) fn snapshot_at(&self, count: usize, last: Option<EntryId>) -> Snapshot {
         let viewport = Viewport::new(count, last);
-        let mut screen = self
-            .view
-            .snapshot(if self.thread.is_some() { &RECENT } else { &viewport })
-            .with_member_names();
+        // With a thread open, only the conversation's recent errors and command output are needed.
+        let requested = if self.thread.is_some() { &RECENT } else { &viewport };
+        let mut screen = self.view.snapshot(requested).with_member_names();
+
         screen
             .conversations
             .retain(|conversation| conversation.is_active || !conversation.is_archived);

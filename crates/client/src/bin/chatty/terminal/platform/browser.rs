@@ -19,17 +19,17 @@ pub fn open(link: &str) -> Result<(), &'static str> {
     let program = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
 
     // The link is a single argument and starts with http or mailto.
-    let mut opening = Command::new(program);
-    opening.arg(link).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-    let mut child = opening.spawn().map_err(|_| NO_DESKTOP_HINT)?;
+    let mut command = Command::new(program);
+    command.arg(link).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    let mut child = command.spawn().map_err(|_| NO_DESKTOP_HINT)?;
     // Reap the child, so that it doesn't remain as a zombie.
     std::thread::spawn(move || child.wait());
     Ok(())
 }
 
 fn has_desktop(is_set: impl Fn(&&str) -> bool) -> bool {
-    let is_afar = SSH_VARIABLES.iter().any(&is_set);
-    !is_afar && (cfg!(target_os = "macos") || DESKTOP_VARIABLES.iter().any(&is_set))
+    let is_remote = SSH_VARIABLES.iter().any(&is_set);
+    !is_remote && (cfg!(target_os = "macos") || DESKTOP_VARIABLES.iter().any(&is_set))
 }
 
 #[cfg(test)]

@@ -52,13 +52,13 @@ pub enum WindowFocus {
 /// A message to notify the user of.
 #[derive(Clone, Copy, Debug)]
 pub struct Alert<'a> {
-    /// Its conversation.
+    /// The conversation that the message is in.
     pub conv: ConversationId,
     /// The active conversation.
     pub active: Option<ConversationId>,
-    /// Its author and room.
+    /// The notification's title, which names the message's author and room.
     pub title: &'a str,
-    /// Its text.
+    /// The message's text.
     pub text: &'a str,
     /// Whether it is an urgent message, or a reminder of one.
     pub is_urgent: bool,
@@ -70,7 +70,7 @@ pub struct Notifier {
     /// `None` means only the bell.
     protocol: Option<NotificationProtocol>,
     is_in_tmux: bool,
-    /// The Linux console would print a title as text.
+    /// Whether the terminal has a window title. The Linux console would print a title as text.
     has_title: bool,
     focus: WindowFocus,
     /// When each conversation last notified, if that was within [`MIN_INTERVAL`].
@@ -85,15 +85,16 @@ impl Notifier {
         Self::of(|name| std::env::var(name).ok())
     }
 
+    /// Detects the terminal from its environment, which `variable` reads.
     fn of(variable: impl Fn(&str) -> Option<String>) -> Self {
-        let is = |name: &str, begins: &str| {
-            variable(name).is_some_and(|value| value.starts_with(begins))
+        let starts_with = |name: &str, prefix: &str| {
+            variable(name).is_some_and(|value| value.starts_with(prefix))
         };
-        let known = KNOWN.iter().find(|(name, begins, _)| is(name, begins));
+        let known = KNOWN.iter().find(|(name, prefix, _)| starts_with(name, prefix));
         Self {
-            protocol: known.map(|(_, _, form)| *form),
+            protocol: known.map(|(_, _, protocol)| *protocol),
             is_in_tmux: variable("TMUX").is_some(),
-            has_title: !is("TERM", "linux") && !is("TERM", "dumb"),
+            has_title: !starts_with("TERM", "linux") && !starts_with("TERM", "dumb"),
             focus: WindowFocus::Focused,
             recent: BTreeMap::new(),
             mentions: None,
@@ -105,8 +106,8 @@ impl Notifier {
         self.focus = focus;
     }
 
-    /// Notifies the user, unless they are looking at the conversation or were just notified of it. An urgent
-    /// message always notifies.
+    /// Returns the sequence that notifies the user, or `None` if they are looking at the
+    /// conversation or were just notified of it. An urgent message always notifies.
     pub fn notify(&mut self, now: Instant, alert: &Alert<'_>) -> Option<String> {
         let is_seen = self.focus == WindowFocus::Focused && alert.active == Some(alert.conv);
         self.recent.retain(|_, last| now.duration_since(*last) < MIN_INTERVAL);
@@ -116,38 +117,43 @@ impl Notifier {
         }
         self.recent.insert(alert.conv, now);
 
+        // Both forms start with the bell, `\x07`.
+        let sequence = self.desktop_notification(alert);
+        if self.is_in_tmux && !sequence.is_empty() {
+            // tmux forwards this to its terminal if `allow-passthrough` is on.
+            let escaped = sequence.replace('\x1b', "\x1b\x1b");
+            return Some(format!("\x07\x1bPtmux;{escaped}\x1b\\"));
+        }
+        Some(format!("\x07{sequence}"))
+    }
+
+    /// The sequence for a desktop notification. It is empty if the terminal's protocol is unknown.
+    fn desktop_notification(&self, alert: &Alert<'_>) -> String {
         // A semicolon would end the title, and after a number would form a different command.
         let title = clean(alert.title).replace(';', ",");
         let text = clean(alert.text);
-        let sequence = match self.protocol {
+        match self.protocol {
             None => String::new(),
             Some(NotificationProtocol::Osc9) => format!("\x1b]9;{title}: {text}\x07"),
             Some(NotificationProtocol::Osc777) => format!("\x1b]777;notify;{title};{text}\x07"),
             Some(NotificationProtocol::Osc99) => format!(
                 "\x1b]99;i=chatty:d=0;{title}\x1b\\\x1b]99;i=chatty:d=1:p=body;{text}\x1b\\"
             ),
-        };
-
-        Some(if self.is_in_tmux && !sequence.is_empty() {
-            // tmux forwards this to its terminal if `allow-passthrough` is on.
-            format!("\x07\x1bPtmux;{}\x1b\\", sequence.replace('\x1b', "\x1b\x1b"))
-        } else {
-            format!("\x07{sequence}")
-        })
+        }
     }
 
     /// Sets the window's title with the mention count, if that has changed.
     pub fn title(&mut self, list: &[ConversationSummary]) -> Option<String> {
-        let calls: usize = list.iter().map(|entry| usize::from(entry.mentions)).sum();
-        if !self.has_title || self.mentions == Some(calls) {
+        let mentions: usize = list.iter().map(|entry| usize::from(entry.mentions)).sum();
+        if !self.has_title || self.mentions == Some(mentions) {
             return None;
         }
-        self.mentions = Some(calls);
-        let count = if calls == 0 { String::new() } else { format!("({calls}) ") };
+        self.mentions = Some(mentions);
+        let count = if mentions == 0 { String::new() } else { format!("({mentions}) ") };
         Some(format!("\x1b]2;{count}chatty\x07"))
     }
 
-    /// Forces a title update, because the shell had the terminal.
+    /// Forces a title update, because the shell may have set its own while the program was stopped.
     pub fn on_resume(&mut self) {
         self.mentions = None;
     }

@@ -26,13 +26,16 @@ const PANICS_MAX: usize = 8;
 /// containers.
 const DEFAULT_SIZE: (u16, u16) = (80, 24);
 
-/// In order: disable line wrap, enter the alternate screen, save the title, enable bracketed paste,
-/// focus reporting, and click and wheel reporting without motion, then kitty's keyboard protocol to
-/// distinguish keys like Shift-Enter. A terminal without that protocol ignores or prints the
-/// sequence, so the screen is cleared last.
+/// Starts full-screen mode. In order, this sequence:
+/// - disables line wrap, enters the alternate screen and saves the title;
+/// - enables bracketed paste, focus reporting, and click and wheel reporting without motion;
+/// - enables kitty's keyboard protocol, to distinguish keys like Shift-Enter;
+/// - clears the screen. This comes last, because a terminal without kitty's protocol may have
+///   printed that request as text.
 const ENTER: &str = "\x1b[?7l\x1b[?1049h\x1b[22;2t\x1b[?2004h\x1b[?1004h\x1b[?1000h\x1b[?1006h\x1b[>5u\x1b[2J\x1b[H";
-/// Disable and re-enable mouse reporting.
+/// Disables mouse reporting.
 pub const MOUSE_OFF: &str = "\x1b[?1000l";
+/// Enables mouse reporting again.
 pub const MOUSE_ON: &str = "\x1b[?1000h";
 /// Reverses `ENTER`, after resetting what drawing may have left: an open frame, colours, a hidden
 /// cursor and disabled line wrap.
@@ -66,11 +69,13 @@ impl Tty {
     /// # Errors
     /// The terminal is gone.
     pub fn suspend(&mut self) -> io::Result<()> {
-        // A shell gives each job its own process group. Here the program runs in place of a shell.
+        // A shell gives each job its own process group. If the group is the session's own, the
+        // program runs in place of a shell, and no `fg` could resume it.
         if getsid(None)? == getpgrp() {
             return Ok(());
         }
         leave_screen();
+        // Process ID 0 stands for the whole process group.
         kill(Pid::from_raw(0), Signal::SIGSTOP)?;
         enter_screen()
     }
@@ -98,36 +103,39 @@ fn enter_screen() -> io::Result<()> {
     write(ENTER)
 }
 
+/// Restores the terminal, and prints the panic messages that were held.
 fn leave_screen() {
     // The terminal may be gone, in which case there is nothing to restore.
     let _ = write(LEAVE);
     let _ = terminal::disable_raw_mode();
     let messages = panics().take().unwrap_or_default();
-    messages.iter().flat_map(|panic| panic.lines()).for_each(printer::note);
+    for line in messages.iter().flat_map(|panic| panic.lines()) {
+        printer::note(line);
+    }
 }
 
 fn write(text: &str) -> io::Result<()> {
-    let mut to = io::stdout().lock();
-    to.write_all(text.as_bytes())?;
-    to.flush()
+    let mut stdout = io::stdout().lock();
+    stdout.write_all(text.as_bytes())?;
+    stdout.flush()
 }
 
 fn panics() -> MutexGuard<'static, Option<Vec<String>>> {
     PANICS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Holds panic messages until they can be read. A panic in a task ends only that task, and the
-/// screen stays.
+/// Installs a panic hook that holds messages back until full-screen mode ends. A panic in a task
+/// ends only that task, so the program goes on drawing and would overwrite the message.
 fn hold_panics() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
-        let usual = std::panic::take_hook();
+        let previous_hook = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |panic| {
             let trace = Backtrace::capture();
-            let is_wanted = trace.status() == BacktraceStatus::Captured;
-            let trace = if is_wanted { format!("\n{trace}") } else { String::new() };
+            let is_captured = trace.status() == BacktraceStatus::Captured;
+            let trace = if is_captured { format!("\n{trace}") } else { String::new() };
             if !hold(format!("{panic}{trace}")) {
-                usual(panic);
+                previous_hook(panic);
             }
         }));
     });
@@ -151,27 +159,29 @@ pub fn size() -> (u16, u16) {
 }
 
 fn size_or_default(columns: u16, rows: u16) -> (u16, u16) {
-    let or = |reported, usual| if reported == 0 { usual } else { reported };
-    (or(columns, DEFAULT_SIZE.0), or(rows, DEFAULT_SIZE.1))
+    let (default_columns, default_rows) = DEFAULT_SIZE;
+    let columns = if columns == 0 { default_columns } else { columns };
+    let rows = if rows == 0 { default_rows } else { rows };
+    (columns, rows)
 }
 
 /// Reads terminal events on a separate thread until the receiver is dropped.
 pub fn events() -> mpsc::Receiver<Event> {
-    let (to, from) = mpsc::channel(EVENTS_MAX);
+    let (sender, receiver) = mpsc::channel(EVENTS_MAX);
     std::thread::spawn(move || {
-        while !to.is_closed() {
+        while !sender.is_closed() {
             let event = match crossterm::event::poll(POLL) {
                 Ok(true) => crossterm::event::read(),
                 Ok(false) => continue,
                 Err(error) => Err(error),
             };
             let Ok(event) = event else { return };
-            if to.blocking_send(event).is_err() {
+            if sender.blocking_send(event).is_err() {
                 return;
             }
         }
     });
-    from
+    receiver
 }
 
 /// What a signal asks for.
@@ -179,9 +189,9 @@ pub fn events() -> mpsc::Receiver<Event> {
 pub enum SignalEvent {
     /// Quit, because the terminal was closed or the program was told to terminate.
     Quit,
-    /// [`Tty::suspend`].
+    /// The program should stop: call [`Tty::suspend`].
     Suspend,
-    /// [`Tty::resume`].
+    /// The program has been continued: call [`Tty::resume`].
     Resumed,
 }
 
