@@ -1,4 +1,5 @@
-//! Deleting an account, and the files that this computer has of it.
+//! Deletes an account, and finds its files on this computer so that `stored_account.rs` can remove
+//! them.
 
 use std::path::{Path, PathBuf};
 
@@ -14,8 +15,8 @@ use super::{Chat, ConnectError};
 use crate::identity::IdentityFile;
 
 impl Chat {
-    /// Permanently deletes this account, or the one named `nick`, which only the cluster's owner can
-    /// do. With `messages`, its messages and reactions are deleted too.
+    /// Permanently deletes this account, or the one named `nick`, which only the cluster's owner
+    /// can do. With `messages`, its messages and reactions are deleted too.
     ///
     /// All sessions of the account end. If this is one of them, the account's file, outbox and
     /// drafts are removed before this returns.
@@ -35,7 +36,7 @@ impl Chat {
         self.request_feature(DeleteAccount::new(account, messages)).await?;
 
         if account == own {
-            // An error means that the session has ended.
+            // Wait for the session to end. An error also means that it has ended.
             let _ = self.state.clone().wait_for(|state| state.ended.is_some()).await;
         }
         Ok(())
@@ -55,34 +56,39 @@ pub(super) fn deleted_account(event: &ClientEvent, client: &Client) -> Option<Ac
     }
 }
 
-/// Those of these files that store the account, with the files beside them.
+/// The paths to remove for a deleted account: each candidate that stores the account, together with
+/// its outbox, drafts and shared restrictions.
 pub(super) fn files_of(
     account: AccountId,
     candidates: Vec<IdentityFile>,
     state_folder: Option<&Path>,
 ) -> Vec<PathBuf> {
-    let stores =
-        |file: &IdentityFile| matches!(file.load(), Ok(Some(stored)) if stored.account == account);
-    let with_data = |file: IdentityFile| {
+    let mut paths = Vec::new();
+    for file in candidates {
+        let stores_account = matches!(file.load(), Ok(Some(stored)) if stored.account == account);
+        if !stores_account {
+            continue;
+        }
+
         let path = file.path();
-        let mut paths = SharedRestrictions::of(account, path, state_folder).into_paths();
-        paths.extend([
-            path.with_extension("outbox"),
-            path.with_extension("drafts"),
-            path.to_owned(),
-        ]);
-        paths
-    };
-    candidates.into_iter().filter(stores).flat_map(with_data).collect()
+        paths.extend(SharedRestrictions::of(account, path, state_folder).into_paths());
+        paths.push(path.with_extension("outbox"));
+        paths.push(path.with_extension("drafts"));
+        paths.push(path.to_owned());
+    }
+    paths
 }
 
 /// The account files in the same state folder, including those that a login has replaced.
 pub(super) fn neighbors(file: &IdentityFile) -> Vec<IdentityFile> {
-    let folder = file.path().parent().and_then(|folder| std::fs::read_dir(folder).ok());
-    let is_account = |path: &PathBuf| {
-        let extension = path.extension().and_then(|extension| extension.to_str());
-        extension.is_some_and(|extension| extension == "id" || extension.starts_with("before"))
-    };
-    let paths = folder.into_iter().flatten().flatten().map(|entry| entry.path());
-    paths.filter(is_account).map(IdentityFile::new).collect()
+    let Some(folder) = file.path().parent() else { return Vec::new() };
+    let Ok(entries) = std::fs::read_dir(folder) else { return Vec::new() };
+    let paths = entries.flatten().map(|entry| entry.path());
+    paths.filter(|path| is_account_file(path)).map(IdentityFile::new).collect()
+}
+
+/// Whether a path ends in `.id`, or in the `.before`, `.before2` and so on of a backup.
+fn is_account_file(path: &Path) -> bool {
+    let extension = path.extension().and_then(|extension| extension.to_str());
+    extension.is_some_and(|extension| extension == "id" || extension.starts_with("before"))
 }

@@ -1,4 +1,6 @@
-//! Cluster administration: ownership, invitations and accounts.
+//! The [`Chat`] methods that administer the cluster: ownership, invitations and accounts.
+//!
+//! The "census" is the paginated list of all accounts ([`Resident`]) or all rooms ([`Place`]).
 
 use chatty_protocol::client::{Answer, ClientRequest, Failure};
 use chatty_protocol::event::Rank;
@@ -62,8 +64,8 @@ impl Chat {
     /// See [`Failure`].
     pub async fn people_of_cluster(&self) -> Result<Vec<Resident>, Failure> {
         let first = GetCensus::People(AccountId::new(0));
-        let behind = |last: &Resident| GetCensus::People(last.account);
-        self.fetch_all_pages(first, |page| page.people, behind).await
+        let next_page = |last: &Resident| GetCensus::People(last.account);
+        self.fetch_all_pages(first, |page| page.people, next_page).await
     }
 
     /// Lists all rooms for the owner, or those that an administrator can see.
@@ -72,17 +74,17 @@ impl Chat {
     /// See [`Failure`].
     pub async fn rooms_of_cluster(&self) -> Result<Vec<Place>, Failure> {
         let first = GetCensus::Rooms(RoomId::new(0));
-        let behind = |last: &Place| GetCensus::Rooms(last.room);
-        self.fetch_all_pages(first, |page| page.rooms, behind).await
+        let next_page = |last: &Place| GetCensus::Rooms(last.room);
+        self.fetch_all_pages(first, |page| page.rooms, next_page).await
     }
 
-    /// Fetches a paginated list. `read` extracts the entries of one page, and `behind` builds the
-    /// request for the next.
+    /// Fetches a paginated list. `read` extracts the entries of one page, and `next_page` builds
+    /// the request for the page after a given entry.
     async fn fetch_all_pages<T>(
         &self,
         first: GetCensus,
         read: fn(CensusPage) -> Vec<T>,
-        behind: fn(&T) -> GetCensus,
+        next_page: fn(&T) -> GetCensus,
     ) -> Result<Vec<T>, Failure> {
         let mut all = Vec::<T>::new();
         let mut request = first;
@@ -90,8 +92,10 @@ impl Chat {
             let updates = self.query_all(request).await?;
             let before = all.len();
             all.extend(updates.into_iter().flat_map(read));
+
+            let is_page_full = all.len() - before >= LIST_ENTRIES_MAX;
             match all.last() {
-                Some(last) if all.len() - before >= LIST_ENTRIES_MAX => request = behind(last),
+                Some(last) if is_page_full => request = next_page(last),
                 _ => return Ok(all),
             }
         }
@@ -136,8 +140,8 @@ impl Chat {
         self.find_in_all_rooms(name).await.ok().flatten()
     }
 
-    /// Resolves a room name, even if the room is hidden from the owner. There may be nobody left to
-    /// admit them.
+    /// Resolves a room name, even if the room is hidden from the owner. A private room may have
+    /// nobody left who could add the owner to it.
     async fn any_room(&self, name: &str) -> Result<RoomId, Failure> {
         check_room_ref(name)?;
         match self.find_in_all_rooms(name).await? {
@@ -157,8 +161,7 @@ impl Chat {
         found.people.first().map(|author| author.account).ok_or_else(unexpected_answer)
     }
 
-    /// Resolves a name to an account. The name may include a disambiguating suffix.
-    /// The account that has this nickname, which may include a suffix.
+    /// The account that has this nickname, which may include a disambiguating suffix.
     ///
     /// # Errors
     /// See [`Failure`].

@@ -1,4 +1,7 @@
-//! Uploading and downloading the files of messages.
+//! The [`Chat`] methods that upload and download the file attached to a message.
+//!
+//! An upload has two steps: the message is sent first, and the file's bytes follow. Each transfer
+//! needs a ticket, a string from a server that grants access to one message's file.
 
 use std::io::Write;
 
@@ -19,8 +22,8 @@ impl Chat {
     /// Sends a file with a caption, which may be empty. Returns its message's ID once the file is
     /// replicated.
     ///
-    /// This is [`Self::send_file`] followed by [`Self::upload_file`]. Call those to send a reply, or
-    /// to resume or delete an upload that has failed.
+    /// This is [`Self::send_file`] followed by [`Self::upload_file`]. Call those to send a reply,
+    /// or to resume or delete an upload that has failed.
     ///
     /// # Errors
     /// See [`TransferFailure`].
@@ -81,8 +84,9 @@ impl Chat {
         Ok(Identity { room, account, mid: sent.mid })
     }
 
-    /// Uploads what the servers lack of the file of one of this account's messages, and waits until
-    /// it is replicated. To cancel, drop the future and call [`Self::delete_message`].
+    /// Uploads the file of one of this account's messages, and waits until it is replicated. Parts
+    /// that the servers already have are skipped. To cancel, drop the future and call
+    /// [`Self::delete_message`].
     ///
     /// # Errors
     /// See [`TransferFailure`].
@@ -113,8 +117,8 @@ impl Chat {
         self.file_servers().await?.download(&ticket, file, sink, progress).await
     }
 
-    /// A ticket for a message's file, which works on every server for at least 12 hours. The file is
-    /// also at `/files/TICKET` on each server's web address.
+    /// A ticket for a message's file, which works on every server for at least 12 hours. The file
+    /// is also at `/files/TICKET` on each server's web address.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -139,6 +143,7 @@ impl Chat {
     pub async fn file_servers(&self) -> Result<FileServers, Failure> {
         let (reply, servers) = oneshot::channel();
         self.calls.send(Call::FileServers(reply)).await.map_err(|_| Failure::Ended)?;
-        Ok(servers.await.map_err(|_| Failure::Ended)?.with_patience(self.patience))
+        let servers = servers.await.map_err(|_| Failure::Ended)?;
+        Ok(servers.with_patience(self.patience))
     }
 }

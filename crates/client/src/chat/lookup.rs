@@ -1,4 +1,6 @@
-//! Reading particular messages: by reference, by ID and by thread.
+//! The [`Chat`] methods that read particular messages: by reference, by ID and by thread.
+//!
+//! A message's ID is its [`Mid`], which its sender generates and which contains the time.
 
 use std::time::Duration;
 
@@ -16,8 +18,9 @@ use crate::activity::DetailedMessage;
 
 /// The maximum clock skew between servers. A younger message may not have reached this server yet.
 const SKEW_MAX_MS: u64 = 10_000;
-/// How often, and at what interval, such a message is looked up again.
+/// How many times a message that may not have arrived yet is looked up again.
 const RETRIES: u32 = 5;
+/// The pause before each of those retries.
 const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 /// Most messages reach a server within this time of getting their ID. Messages written offline
 /// arrive later.
@@ -36,6 +39,8 @@ impl Chat {
             Target::Nick(nick) => self.person(nick).await?.account,
             Target::Account(account) => *account,
         };
+
+        // A direct conversation's ID is made from both accounts, so wait until ours is known.
         let mut state = self.state.clone();
         let known = state.wait_for(|state| state.account.is_some() || state.ended.is_some());
         let known = tokio::time::timeout(self.patience, known).await;
@@ -97,6 +102,7 @@ impl Chat {
                 return Ok(message);
             }
 
+            // Only a recent message can still be on its way to this server.
             let now_ms = self.clock_ms().await.unwrap_or(u64::MAX);
             if retries == RETRIES || now_ms.abs_diff(mid.unix_ms()) > SKEW_MAX_MS {
                 break;
@@ -105,17 +111,7 @@ impl Chat {
             tokio::time::sleep(RETRY_INTERVAL).await;
         }
 
-        let location = match conversation {
-            Target::Room(room) => id_and_name(room).1.to_owned(),
-            Target::Nick(nick) => format!("@{nick}"),
-            Target::Account(_) => "the conversation".to_owned(),
-        };
-        let by = author.map(|author| format!(" by {author}")).unwrap_or_default();
-        let reason = format!(
-            "{location} has no message {mid}{by}; it may have been deleted. `history --json` shows \
-             each message's mid"
-        );
-        Err(Failure::Refused(Code::Unknown, reason))
+        Err(message_not_found(conversation, mid, author))
     }
 
     /// A thread: its first message, unless that was deleted, and its `last` most recent replies.
@@ -136,7 +132,8 @@ impl Chat {
         Ok(thread)
     }
 
-    /// Of messages that share an ID, the only one, or the only one by this author.
+    /// Picks one of the messages that share an ID, considering only `author`'s if one is given. It
+    /// is an error if several remain.
     async fn choose(
         &self,
         mut messages: Vec<DetailedMessage>,
@@ -153,6 +150,7 @@ impl Chat {
             });
         }
 
+        // With no message or just one, there is no conflict.
         let [first, _, ..] = messages.as_slice() else { return Ok(messages.pop()) };
         let authors =
             messages.iter().map(|message| format!("{} ({})", message.nick, message.account));
@@ -179,12 +177,15 @@ impl Chat {
         self.query(ReadMessages::new(room, selection)).await
     }
 
-    /// Finds messages by ID on a released server, which can't select them. The scan starts shortly
-    /// after the time in the ID, where most messages are.
+    /// Finds messages by ID by paging backwards through the history, for an older server that
+    /// can't select them.
     async fn scan(&self, conversation: &Target, mid: Mid) -> Result<Vec<Line>, Failure> {
         let key = |ms| Key { hlc: Hlc::at_ms(ms), origin: Origin::new(0), seq: 0 };
         let soon = key(mid.unix_ms().saturating_add(SENT_WITHIN_MS));
         let oldest = key(mid.unix_ms().saturating_sub(SKEW_MAX_MS));
+
+        // First search around the time in the ID, where most messages are. Then search from the
+        // newest message back to there, for one that was written offline.
         for (mut before, until) in [(Some(soon), oldest), (None, soon)] {
             for _ in 0..PAGES_MAX {
                 let mut page = self.page(conversation.clone(), before, PAGE_LINES_MAX).await?;
@@ -200,4 +201,18 @@ impl Chat {
         }
         Ok(Vec::new())
     }
+}
+
+fn message_not_found(conversation: &Target, mid: Mid, author: Option<&str>) -> Failure {
+    let location = match conversation {
+        Target::Room(room) => id_and_name(room).1.to_owned(),
+        Target::Nick(nick) => format!("@{nick}"),
+        Target::Account(_) => "the conversation".to_owned(),
+    };
+    let by = author.map(|author| format!(" by {author}")).unwrap_or_default();
+    let reason = format!(
+        "{location} has no message {mid}{by}; it may have been deleted. `history --json` shows \
+         each message's mid"
+    );
+    Failure::Refused(Code::Unknown, reason)
 }

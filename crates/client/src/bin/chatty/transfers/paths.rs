@@ -26,7 +26,7 @@ pub struct UploadArguments {
 }
 
 impl UploadArguments {
-    /// The error is a message for the user.
+    /// Parses `[--original] PATH [TEXT]`. The error is a message for the user.
     pub fn parse(arguments: &str) -> Result<Self, String> {
         let (is_original, rest) = without_flag(arguments.trim());
         if rest.is_empty() || rest.starts_with("--") {
@@ -34,6 +34,8 @@ impl UploadArguments {
         }
 
         let (word, after) = first_word(rest);
+        // An unquoted path may contain spaces, so it is unclear where the caption starts. Try the
+        // first word, then the text up to each space, and take the first that names a file.
         let spaces = rest.match_indices(char::is_whitespace).map(|(at, _)| at);
         let unquoted = spaces.take(SPACES_MAX).chain([rest.len()]).map(|end| rest.split_at(end));
         let mut readings = [(word.as_str(), after)].into_iter().chain(unquoted);
@@ -60,12 +62,17 @@ fn without_flag(text: &str) -> (bool, &str) {
 /// Reads a whole text as one path. `None` if it is empty.
 pub fn whole(text: &str) -> Option<PathBuf> {
     let text = text.trim();
+    if text.is_empty() {
+        return None;
+    }
+
     let (word, after) = first_word(text);
-    (!text.is_empty()).then(|| expand(if after.is_empty() { &word } else { text }))
+    let path = if after.is_empty() { word.as_str() } else { text };
+    Some(expand(path))
 }
 
-/// The first word as a shell reads it, and what follows it. Unlike in a shell, an apostrophe inside a name is not a
-/// quote, and a quote needs no end.
+/// The first word as a shell reads it, and what follows it. Unlike in a shell, an apostrophe inside
+/// a name is not a quote, and a quote needs no end.
 fn first_word(text: &str) -> (String, &str) {
     let mut word = String::new();
     let mut quote = None;
@@ -96,6 +103,7 @@ fn expand(path: &str) -> PathBuf {
     }
 }
 
+/// Decodes `%20` and the like. A `%` without two hex digits after it stays as it is.
 fn percent_decode(text: &str) -> Vec<u8> {
     let mut parts = text.split('%');
     let mut bytes = parts.next().unwrap_or_default().as_bytes().to_vec();
@@ -108,17 +116,22 @@ fn percent_decode(text: &str) -> Vec<u8> {
     bytes
 }
 
-/// If the text before the cursor ends in the path of `/upload` or `/save`: where that path starts, and its completions.
-/// A folder ends with a slash, and a file with a space.
+/// Completes the path of `/upload` or `/save`, if the text before the cursor ends in one. Returns
+/// the offset at which the path starts, and the completions. A folder's completion ends with a
+/// slash, and a file's with a space.
 pub fn complete(before: &str) -> Option<(usize, Vec<String>)> {
     let ParsedInput::Message(MessageCommand::Upload(_) | MessageCommand::Save(_)) = parse(before)
     else {
         return None;
     };
 
-    let arguments = before.trim_start().strip_prefix(split(before).0)?;
-    let (_, typed) = without_flag(arguments.strip_prefix(char::is_whitespace)?.trim_start());
+    let command = split(before).0;
+    let after_command = before.trim_start().strip_prefix(command)?;
+    let arguments = after_command.strip_prefix(char::is_whitespace)?.trim_start();
+    let (_, typed) = without_flag(arguments);
+    // If anything follows the first word, the cursor is past the path.
     let (path, "") = first_word(typed) else { return None };
+
     let found = match path.as_str() {
         "~" => vec!["~/".to_owned()],
         flag if flag.starts_with('-') && ORIGINAL.starts_with(flag) => vec![format!("{ORIGINAL} ")],
@@ -127,26 +140,36 @@ pub fn complete(before: &str) -> Option<(usize, Vec<String>)> {
     Some((before.len() - typed.len(), found))
 }
 
+/// The files and folders that complete a partly typed path, escaped and sorted.
 fn entries_starting_with(path: &str) -> Vec<String> {
-    let (folder, start) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
-    let entries = Path::new(".").join(expand(folder)).read_dir().into_iter().flatten();
-    let completion = |entry: std::fs::DirEntry| {
-        let name = entry.file_name().into_string().ok()?;
-        let is_hidden = name.starts_with('.') && start.is_empty();
-        (name.starts_with(start) && !is_hidden && !name.contains(char::is_control)).then(|| {
+    let name_start = path.rfind('/').map_or(0, |slash| slash + 1);
+    let (folder, prefix) = path.split_at(name_start);
+    let Ok(entries) = Path::new(".").join(expand(folder)).read_dir() else { return Vec::new() };
+
+    let mut found = Vec::new();
+    for entry in entries.take(FOLDER_ENTRIES_MAX).flatten() {
+        let Ok(name) = entry.file_name().into_string() else { continue };
+        let is_hidden = name.starts_with('.') && prefix.is_empty();
+        if name.starts_with(prefix) && !is_hidden && !name.contains(char::is_control) {
             let end = if entry.path().is_dir() { '/' } else { ' ' };
-            format!("{}{}{end}", escape(folder), escape(&name))
-        })
-    };
-    let mut found: Vec<_> =
-        entries.take(FOLDER_ENTRIES_MAX).flatten().filter_map(completion).collect();
+            found.push(format!("{}{}{end}", escape(folder), escape(&name)));
+        }
+    }
+
     found.sort_unstable();
     found
 }
 
+/// Puts a backslash before each character that [`first_word`] would treat specially.
 fn escape(name: &str) -> String {
-    let is_special = |c: char| c.is_whitespace() || matches!(c, '\\' | '\'' | '"');
-    name.chars().flat_map(|c| is_special(c).then_some('\\').into_iter().chain([c])).collect()
+    let mut escaped = String::with_capacity(name.len());
+    for c in name.chars() {
+        if c.is_whitespace() || matches!(c, '\\' | '\'' | '"') {
+            escaped.push('\\');
+        }
+        escaped.push(c);
+    }
+    escaped
 }
 
 #[cfg(test)]
