@@ -25,7 +25,8 @@ pub(crate) struct Preferences {
     pub(crate) notifications: Notifications,
     /// Whether timelines leave out the replies that stay in their thread.
     pub(crate) hides_thread_replies: bool,
-    /// Who holds the identities in imported direct messages. Blocking a user covers theirs.
+    /// Maps each identity in imported direct messages to the user who holds it. Blocking a user
+    /// also blocks their identities.
     pub(crate) identity_holders: BTreeMap<AccountId, AccountId>,
 }
 
@@ -37,7 +38,7 @@ impl Preferences {
         self.hides_thread_replies = before.hides_thread_replies;
     }
 
-    /// Stores an update of the settings. Returns whether it was one.
+    /// Stores an update if it is about the settings, and returns whether it was.
     pub(crate) fn on_update(&mut self, update: &RawUpdate) -> bool {
         if let Some(Settings { mut settings }) = Settings::read(update) {
             settings.sort();
@@ -97,12 +98,16 @@ impl Preferences {
             && mentions_me(&spans(text, &MentionMatcher::new("", self.highlight_words(), [])))
     }
 
-    /// Whether a text in which the server found the user's name mentions them, given their preferences.
+    /// Whether a text in which the server found the user's name mentions them, given their
+    /// preferences.
     pub(crate) fn accepts_mention(&self, text: &str, session: &Session) -> bool {
-        let has_at = |span: &Span| matches!(span, Span::Me(name) if name.starts_with('@'));
-        !self.notifications.requires_at(session)
-            || spans(text, &MentionMatcher::new(session.client().called(), [], []))
-                .iter()
-                .any(has_at)
+        if !self.notifications.requires_at(session) {
+            return true;
+        }
+
+        let my_name = MentionMatcher::new(session.client().called(), [], []);
+        spans(text, &my_name)
+            .iter()
+            .any(|span| matches!(span, Span::Me(name) if name.starts_with('@')))
     }
 }

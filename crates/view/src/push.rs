@@ -1,4 +1,5 @@
-//! This device's Web Push subscription. The front end gets it from the browser, and the view keeps the servers informed.
+//! This device's Web Push subscription. The front end gets it from the browser, and the view keeps
+//! the servers informed.
 
 use chatty_protocol::client::{Failure, Ticket};
 use chatty_protocol::features::FeatureUpdate as _;
@@ -15,19 +16,21 @@ use crate::requests::RequestPurpose;
 use crate::session::{NO_CONVERSATION, Session};
 use crate::translation::translate;
 
-/// What the front end has asked for, and how far it has got.
+/// The push key or subscription that the front end has asked for, and the state of the requests.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Push {
     wants_key: bool,
+    /// The servers' push key in hex, which the browser needs to create a subscription.
     key: Option<String>,
     subscription: Option<Subscription>,
     status: RequestStatus,
     /// The latest request. Responses to earlier ones are outdated.
     latest: Ticket,
-    /// The latest test notification, and its request.
+    /// The status of the latest test notification, whose request is `test_ticket`.
     test: RequestStatus,
     test_ticket: Ticket,
-    /// The follow request and the number of renewals when it was sent, or `None` if there is something new to send.
+    /// The `follow` and `renewals` of the last [`Self::sync`] that took effect, or `None` if there
+    /// is something new to send.
     sent_for: Option<(Ticket, u64)>,
 }
 
@@ -38,11 +41,10 @@ impl Push {
     }
 
     pub(crate) fn render(&self, session: &Session) -> PushState {
-        let Push { key, status, .. } = self;
         PushState {
-            key: key.clone(),
+            key: self.key.clone(),
             account: session.client().account(),
-            status: status.clone(),
+            status: self.status.clone(),
             test: self.test.clone(),
         }
     }
@@ -53,7 +55,7 @@ impl Push {
     }
 
     pub(crate) fn subscribe(&mut self, endpoint: &Secret, p256dh: &Secret, auth: &Secret) {
-        // Servers refuse an empty key, and say what they expect.
+        // A malformed key is sent as an empty one. Servers refuse it, and say what they expect.
         let decode = |key: &Secret| hex::decode(key.reveal()).unwrap_or_default();
         let new = Some(Subscription::new(endpoint.reveal().into(), decode(p256dh), decode(auth)));
         if self.subscription != new {
@@ -83,8 +85,9 @@ impl Push {
         }
     }
 
-    /// Sends the subscription, or else asks for the key. It does so again after a new password, which ends all
-    /// subscriptions, and at each new server, since the previous one may have been the only one to store it.
+    /// Sends the subscription, or else asks for the key. It does so again after a new password,
+    /// which ends all subscriptions, and at each new server, since the previous one may have been
+    /// the only one to store it.
     pub(crate) fn sync(&mut self, follow: Ticket, renewals: u64, session: &mut Session) {
         let current = Some((follow, renewals));
         if self.sent_for == current || session.client().server().is_none() {
@@ -104,21 +107,27 @@ impl Push {
     }
 
     pub(crate) fn on_response(&mut self, ticket: Ticket, failure: Option<&Failure>) {
+        if ticket == self.test_ticket {
+            self.test = match failure {
+                None => RequestStatus::Done,
+                Some(failure) => RequestStatus::Failed(failure.to_string()),
+            };
+            return;
+        }
+        if ticket != self.latest {
+            return;
+        }
+
         match failure {
-            _ if ticket == self.test_ticket => {
-                self.test = failure.map_or(RequestStatus::Done, |failure| {
-                    RequestStatus::Failed(failure.to_string())
-                });
-            }
-            _ if ticket != self.latest => {}
             None if self.subscription.is_some() => self.status = RequestStatus::Done,
             None => self.status = RequestStatus::Idle,
+            // The next `sync` sends the request again.
             Some(Failure::TimedOut) => self.sent_for = None,
             Some(failure) => self.status = RequestStatus::Failed(translate(&failure)),
         }
     }
 
-    /// Stores an update with the push key. Returns whether it was one.
+    /// Stores the push key if the update carries it, and returns whether it did.
     pub(crate) fn on_update(&mut self, update: &RawUpdate) -> bool {
         let Some(PushKey { key, .. }) = PushKey::read(update) else { return false };
         self.key = Some(hex::encode(&key));

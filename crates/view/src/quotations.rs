@@ -1,4 +1,6 @@
-//! Link previews, forwarding, and the quotations of linked messages. A reader's own access decides what is quoted.
+//! Link previews, forwards, and the quotations shown with links to other messages.
+//!
+//! Each reader fetches the quoted message themselves, so they see it only if they have access.
 
 use std::collections::VecDeque;
 
@@ -34,12 +36,14 @@ const QUOTED_MAX: usize = 200;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Quotations {
+    /// Whether the front end shows quotations.
     pub(crate) is_wanted: bool,
-    /// The messages that were read, oldest first. `None` if one is gone, or the user has no access to it.
+    /// The quoted messages that were fetched, oldest first. The entry is `None` if the message is
+    /// gone, or the user has no access to it.
     read: VecDeque<(Identity, Option<RawEntry>)>,
 }
 
-/// The other parts that a quotation is drawn from.
+/// The other parts of the view that are needed to render a quotation.
 pub(crate) struct Sources<'a> {
     pub(crate) files: &'a Files,
     pub(crate) messages: &'a Messages,
@@ -54,6 +58,7 @@ impl Quotations {
         self.read.clear();
     }
 
+    /// Applies edits, deletions and erased accounts to the quoted messages.
     pub(crate) fn on_update(&mut self, update: &RawUpdate) {
         if self.read.is_empty() {
             return;
@@ -72,6 +77,7 @@ impl Quotations {
         }
     }
 
+    /// Stores the answer to [`load`].
     pub(crate) fn on_read(
         &mut self,
         message: Identity,
@@ -81,6 +87,7 @@ impl Quotations {
         let line = if let Some(Answer::Page(page)) = answer { page.lines.first() } else { None };
         let entry =
             line.and_then(|line| entry_text::entry(EntryId::default(), line, session.account()));
+
         self.read.retain(|(held, _)| *held != message);
         self.read.push_back((message, entry));
         self.read.drain(..self.read.len().saturating_sub(QUOTED_MAX));
@@ -90,7 +97,8 @@ impl Quotations {
     pub(crate) fn files(&self) -> impl Iterator<Item = Identity> {
         self.read
             .iter()
-            .filter_map(|(message, entry)| entry.as_ref()?.file.as_ref().map(|_| *message))
+            .filter(|(_, entry)| entry.as_ref().is_some_and(|entry| entry.file.is_some()))
+            .map(|(message, _)| *message)
     }
 
     /// Adds an entry's link preview and its quotation.
@@ -107,16 +115,16 @@ impl Quotations {
             description: page.description.clone(),
             can_remove: shown.author.as_ref().is_some_and(|author| author.is_me),
         });
-        let forwarded =
-            if let Kind::Forward(original) = entry.message_kind { Some(original) } else { None };
-        let linked =
-            shown.text.iter().rev().find_map(|span| {
-                if let TextSpan::Link(url) = span { link::parse(url) } else { None }
-            });
-        let Some(message) = forwarded.or(linked).filter(|_| self.is_wanted && entry.who.is_some())
-        else {
-            return;
+
+        let forwarded = match entry.message_kind {
+            Kind::Forward(original) => Some(original),
+            _ => None,
         };
+        let linked = last_message_link(&shown.text);
+        let Some(message) = forwarded.or(linked) else { return };
+        if !self.is_wanted || entry.who.is_none() {
+            return;
+        }
 
         let mut quotation = Quotation {
             link: link::format(message),
@@ -130,6 +138,7 @@ impl Quotations {
             {
                 fill(&mut quotation, message, quoted, sources);
             }
+            // Only a forward gets a placeholder. An ordinary link stays a link.
             _ if !quotation.is_forward => {}
             Some((_, Some(quoted))) if !sources.preferences.is_unblocked(quoted) => {
                 quotation.placeholder = Some(tr!(
@@ -144,20 +153,32 @@ impl Quotations {
                 ));
                 quotation.url = (!entry.is_kind_fixed).then(|| forward_url(&entry.text).to_owned());
             }
+            // The original has not been fetched yet.
             None => {
                 let bare = Content::Forward { original: message, comment: "" };
                 quotation.placeholder = Some(translate(&summarize(&bare, None, 0)));
             }
         }
+
         if quotation.is_forward || quotation.author.is_some() {
-            for text in [&mut shown.text].into_iter().chain(&mut shown.rich_text) {
-                strip_link(text, message);
+            strip_link(&mut shown.text, message);
+            if let Some(rich_text) = &mut shown.rich_text {
+                strip_link(rich_text, message);
             }
         }
         shown.quotation = Some(quotation);
     }
 }
 
+/// The last message that a text links to.
+fn last_message_link(text: &[TextSpan]) -> Option<Identity> {
+    text.iter().rev().find_map(|span| match span {
+        TextSpan::Link(url) => link::parse(url),
+        _ => None,
+    })
+}
+
+/// Copies the quoted message's text, room, author, time and file into the quotation.
 fn fill(quotation: &mut Quotation, message: Identity, quoted: &RawEntry, sources: &Sources<'_>) {
     quotation.text = match quoted.content() {
         Content::Text(text) => markup::parse(text),
@@ -180,7 +201,10 @@ fn fill(quotation: &mut Quotation, message: Identity, quoted: &RawEntry, sources
 
 /// Removes the link from the end of a text whose quotation stands for it.
 fn strip_link(text: &mut Vec<TextSpan>, message: Identity) {
-    let is_link = |span: &mut TextSpan| matches!(span, TextSpan::Link(url) if link::parse(url) == Some(message));
+    let is_link = |span: &mut TextSpan| match span {
+        TextSpan::Link(url) => link::parse(url) == Some(message),
+        _ => false,
+    };
     if text.pop_if(is_link).is_some()
         && let Some(TextSpan::Text(comment)) = text.last_mut()
     {
@@ -188,8 +212,13 @@ fn strip_link(text: &mut Vec<TextSpan>, message: Identity) {
     }
 }
 
+/// Fetches the message that a link points to, so that it can be quoted.
 pub(crate) fn load(link: &str, session: &mut Session) {
-    let Some(message) = link::parse(link).filter(|_| !session.is_offline()) else { return };
+    let Some(message) = link::parse(link) else { return };
+    if session.is_offline() {
+        return;
+    }
+
     let request = ReadMessages::new(message.room, Selection::These(vec![message.into()]));
     session.request_feature(NO_CONVERSATION, RequestPurpose::Quotation(message), &request);
 }

@@ -1,5 +1,6 @@
-//! Read markers: an entry is read once it has been on a visible screen, which is reported to the
-//! servers.
+//! Read markers. An entry counts as read once it has been on a visible screen. This module tracks
+//! how far the user has read, and reports that to the servers in batches. It also notifies the user
+//! of messages that they are not looking at.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -26,7 +27,7 @@ const MARK_AFTER: Duration = Duration::from_millis(300);
 /// may not have broadcast them.
 const RESEND_WINDOW: Duration = Duration::from_secs(90);
 
-/// What the user is looking at, and when the servers hear of it.
+/// What the user is looking at, and when to report it to the servers.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Reading {
     is_hidden: bool,
@@ -36,6 +37,7 @@ pub(crate) struct Reading {
     lowest: Option<EntryId>,
     /// The conversation whose history is being fetched up to its first unread message.
     seeking_unread: Option<ConversationId>,
+    /// When the next batch of read markers is due.
     mark_at: Option<Time>,
 }
 
@@ -106,8 +108,10 @@ impl Reading {
     ) {
         let is_back = self.is_hidden && visibility == Visibility::Visible;
         self.is_hidden = visibility == Visibility::Hidden;
-        let active = conversations.active_id().filter(|_| is_back);
-        if let Some(conversation) = active.and_then(|active| conversations.get_mut(&active))
+
+        if is_back
+&& let Some(active) = conversations.active_id()
+&& let Some(conversation) = conversations.get_mut(&active)
             && let Some(first) = conversation.counts.first
             // The servers may not know yet what was read before.
             && conversation.read.is_none_or(|read| read < first)
@@ -142,7 +146,9 @@ impl Reading {
         if has_jumped || navigation.is_jumping() {
             return None;
         }
-        Some((active, timeline.seen_upto(lowest, |entry| preferences.is_wanted(entry))?))
+
+        let key = timeline.seen_upto(lowest, |entry| preferences.is_wanted(entry))?;
+        Some((active, key))
     }
 
     /// Advances the read position after entries were inserted or positioned above the lowest one on
@@ -154,12 +160,12 @@ impl Reading {
         conversations: &mut Conversations,
         session: &Session,
     ) {
-        let seen = self.lowest.and_then(|lowest| {
-            Some((lowest, self.seen_by(lowest, navigation, preferences, conversations, session)?))
-        });
-        if let Some((lowest, (active, key))) = seen
-            && conversations.get(&active).is_some_and(|c| c.read < Some(key) || c.has_late(key))
-        {
+        let Some(lowest) = self.lowest else { return };
+        let seen = self.seen_by(lowest, navigation, preferences, conversations, session);
+        let Some((active, key)) = seen else { return };
+        let Some(conversation) = conversations.get(&active) else { return };
+
+        if conversation.read < Some(key) || conversation.has_late(key) {
             self.mark_shown(lowest, navigation, preferences, conversations, session);
         }
     }
@@ -179,15 +185,18 @@ impl Reading {
             return;
         };
         let Some(conversation) = conversations.get_mut(&active) else { return };
+
+        // Messages that arrived late, above the read position, have now been seen, so the marker
+        // must be sent again.
         if conversation.has_late(key) {
             conversation.late = None;
             conversation.marked = None;
         }
 
-        let is_news =
+        let needs_marker =
             conversation.read.is_none_or(|read| read < key) || conversation.marked.is_none();
         conversation.read = conversation.read.max(Some(key));
-        if is_news && session.has_activity() {
+        if needs_marker && session.has_activity() {
             conversation.remember_read_logs();
         }
 
@@ -195,7 +204,7 @@ impl Reading {
             conversation.counts.clear();
             conversations.mark_changed(true);
         }
-        if is_news {
+        if needs_marker {
             self.mark_at.get_or_insert(session.now() + MARK_AFTER);
         }
     }
@@ -222,18 +231,19 @@ impl Reading {
         conversations: &mut Conversations,
         session: &mut Session,
     ) {
-        let is_above = |active: &ConversationId| {
-            conversations.get(active).is_some_and(|c| {
-                first_unread_in(c, preferences, session) == EntryLocation::OlderEntries
+        let has_unread_above = |active: &ConversationId| {
+            conversations.get(active).is_some_and(|conversation| {
+                first_unread_in(conversation, preferences, session) == EntryLocation::OlderEntries
             })
         };
-        self.seeking_unread = conversations.active_id().filter(is_above);
+        self.seeking_unread = conversations.active_id().filter(has_unread_above);
         if self.seeking_unread.is_some() {
             conversations.load_older(session);
         }
     }
 
-    /// Notifies the user of a message once, unless they are looking at it. Its nickname and text are ready to show.
+    /// Notifies the user of a message once, unless they are looking at it. The message's nickname
+    /// and text must be ready to show.
     pub(crate) fn notify(
         &self,
         conv: ConversationId,
@@ -288,16 +298,17 @@ pub(crate) fn send_marks(conversations: &mut Conversations, session: &mut Sessio
         let room = room_of(*conv, me);
         let keys =
             if has_activity { conversation.read_logs.clone() } else { conversation.to_mark() };
-        let earlier = session.imported.earlier(*conv);
-        for room in earlier.filter(|room| session.imported.has_new_messages(*room)).chain([room]) {
+        let imported_rooms =
+            session.imported.earlier(*conv).filter(|room| session.imported.has_new_messages(*room));
+        for room in imported_rooms.chain([room]) {
             shown.extend(keys.iter().map(|key| (room, *key)));
         }
         conversation.marked = conversation.read.map(|read| (read, now));
     }
 
-    for shown in shown.chunks(chatty_protocol::session::MARKS_MAX) {
+    for batch in shown.chunks(chatty_protocol::session::MARKS_MAX) {
         let conv = ConversationId::Room(RoomId::new(0));
-        let shown = shown.to_vec();
+        let shown = batch.to_vec();
         if has_activity {
             session.request_feature(conv, RequestPurpose::Background, &MarkPosition::new(shown));
         } else {

@@ -1,4 +1,5 @@
-//! Files reports, and keeps the user's queue of them current.
+//! Reports of messages to moderators or administrators. This module files the user's own reports,
+//! and keeps the queue of reports that the user can handle up to date.
 
 use std::collections::BTreeSet;
 
@@ -24,6 +25,7 @@ use crate::requests::{ReportRequest, RequestPurpose};
 use crate::session::{NO_CONVERSATION, Session};
 use crate::translation::translate;
 
+/// Each choice of recipients, as the protocol and as the model name it.
 const RECIPIENTS: [(Recipients, ReportRecipients); 3] = [
     (Recipients::Moderators, ReportRecipients::Moderators),
     (Recipients::Administrators, ReportRecipients::Administrators),
@@ -32,23 +34,28 @@ const RECIPIENTS: [(Recipients, ReportRecipients); 3] = [
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Reports {
+    /// Whether the front end shows reports.
     pub(crate) is_wanted: bool,
-    /// `None` until a server has listed them.
+    /// The reports in the user's queue, or `None` until a server has listed them.
     received: Option<Vec<Report>>,
+    /// Which of the messages in `received` had their reports returned.
     returned: Vec<reports::ReportReturned>,
-    /// They belong to the list that follows them.
+    /// These updates arrive before the list that they belong to, and then replace `returned`.
     next_returned: Vec<reports::ReportReturned>,
-    /// The queue's messages that the user has deleted. They need not be in the room to see that.
+    /// The queue's messages that the user has deleted. They are recorded here because the user may
+    /// not be in the room, where the deletion would show.
     deleted: BTreeSet<Identity>,
     is_loading: bool,
-    /// Whether they have changed since that request.
+    /// Whether the list must be loaded again once the pending request is answered.
     is_stale: bool,
     is_administrator: bool,
     /// Why the latest action on a message failed.
     failure: Option<(Identity, String)>,
     /// The message that the user is reporting.
     prepared: Option<Identity>,
+    /// Whom `prepared` can be reported to, once a server has answered.
     choices: Option<Vec<ReportRecipients>>,
+    /// The status of the report about `prepared`.
     filing: RequestStatus,
 }
 
@@ -84,14 +91,12 @@ impl Reports {
             self.next_returned.push(returned);
         } else if let Some(found) = reports::ReportRecipients::read(update) {
             if self.prepared == Some(found.message) {
-                let known = |choice| {
-                    RECIPIENTS.iter().find(|(sent, _)| sent == choice).map(|(_, shown)| *shown)
-                };
-                self.choices = Some(found.choices.iter().filter_map(known).collect());
+                self.choices = Some(found.choices.iter().filter_map(shown_recipients).collect());
             }
         } else if ReportsChanged::read(update).is_some() {
             self.load(session);
         } else {
+            // This update is not about reports, but it changes which ones the user may see.
             if let Some(status) = AdministratorStatus::read(update)
                 && status.is_administrator != self.is_administrator
             {
@@ -107,14 +112,14 @@ impl Reports {
         match action {
             ReportAction::Prepare(link) => {
                 self.prepared = link::parse(&link);
-                (self.choices, self.filing) = Default::default();
+                self.choices = None;
+                self.filing = RequestStatus::default();
                 self.load_recipients(session);
             }
             ReportAction::File(choice, reason) => {
                 let recipients = RECIPIENTS.iter().find(|(_, shown)| *shown == choice);
-                let Some((message, (recipients, _))) = self.prepared.zip(recipients) else {
-                    return;
-                };
+                let Some(message) = self.prepared else { return };
+                let Some((recipients, _)) = recipients else { return };
 
                 self.filing = RequestStatus::Pending;
                 let purpose = RequestPurpose::Report(ReportRequest::File(message));
@@ -174,6 +179,7 @@ impl Reports {
         }
     }
 
+    /// Clears the last failure, and finds a report about the message with this link.
     fn start_handling(&mut self, link: &str) -> Option<Report> {
         self.failure = None;
         let message = link::parse(link)?;
@@ -193,8 +199,10 @@ impl Reports {
         failure: Option<&Failure>,
         session: &mut Session,
     ) {
-        let status = failure
-            .map_or(RequestStatus::Done, |failure| RequestStatus::Failed(translate(failure)));
+        let status = match failure {
+            None => RequestStatus::Done,
+            Some(failure) => RequestStatus::Failed(translate(failure)),
+        };
         let is_prepared = |message| self.prepared == Some(message);
         match request {
             ReportRequest::List => {
@@ -226,9 +234,8 @@ impl Reports {
         let user =
             |(account, nick): &(_, String)| Author::new(*account, nick, *account == session.me());
         let mut queue: Vec<ReportedMessage> = Vec::new();
-        for Report { message, author, text, reporter, reason, at_ms, context, .. } in
-            received.as_ref()?
-        {
+        for report in received.as_ref()? {
+            let Report { message, author, text, reporter, reason, at_ms, context, .. } = report;
             let link = link::format(*message);
             let summary = ReportSummary {
                 reporter: user(reporter),
@@ -236,6 +243,8 @@ impl Reports {
                 reason: reason.clone(),
                 text: translate(&from_english(text)),
             };
+
+            // Reports about the same message share one item of the queue.
             if let Some(earlier) = queue.iter_mut().find(|earlier| earlier.link == link) {
                 earlier.reports.push(summary);
                 continue;
@@ -263,4 +272,9 @@ impl Reports {
         }
         Some(ReportsState { queue, choices: choices.clone(), filing: filing.clone() })
     }
+}
+
+/// The model's name for a choice of recipients, if it has one.
+fn shown_recipients(choice: &Recipients) -> Option<ReportRecipients> {
+    RECIPIENTS.iter().find(|(sent, _)| sent == choice).map(|(_, shown)| *shown)
 }

@@ -1,4 +1,5 @@
-//! The open search: its request, its hits and their excerpts.
+//! Message search. This module sends the user's query, collects the pages of hits, and keeps the
+//! hits current when messages are edited or deleted. Each hit shows an excerpt around its match.
 
 mod query;
 
@@ -26,8 +27,9 @@ use crate::translation::translate;
 
 /// The maximum number of hits of one search. Filters narrow it down further.
 const HITS_MAX: usize = 1000;
-/// The length of an excerpt, and how much of it precedes the first match, in characters.
+/// The length of an excerpt, in characters.
 const EXCERPT_CHARS: usize = 200;
+/// About how many characters of an excerpt precede the first match.
 const LEAD_CHARS: usize = 40;
 
 /// Runs the user's searches, one at a time.
@@ -47,6 +49,7 @@ struct OpenSearch {
     ticket: Ticket,
     status: RequestStatus,
     hits: Vec<Hit>,
+    /// Where the next page of hits starts, if there is one to load.
     next: Option<Key>,
     is_incomplete: bool,
 }
@@ -103,13 +106,16 @@ impl Searcher {
     }
 
     pub(crate) fn load_more(&mut self, session: &mut Session) {
-        let search = self.open.as_ref().filter(|search| search.status != RequestStatus::Pending);
-        if let Some(next) = search.and_then(|search| search.next) {
+        if let Some(search) = &self.open
+            && search.status != RequestStatus::Pending
+            && let Some(next) = search.next
+        {
             self.request_hits(Some(next), session);
         }
     }
 
-    /// Searches again if hits in this room, or in any, may be outdated.
+    /// Searches again if there are hits in `room`, because they may be outdated. `None` means any
+    /// room.
     pub(crate) fn repeat(&mut self, room: Option<RoomId>, session: &mut Session) {
         let is_affected = |hit: &Hit| room.is_none_or(|room| hit.message.room == room);
         if self.open.as_ref().is_some_and(|search| search.hits.iter().any(is_affected)) {
@@ -142,6 +148,8 @@ impl Searcher {
             .collect();
         let search = self.open.as_mut().filter(|search| search.ticket.0 == results.id);
         let Some(search) = search else { return };
+
+        // The first page replaces the hits, and later pages add to them.
         if search.request.before.is_none() {
             search.hits = Vec::new();
             search.is_incomplete = false;
@@ -159,12 +167,15 @@ impl Searcher {
 
     pub(crate) fn on_done(&mut self, ticket: Ticket, failure: Option<&Failure>) {
         if let Some(search) = self.open.as_mut().filter(|search| search.ticket == ticket) {
-            search.status = failure
-                .map_or(RequestStatus::Done, |reason| RequestStatus::Failed(translate(&reason)));
+            search.status = match failure {
+                None => RequestStatus::Done,
+                Some(reason) => RequestStatus::Failed(translate(&reason)),
+            };
         }
     }
 
-    /// Applies an edit to a hit, which disappears if nothing that matched is left. Returns whether there was one.
+    /// Applies an edit to a hit, which disappears if nothing that matched is left. Returns whether
+    /// a hit was affected.
     pub(crate) fn update_hit(&mut self, message: Identity, annotations: &Annotations) -> bool {
         let (Some(search), Some(edit)) = (&mut self.open, &annotations.edit) else {
             return false;
@@ -208,6 +219,7 @@ impl Searcher {
     }
 }
 
+/// Prepares a server's hit for display. Returns `None` if its message is deleted or can't be shown.
 fn hit_of(
     SearchHit { line, room_name, matches, .. }: SearchHit,
     messages: &Messages,
@@ -223,6 +235,7 @@ fn hit_of(
     words.sort();
     words.dedup();
 
+    // The server's ranges refer to the message's text, so they don't fit a summary that differs.
     let summary = entry.summary();
     let matches = if summary == text { matches } else { find_words(&summary, &words) };
     let shown = SearchMatch {
@@ -244,28 +257,30 @@ fn find_words(text: &str, words: &[String]) -> Vec<Range<usize>> {
     matches
 }
 
-/// The part of a text around its first match. Ranges that overlap or don't fit the text are ignored.
+/// The part of a text around its first match. Ranges that overlap or don't fit the text are
+/// ignored.
 fn excerpt(text: &str, matches: &[Range<usize>]) -> Vec<TextSpan> {
     let matches = matches.iter().filter(|range| text.get((*range).clone()).is_some());
     let first = matches.clone().next().map_or(0, |first| first.start);
     let start = text[..first].char_indices().nth_back(LEAD_CHARS).map_or(0, |(at, _)| at);
     let end =
         text[start..].char_indices().nth(EXCERPT_CHARS).map_or(text.len(), |(at, _)| start + at);
-    let line = |range: Range<usize>| plain(&text[range]).replace('\n', " ");
+
+    let one_line = |range: Range<usize>| plain(&text[range]).replace('\n', " ");
     let mut spans = Vec::new();
     let mut at = start;
-    let mut lead = if start > 0 { "…" } else { "" };
+    let mut ellipsis = if start > 0 { "…" } else { "" };
     for range in matches.take_while(|range| range.start < end) {
         if at <= range.start {
-            spans.push(TextSpan::Text(
-                std::mem::take(&mut lead).to_owned() + &line(at..range.start),
-            ));
+            let before = std::mem::take(&mut ellipsis).to_owned() + &one_line(at..range.start);
+            spans.push(TextSpan::Text(before));
             at = range.end.min(end);
-            spans.push(TextSpan::Highlight(line(range.start..at)));
+            spans.push(TextSpan::Highlight(one_line(range.start..at)));
         }
     }
 
-    spans.push(TextSpan::Text(line(at..end) + if end < text.len() { "…" } else { "" }));
+    let final_ellipsis = if end < text.len() { "…" } else { "" };
+    spans.push(TextSpan::Text(one_line(at..end) + final_ellipsis));
     spans.retain(|span| !span.to_plain().is_empty());
     spans
 }

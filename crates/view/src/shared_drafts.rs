@@ -1,4 +1,5 @@
-//! Drafts that are stored one by one, so that all tabs of a browser can share them.
+//! Shares drafts between the tabs of a browser. Each tab runs its own view, so every draft is
+//! stored as a separate record, and a view merges in the records that other views have changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,6 +20,7 @@ const VERSION: u8 = 1;
 pub(crate) struct Draft {
     conversation: SavedConversationId,
     name: String,
+    /// Whether the room's ID came from a server, and is not a guess.
     has_its_id: bool,
     thread: Option<MessageRef>,
     text: String,
@@ -41,11 +43,12 @@ impl Draft {
         }
     }
 
-    /// Keeps both texts, unless one has the other.
+    /// Combines two versions of a draft. It keeps both texts, unless one contains the other.
     fn joined(self, other: Option<&Self>) -> Self {
-        let Some(other) = other.filter(|other| !self.text.contains(&other.text)) else {
+        let Some(other) = other else { return self };
+        if self.text.contains(&other.text) {
             return self;
-        };
+        }
         if other.text.contains(&self.text) {
             return other.clone();
         }
@@ -58,6 +61,12 @@ impl Draft {
         }
     }
 
+    /// A blank draft for the same conversation or thread.
+    fn emptied(&self) -> Self {
+        Self { text: String::new(), reply: None, is_urgent: false, ..self.clone() }
+    }
+
+    /// Puts the draft in the composer of its conversation or thread.
     fn show(self, conversations: &mut Conversations) {
         let conversation = conversations.get_or_insert(self.conversation.into(), &self.name);
         conversation.has_its_id |= self.has_its_id;
@@ -77,16 +86,17 @@ impl Draft {
 
 /// The keys whose drafts differ.
 fn differences(one: &Drafts, other: &Drafts) -> BTreeSet<String> {
-    let differs = |key: &&String| {
-        let [one, other] = [one, other].map(|drafts| {
-            drafts.get(*key).map(|draft| (&draft.text, draft.reply, draft.is_urgent))
-        });
-        one != other
-    };
+    let differs = |key: &&String| content(one, key) != content(other, key);
     one.keys().chain(other.keys()).filter(differs).cloned().collect()
 }
 
-/// Removes the drafts from a view's state.
+/// The parts of a draft that the user can change: its text, what it replies to, and its urgency.
+fn content<'a>(drafts: &'a Drafts, key: &str) -> Option<(&'a str, Option<Reply>, bool)> {
+    let draft = drafts.get(key)?;
+    Some((draft.text.as_str(), draft.reply, draft.is_urgent))
+}
+
+/// Moves the drafts out of a view's saved state.
 pub(crate) fn take_drafts(saved: &mut SavedState) -> Drafts {
     let empty = |conv: ConversationId, name: String| Draft {
         conversation: conv.into(),
@@ -125,7 +135,8 @@ pub(crate) fn adopt(left: Drafts, own: &Drafts, conversations: &mut Conversation
     }
 }
 
-/// A view writes only the drafts that it has changed, so an idle one never brings back an old text.
+/// What a view knows of the stored drafts. It writes only the drafts that it has changed, so an
+/// idle one never brings back an old text.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SharedDrafts {
     /// What this view last read from storage or wrote to it.
@@ -135,6 +146,7 @@ pub(crate) struct SharedDrafts {
 }
 
 impl SharedDrafts {
+    /// Queues a write for each of this view's drafts that was added, changed or removed.
     pub(crate) fn save(&mut self, own: Drafts) {
         for key in differences(&self.stored, &own) {
             let record =
@@ -144,7 +156,8 @@ impl SharedDrafts {
         self.stored = own;
     }
 
-    /// Takes over what other views have changed. If this one has changed the same draft, both texts stay.
+    /// Takes over what other views have changed. If this one has changed the same draft, both texts
+    /// stay.
     pub(crate) fn merge(
         &mut self,
         records: &[Vec<u8>],
@@ -155,17 +168,15 @@ impl SharedDrafts {
             postcard::from_bytes::<Draft>(record.strip_prefix(&[VERSION])?).ok()
         });
         let theirs = Drafts::from_iter(decoded.map(|draft| (draft.key(), draft)));
+
         let unsaved = differences(&self.stored, own);
         for key in differences(&self.stored, &theirs) {
-            let emptied = own.get(&key).map(|draft| Draft {
-                text: String::new(),
-                reply: None,
-                is_urgent: false,
-                ..draft.clone()
-            });
-            if let Some(draft) = theirs.get(&key).cloned().or(emptied) {
-                draft.joined(own.get(&key).filter(|_| unsaved.contains(&key))).show(conversations);
-            }
+            // If another view has deleted the draft, a blank one takes its place.
+            let emptied = own.get(&key).map(Draft::emptied);
+            let Some(draft) = theirs.get(&key).cloned().or(emptied) else { continue };
+
+            let changed_here = own.get(&key).filter(|_| unsaved.contains(&key));
+            draft.joined(changed_here).show(conversations);
         }
         self.stored = theirs;
     }

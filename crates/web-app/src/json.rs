@@ -29,15 +29,21 @@ pub struct Visitor {
 
 /// The arguments of a text, as the `args` of the web app's `CodedText`.
 pub fn text_arguments(args: &[(&str, Arg)]) -> String {
-    let quoted = |text: &str| serde_json::to_string(text).unwrap_or_default();
-    let field = |(name, value): &(&str, Arg)| {
-        let value = match value {
-            Arg::Number(number) => number.to_string(),
-            Arg::Bytes(bytes) => format!(r#"{{"bytes":{bytes}}}"#),
-            Arg::Time(unix_ms) => format!(r#"{{"time":{unix_ms}}}"#),
-            other => quoted(&other.to_string()),
-        };
-        format!("{}:{value}", quoted(name))
-    };
-    format!("{{{}}}", args.iter().map(field).collect::<Vec<_>>().join(","))
+    let fields: Vec<String> =
+        args.iter().map(|(name, value)| format!("{}:{}", quoted(name), arg_json(value))).collect();
+    format!("{{{}}}", fields.join(","))
+}
+
+fn arg_json(value: &Arg) -> String {
+    match value {
+        Arg::Number(number) => number.to_string(),
+        Arg::Bytes(bytes) => format!(r#"{{"bytes":{bytes}}}"#),
+        Arg::Time(unix_ms) => format!(r#"{{"time":{unix_ms}}}"#),
+        other => quoted(&other.to_string()),
+    }
+}
+
+/// A text as a JSON string.
+fn quoted(text: &str) -> String {
+    serde_json::to_string(text).unwrap_or_default()
 }

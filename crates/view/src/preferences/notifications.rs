@@ -1,4 +1,6 @@
-//! Do not disturb, quiet hours, and what counts as a mention.
+//! The account's preferences for do not disturb, quiet hours, and what counts as a mention.
+//!
+//! The servers store them. A change applies on this device at once, and is undone if it fails.
 
 use std::time::Duration;
 
@@ -12,7 +14,7 @@ use crate::model::{ConversationId, DoNotDisturb, NotificationSettings};
 use crate::requests::{AttentionRequest, RequestPurpose};
 use crate::session::Session;
 
-/// The longest timer, because a pause can end at any time.
+/// The longest timer that is set, because a pause can end arbitrarily far in the future.
 const TIMER_MAX: Duration = Duration::from_hours(24);
 
 /// The account's preferences, and this device's time zone.
@@ -22,14 +24,15 @@ pub(crate) struct Notifications {
     /// The latest change, until a server answers it.
     pending: Option<(Ticket, NotificationPreferences)>,
     pub(crate) time_zone: Option<TimeZone>,
-    /// Whether the stored offsets were compared with this device's. That happens once, so that two devices that
-    /// disagree don't take turns.
+    /// Whether the stored UTC offsets were compared with this device's. That happens once, so that
+    /// two devices that disagree don't keep overwriting each other.
     is_zone_checked: bool,
     /// When the quiet time next starts or ends.
     changes_at: Option<Time>,
 }
 
 impl Notifications {
+    /// The preferences in effect, including a change that no server has answered yet.
     pub(crate) fn current(&self) -> &NotificationPreferences {
         self.pending.as_ref().map_or(&self.stored, |(_, pending)| pending)
     }
@@ -56,7 +59,7 @@ impl Notifications {
         self.is_zone_checked = false;
     }
 
-    /// Sends the preferences with a change.
+    /// Applies `change` to a copy of the current preferences, and sends the result to the server.
     pub(crate) fn change(
         &mut self,
         change: impl FnOnce(&mut NotificationPreferences),
@@ -71,7 +74,7 @@ impl Notifications {
     }
 
     pub(crate) fn on_response(&mut self, ticket: Ticket, is_accepted: bool) {
-        if let Some((_, pending)) = self.pending.take_if(|(of, _)| *of == ticket)
+        if let Some((_, pending)) = self.pending.take_if(|(sent, _)| *sent == ticket)
             && is_accepted
         {
             self.stored = pending;
@@ -86,24 +89,22 @@ impl Notifications {
 
         let stored = &self.current().time_zone;
         let now_ms = session.clock_ms();
-        let is_outdated = |zone: &TimeZone| {
-            let changes = zone.offsets.iter().chain(&stored.offsets);
-            let mut times = changes.map(|(from_ms, _)| now_ms.max(*from_ms));
-            !zone.name.is_empty()
-                && zone.name == stored.name
-                && times.any(|at| zone.offset_at(at) != stored.offset_at(at))
-        };
-        if let Some(zone) = self.time_zone.clone().filter(is_outdated) {
+        if let Some(zone) = self.time_zone.clone()
+            && has_other_offsets(&zone, stored, now_ms)
+        {
             self.change(|preferences| preferences.time_zone = zone, session);
         }
     }
 
-    /// Sets the timer for the next start or end of the quiet time. Returns whether the last one has passed.
+    /// Sets the timer for the next start or end of the quiet time. Returns whether the previous
+    /// timer has expired.
     pub(crate) fn advance(&mut self, session: &Session) -> bool {
         let now_ms = session.clock_ms();
         let next = self.current().next_change_ms(now_ms).filter(|ms| *ms < u64::MAX);
         let next = next.map(|ms| session.now() + Duration::from_millis(ms - now_ms).min(TIMER_MAX));
-        std::mem::replace(&mut self.changes_at, next).is_some_and(|at| at <= session.now())
+
+        let previous = std::mem::replace(&mut self.changes_at, next);
+        previous.is_some_and(|at| at <= session.now())
     }
 
     pub(crate) fn render(&self, session: &Session) -> NotificationSettings {
@@ -125,4 +126,15 @@ impl Notifications {
             silences_urgent: preferences.silences_urgent,
         }
     }
+}
+
+/// Whether both are the same named zone, but disagree about its UTC offset now or later.
+fn has_other_offsets(device: &TimeZone, stored: &TimeZone, now_ms: u64) -> bool {
+    if device.name.is_empty() || device.name != stored.name {
+        return false;
+    }
+
+    let changes = device.offsets.iter().chain(&stored.offsets);
+    let mut times = changes.map(|(from_ms, _)| now_ms.max(*from_ms));
+    times.any(|at| device.offset_at(at) != stored.offset_at(at))
 }

@@ -1,6 +1,7 @@
-//! Converts between the released types and [`crate::model`].
+//! Converts between the types that were [frozen in release 0.1](super) and [`crate::model`].
 //!
-//! When the model gains a variant, map it to the closest released one here. New fields are left out.
+//! When the model gains a variant, map it to the closest released one here. New fields are left
+//! out.
 
 use chatty_protocol::features::account::settings::Switch;
 use chatty_protocol::features::members::member_list::{self, Person};
@@ -15,7 +16,7 @@ use crate::model::{
     TimelineEntry, Viewport, Visibility,
 };
 
-fn all<T: From<U>, U>(items: Vec<U>) -> Vec<T> {
+fn convert_all<T: From<U>, U>(items: Vec<U>) -> Vec<T> {
     items.into_iter().map(T::from).collect()
 }
 
@@ -23,7 +24,7 @@ impl From<Act> for Action {
     fn from(act: Act) -> Self {
         match act {
             Act::Draft(text) => Self::SetDraft(text),
-            // The release never asked, and a program would not expect the question.
+            // That release never asked for confirmation, so a program would not expect a question.
             Act::Enter => Self::SubmitConfirmed,
             Act::Run(text) => Self::RunCommand(text),
             Act::Settle(affair) => Self::Account(affair.into()),
@@ -101,7 +102,7 @@ impl From<Snapshot> for Screen {
                 ConnectionState::Closed(reason) => Standing::Ended(reason),
             },
             servers: snapshot.servers.into_iter().map(server).collect(),
-            list: all(snapshot.conversations),
+            list: convert_all(snapshot.conversations),
             front: snapshot.active.map(Front::from),
             clock_ms: snapshot.clock_ms,
         }
@@ -133,7 +134,7 @@ impl From<ActiveConversation> for Front {
             rank: active.role.map(Into::into),
             topic: active.topic,
             pins: active.pins,
-            lines: all(active.entries),
+            lines: convert_all(active.entries),
             older: match active.history {
                 HistoryState::Loaded => Older::Here,
                 HistoryState::Unloaded => Older::Perhaps,
@@ -146,7 +147,7 @@ impl From<ActiveConversation> for Front {
             crowd: Crowd {
                 count: members.total,
                 here: members.online,
-                people: all(members.people),
+                people: convert_all(members.people),
             },
             draft: active.draft,
             silence: active.read_only_reason,
@@ -186,7 +187,7 @@ impl From<TimelineEntry> for Line {
                 is_me,
             }),
             time_ms: entry.time_ms,
-            text: entry.unformatted.unwrap_or_else(|| all(entry.text)),
+            text: entry.unformatted.unwrap_or_else(|| convert_all(entry.text)),
             state: match entry.delivery {
                 DeliveryState::Sending => State::Sending,
                 DeliveryState::Stored => State::Stored,

@@ -17,7 +17,8 @@ use crate::rooms::{Rooms, other_user};
 use crate::session::Session;
 use crate::tr;
 
-/// The maximum number of users in one [`RoomAction::AddPeople`](crate::model::RoomAction::AddPeople).
+/// The maximum number of users in one
+/// [`RoomAction::AddPeople`](crate::model::RoomAction::AddPeople).
 const ADDED_MAX: usize = 30;
 
 /// The users outside a room whom the user's last message there mentioned.
@@ -36,19 +37,21 @@ impl Offer {
         true
     }
 
-    /// Those who still aren't members, if the offer is for this conversation.
+    /// The offered users who still aren't members. It is empty if the offer is for another
+    /// conversation.
     pub(crate) fn users_in(
         &self,
         conv: ConversationId,
         conversations: &Conversations,
     ) -> Vec<Author> {
-        let room =
-            conversations.get(&conv).filter(|_| self.room.map(ConversationId::Room) == Some(conv));
-        let is_outside = |user: &&Author| {
-            room.is_some_and(|room| {
-                room.members.people.iter().all(|member| member.account != user.account)
-            })
-        };
+        let Some(room) = conversations.get(&conv) else { return Vec::new() };
+        if self.room.map(ConversationId::Room) != Some(conv) {
+            return Vec::new();
+        }
+
+        let members = &room.members.people;
+        let is_outside =
+            |user: &&Author| members.iter().all(|member| member.account != user.account);
         self.users.iter().filter(is_outside).cloned().collect()
     }
 
@@ -67,7 +70,8 @@ impl Offer {
     }
 }
 
-/// Whether the current server is too old to add users, list files or report which messages are pinned.
+/// Whether the current server is too old to add users, list files or report which messages are
+/// pinned.
 pub(crate) fn is_server_too_old(session: &Session) -> bool {
     session.server_minor().is_some_and(|minor| minor < ACTIVITY_SINCE)
 }
@@ -95,7 +99,8 @@ impl Rooms {
         }
     }
 
-    /// Replaces the offer after a message by the user.
+    /// Drops the offer when the user sends a message, and asks the server whether the new message
+    /// mentions anyone outside the room.
     pub(crate) fn on_own_message(
         &mut self,
         conv: ConversationId,
@@ -138,9 +143,9 @@ pub(crate) fn admit(active: ConversationId, room: RoomId, nick: String, session:
 }
 
 impl Conversation {
-    /// Whether the user may add people, unless it is archived.
+    /// Whether the user may add people. This does not check whether the room is archived.
     pub(crate) fn lets_user_add_people(&self, session: &Session) -> bool {
-        let least = if self.join_policy == Door::Open { Rank::Member } else { Rank::Op };
-        self.listed_at.is_some() && self.rank >= Some(least) && session.external.is_none()
+        let required_rank = if self.join_policy == Door::Open { Rank::Member } else { Rank::Op };
+        self.listed_at.is_some() && self.rank >= Some(required_rank) && session.external.is_none()
     }
 }

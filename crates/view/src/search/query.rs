@@ -1,14 +1,16 @@
-//! Separates the filters of a search from its words and phrases.
+//! Parses a search query: separates the filters `in:`, `from:`, `after:` and `before:` from the
+//! words and phrases to search for.
 
 use chatty_protocol::features::timeline::search::{QUERY_BYTES_MAX, Search};
 use chatty_protocol::session::Target;
 
 use crate::tr;
 
+const MINUTE_MS: i64 = 60_000;
 const DAY_MS: i64 = 86_400_000;
 
-/// Parses a query. Dates are in a time zone that is this many minutes ahead of UTC. `after:` includes its day, and
-/// `before:` does not.
+/// Parses a query. Dates are in the time zone that is `utc_offset_minutes` ahead of UTC. `after:`
+/// includes its day, and `before:` does not.
 pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, String> {
     let mut search = Search::new(String::new());
     let mut words = Vec::new();
@@ -16,30 +18,18 @@ pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, Stri
 
     // Phones type curly quotes.
     let query = query.replace(['“', '”', '„'], "\"");
-    let mut all = query.split_whitespace();
-    while let Some(word) = all.next() {
+    let mut remaining = query.split_whitespace();
+    while let Some(word) = remaining.next() {
         let filter = word.split_once(':').filter(|_| !is_quoted);
         let (name, value) = filter.unwrap_or_default();
-        let midnight = || {
-            let problem = || {
-                tr!(
-                    "view-search-date-invalid",
-                    "Write the date as {filter}:YYYY-MM-DD.",
-                    filter = name
-                )
-            };
-            let ms =
-                days(value).ok_or_else(problem)? * DAY_MS - i64::from(utc_offset_minutes) * 60_000;
-            Ok::<_, String>(Some(u64::try_from(ms).unwrap_or(0)))
-        };
         let mut bare = value.trim_start_matches(['#', '@']).to_owned();
 
-        // A full name is in quotes.
+        // A name with spaces is in quotes, and continues up to the closing one.
         if ["in", "from"].iter().any(|operator| operator.eq_ignore_ascii_case(name))
             && bare.starts_with('"')
         {
             while bare.matches('"').count() == 1
-                && let Some(next) = all.next()
+                && let Some(next) = remaining.next()
             {
                 bare = format!("{bare} {next}");
             }
@@ -64,9 +54,11 @@ pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, Stri
                 ));
             }
             "from" => search.from = Some(bare),
-            "after" => search.since_ms = midnight()?,
-            "before" => search.until_ms = midnight()?,
+            "after" => search.since_ms = Some(midnight_ms(name, value, utc_offset_minutes)?),
+            "before" => search.until_ms = Some(midnight_ms(name, value, utc_offset_minutes)?),
             _ => {
+                // An odd number of quotes opens or closes a phrase, inside which nothing is a
+                // filter.
                 is_quoted ^= word.matches('"').count() % 2 == 1;
                 words.push(word);
             }
@@ -80,26 +72,49 @@ pub(super) fn parse(query: &str, utc_offset_minutes: i32) -> Result<Search, Stri
     Ok(search)
 }
 
-/// The number of days from 1970-01-01 to a date.
-fn days(date: &str) -> Option<i64> {
+/// The Unix millisecond at which `date` starts. The error names the filter that has the date.
+fn midnight_ms(name: &str, date: &str, utc_offset_minutes: i32) -> Result<u64, String> {
+    let Some(days) = days_since_epoch(date) else {
+        return Err(tr!(
+            "view-search-date-invalid",
+            "Write the date as {filter}:YYYY-MM-DD.",
+            filter = name
+        ));
+    };
+
+    let ms = days * DAY_MS - i64::from(utc_offset_minutes) * MINUTE_MS;
+    Ok(u64::try_from(ms).unwrap_or(0))
+}
+
+/// The number of days from 1970-01-01 to a date, or `None` if it is not a valid `YYYY-MM-DD`.
+fn days_since_epoch(date: &str) -> Option<i64> {
     let mut parts = date.splitn(3, '-').map(|part| part.parse::<i64>().ok());
     let year = parts.next()??;
     let month = parts.next()??;
     let day = parts.next()??;
-    let is_leap = |year: i64| year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-    let length = |month: i64| match month {
-        2 => 28 + i64::from(is_leap(year)),
-        4 | 6 | 9 | 11 => 30,
-        _ => 31,
-    };
 
     let is_valid = (1970..=9999).contains(&year)
         && (1..=12).contains(&month)
-        && (1..=length(month)).contains(&day);
-    is_valid.then(|| {
-        let years: i64 = (1970..year).map(|year| 365 + i64::from(is_leap(year))).sum();
-        years + (1..month).map(length).sum::<i64>() + day - 1
-    })
+        && (1..=days_in_month(year, month)).contains(&day);
+    if !is_valid {
+        return None;
+    }
+
+    let in_earlier_years: i64 = (1970..year).map(|year| 365 + i64::from(is_leap(year))).sum();
+    let in_earlier_months: i64 = (1..month).map(|month| days_in_month(year, month)).sum();
+    Some(in_earlier_years + in_earlier_months + day - 1)
+}
+
+fn days_in_month(year: i64, month: i64) -> i64 {
+    match month {
+        2 => 28 + i64::from(is_leap(year)),
+        4 | 6 | 9 | 11 => 30,
+        _ => 31,
+    }
+}
+
+fn is_leap(year: i64) -> bool {
+    year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
 }
 
 #[cfg(test)]
