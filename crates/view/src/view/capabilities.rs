@@ -1,4 +1,5 @@
-//! The optional parts of a view. [`View::new`] has none, as in the first release.
+//! Builder methods that turn on the optional parts of a view. [`View::new`] starts with all of them
+//! off, as in the first release.
 
 use super::View;
 
@@ -52,8 +53,9 @@ impl View {
         self
     }
 
-    /// Puts failures and questions in [prompts](crate::Snapshot::prompts) instead of the timeline. With
-    /// [offline data](Self::with_offline_data), an action that can't be queued also fails at once while there is no server.
+    /// Puts failures and questions in [prompts](crate::Snapshot::prompts) instead of the timeline.
+    /// With [offline data](Self::with_offline_data), an action that can't be queued also fails at
+    /// once while there is no server.
     #[must_use]
     pub const fn with_prompts(mut self) -> Self {
         self.prompts.is_wanted = true;
@@ -67,7 +69,8 @@ impl View {
         self
     }
 
-    /// Adds the blocks, [modals](crate::AppsState::forms) and App Homes of apps, for a front end that can draw them.
+    /// Adds the blocks, [modals](crate::AppsState::forms) and App Homes of apps, for a front end
+    /// that can draw them.
     #[must_use]
     pub const fn with_forms(mut self) -> Self {
         self.apps.has_forms = true;
@@ -81,8 +84,8 @@ impl View {
         self
     }
 
-    /// Adds [plans](crate::Snapshot::plans) and [quotations](crate::TimelineEntry::quotation). It needs
-    /// [Activity](Self::with_activity).
+    /// Adds [plans](crate::Snapshot::plans) and [quotations](crate::TimelineEntry::quotation). It
+    /// needs [Activity](Self::with_activity).
     #[must_use]
     pub const fn with_plans(mut self) -> Self {
         self.plans.is_wanted = true;

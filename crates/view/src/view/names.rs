@@ -1,4 +1,5 @@
-//! Names after `@`: turns the full names that a user types into nicknames, and keeps a mention on its user after a rename.
+//! Names after `@`: turns the full names that a user types into nicknames, and keeps a mention on
+//! its user after a rename.
 
 use std::borrow::Cow;
 
@@ -20,8 +21,10 @@ const CHOICES_MAX: usize = 5;
 /// A user who can be named.
 struct Candidate<'a> {
     nick: &'a str,
+    /// The full name, which is empty if the user's profile is not loaded.
     name: &'a str,
     is_member: bool,
+    /// Whether the full name could be taken for another user's.
     has_namesake: bool,
 }
 
@@ -33,7 +36,9 @@ enum Meaning<'a> {
     Unclear(usize, Vec<&'a Candidate<'a>>),
 }
 
-/// Replaces what follows each `@` that can start a mention. `replace` returns how many bytes, and by what.
+/// Replaces what follows each `@` that can start a mention. `replace` gets the text after the `@`,
+/// and returns how many bytes to replace, and their replacement. Code spans and blocks stay
+/// unchanged.
 fn replace_names<'a>(
     text: &str,
     mut replace: impl FnMut(&str) -> Option<(usize, &'a str)>,
@@ -43,40 +48,58 @@ fn replace_names<'a>(
     while let Some(at) = rest.find(['@', '`']) {
         result.push_str(&rest[..at]);
         rest = &rest[at..];
-        let (length, name) = if let Some(after) = rest.strip_prefix('@') {
-            let word = result.rsplit(char::is_whitespace).next().unwrap_or_default();
-            let is_inside = word.ends_with(char::is_alphanumeric) || word.contains("://");
-            result.push('@');
-            rest = after;
-            if is_inside { None } else { replace(after) }.unwrap_or_default()
-        } else {
-            let inner = rest.trim_start_matches('`');
-            let fence = &rest[..rest.len() - inner.len()];
-            let length = fence.len() + inner.find(fence).map_or(0, |end| end + fence.len());
+
+        let Some(after) = rest.strip_prefix('@') else {
+            let length = code_length(rest);
             result.push_str(&rest[..length]);
-            (length, "")
+            rest = &rest[length..];
+            continue;
         };
-        result.push_str(name);
-        rest = &rest[length..];
+
+        let word = result.rsplit(char::is_whitespace).next().unwrap_or_default();
+        let is_inside_word_or_url = word.ends_with(char::is_alphanumeric) || word.contains("://");
+        result.push('@');
+        rest = after;
+        if !is_inside_word_or_url && let Some((length, name)) = replace(after) {
+            result.push_str(name);
+            rest = &after[length..];
+        }
     }
     result + rest
 }
 
-/// The length of a name at the start of a text, if it is there as whole words, in any case.
+/// The length of the code at the start of a text, including its backticks. If they are never
+/// closed, it is the length of the opening ones.
+fn code_length(text: &str) -> usize {
+    let inner = text.trim_start_matches('`');
+    let fence = &text[..text.len() - inner.len()];
+    match inner.find(fence) {
+        Some(end) => fence.len() + end + fence.len(),
+        None => fence.len(),
+    }
+}
+
+/// The length of a name at the start of a text, if it is there as whole words, ignoring case.
 fn length_of(name: &str, text: &str) -> Option<usize> {
     let end = text.char_indices().nth(name.chars().count()).map_or(text.len(), |(at, _)| at);
     let mut after = text[end..].chars();
-    let goes_on = match after.next() {
+    let word_continues = match after.next() {
         Some('-' | '_' | '.' | '~') => after.next().is_some_and(char::is_alphanumeric),
         next => next.is_some_and(char::is_alphanumeric),
     };
-    (!name.is_empty() && !goes_on && text[..end].to_lowercase() == name.to_lowercase())
-        .then_some(end)
+
+    let is_match =
+        !name.is_empty() && !word_continues && text[..end].to_lowercase() == name.to_lowercase();
+    is_match.then_some(end)
 }
 
-/// `knows_all` says whether the users include all members, without which no first name is known to be unique.
+/// Works out whom the text after an `@` names. Returns `None` if it needs no change.
+///
+/// `knows_all` says whether the users include all members, without which no first name is known to
+/// be unique.
 fn meaning<'a>(text: &str, users: &'a [Candidate<'a>], knows_all: bool) -> Option<Meaning<'a>> {
-    // Otherwise the name "Dan Please" would take the mention in "@dan please".
+    // A nickname comes first. Otherwise the name "Dan Please" would take the mention in "@dan
+    // please".
     if let Some(user) = users.iter().find(|user| length_of(user.nick, text).is_some()) {
         let length = length_of(user.name, text).filter(|length| *length > user.nick.len())?;
         return Some(Meaning::Nick(length, user.nick));
@@ -91,22 +114,34 @@ fn meaning<'a>(text: &str, users: &'a [Candidate<'a>], knows_all: bool) -> Optio
         Some(((length, user.is_member), user))
     });
 
+    // The longest match wins. Among equally long ones, members win.
     let best @ (length, is_member) = matches.clone().map(|(rank, _)| rank).max()?;
     let found: Vec<_> = matches.filter(|(rank, _)| *rank == best).map(|(_, user)| user).collect();
-    Some(match found[..] {
-        [user]
-            if (knows_all && is_member)
-                || (length_of(user.name, text) == Some(length) && !user.has_namesake) =>
-        {
-            Meaning::Nick(length, user.nick)
+    if let [user] = found[..] {
+        let is_full_name = length_of(user.name, text) == Some(length);
+        if (knows_all && is_member) || (is_full_name && !user.has_namesake) {
+            return Some(Meaning::Nick(length, user.nick));
         }
-        _ => Meaning::Unclear(length, found),
-    })
+    }
+    Some(Meaning::Unclear(length, found))
+}
+
+/// The warning that `typed` may mean any of these users.
+fn unclear_name_question(typed: &str, users: &[&Candidate<'_>]) -> String {
+    let choices =
+        users.iter().take(CHOICES_MAX).map(|user| format!("@{} ({})", user.nick, user.name));
+    tr!(
+        "view-name-unclear",
+        "@{name} notifies nobody, because it may mean several people. Write one of these instead: {choices}.",
+        name = typed,
+        choices = choices.collect::<Vec<_>>().join(", ")
+    )
 }
 
 impl View {
-    /// A text with nicknames in place of the names that can mean only one user, and a question about the first that
-    /// can't. Front ends without profiles show only nicknames, so their texts stay as they are.
+    /// Replaces each name that can mean only one user with their nickname. The warning is about the
+    /// first name that is ambiguous. Front ends without profiles show only nicknames, so their
+    /// texts stay as they are.
     pub(super) fn with_nicks(&self, conv: ConversationId, text: &str) -> Prepared {
         let Some(conversation) = self.conversations.get(&conv).filter(|_| text.contains('@'))
         else {
@@ -141,6 +176,7 @@ impl View {
             has_namesake: profile.is_name_ambiguous,
         });
         let users: Vec<_> = loaded.chain(unloaded).collect();
+
         let mut question = None;
         let is_group = |after: &str| {
             self.user_groups.names.iter().any(|(name, _)| length_of(name, after).is_some())
@@ -150,16 +186,7 @@ impl View {
             match meaning(after, &users, knows_all).filter(|_| !is_group(after))? {
                 Meaning::Nick(length, nick) => Some((length, nick)),
                 Meaning::Unclear(length, users) => {
-                    let choices = users
-                        .iter()
-                        .take(CHOICES_MAX)
-                        .map(|user| format!("@{} ({})", user.nick, user.name));
-                    question.get_or_insert(tr!(
-                    "view-name-unclear",
-                    "@{name} notifies nobody, because it may mean several people. Write one of these instead: {choices}.",
-                    name = &after[..length],
-                    choices = choices.collect::<Vec<_>>().join(", ")
-                ));
+                    question.get_or_insert(unclear_name_question(&after[..length], &users));
                     None
                 }
             }
@@ -195,23 +222,28 @@ impl View {
             (typed.to_owned(), current, account)
         });
         let users: Vec<_> = users.collect();
-        if users.iter().any(|(_, current, _)| current.is_some()) {
-            let text = replace_names(&entry.text, |after| {
-                users
-                    .iter()
-                    .find_map(|(typed, current, _)| Some((length_of(typed, after)?, (*current)?)))
-            });
-            let renamed = users
-                .into_iter()
-                .map(|(typed, current, account)| (current.map_or(typed, str::to_owned), account));
-            let entry = entry.to_mut();
-            entry.set_text(&crate::conversations::entry_text::as_typed(entry.kind, &text));
-            entry.mentioned = MentionedUsers::new(renamed.collect());
+        if users.iter().all(|(_, current, _)| current.is_none()) {
+            return entry;
         }
+
+        let text = replace_names(&entry.text, |after| {
+            users.iter().find_map(|(typed, current, _)| {
+                let length = length_of(typed, after)?;
+                current.map(|nick| (length, nick))
+            })
+        });
+        let renamed = users
+            .into_iter()
+            .map(|(typed, current, account)| (current.map_or(typed, str::to_owned), account));
+
+        let owned = entry.to_mut();
+        owned.set_text(&crate::conversations::entry_text::as_typed(owned.kind, &text));
+        owned.mentioned = MentionedUsers::new(renamed.collect());
         entry
     }
 
-    /// Adds whom an entry names. The user's nickname is highlighted only if it meant them.
+    /// Adds the users whom an entry mentions. The user's own nickname stays highlighted only if it
+    /// referred to them when the message was sent.
     pub(super) fn add_mentioned(&self, entry: &RawEntry, shown: &mut TimelineEntry) {
         if !entry.mentioned.is_recorded() {
             return;
@@ -225,8 +257,12 @@ impl View {
         if entry.mentioned.account(my_name) != Some(me) {
             let stays =
                 |word: &str| word.strip_prefix('@').is_none_or(|name| fold(name) != fold(my_name));
-            shown.rich_text.iter_mut().for_each(|rich| _ = retain_highlights(rich, &stays));
-            shown.mentions_me &= retain_highlights(&mut shown.text, &stays) || entry.mentions_me;
+            if let Some(rich) = &mut shown.rich_text {
+                retain_highlights(rich, &stays);
+            }
+
+            let has_highlight = retain_highlights(&mut shown.text, &stays);
+            shown.mentions_me &= has_highlight || entry.mentions_me;
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Moves texts between the composer and the scheduled messages.
+//! Executes the actions about plans, which are scheduled messages and reminders. Texts move between
+//! the composer and the schedule here: one that can't be scheduled returns to the draft.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::timeline::plans::ScheduleMessage;
@@ -29,8 +30,8 @@ impl View {
                 change_in(conv, message, Change::Remind { at_ms }, &mut self.session);
             }
             PlanAction::SendLater(at_ms) => {
-                if let Some(Err(reason)) =
-                    self.conversations.active_id().map(|conv| self.send_later(conv, at_ms))
+                if let Some(conv) = self.conversations.active_id()
+                    && let Err(reason) = self.send_later(conv, at_ms)
                 {
                     self.show_in_active(EntryKind::Error, reason);
                 }
@@ -44,7 +45,7 @@ impl View {
 
                 let replacement = Some((prepared.text, at_ms.unwrap_or(0)));
                 self.plans.cancel(&link, replacement, &self.conversations, &mut self.session);
-                // To send it now, the server's copy is deleted first.
+                // To send the text now, the server's copy is deleted first, so save the text here.
                 self.keep();
             }
             PlanAction::OpenThreadDraft(conv, link) => {
@@ -61,6 +62,7 @@ impl View {
         }
     }
 
+    /// Schedules the draft for `at_ms`, and clears the composer.
     fn send_later(&mut self, conv: ConversationId, at_ms: u64) -> Result<(), String> {
         let draft = self.composer.draft(&self.conversations).to_owned();
         let ordinary_only =
@@ -85,9 +87,12 @@ impl View {
             return Err(tr!("view-app-offline", "You are not connected, so nothing was sent."));
         }
 
-        // Nobody would be there to correct it when it is sent.
+        // A warning is an error here, because the user won't be there to correct the message when
+        // it is sent.
         let prepared = self.prepare(conv, &text);
-        prepared.warning.map_or(Ok(()), Err)?;
+        if let Some(warning) = prepared.warning {
+            return Err(warning);
+        }
 
         let request = ScheduleMessage::new(
             target_of(conv, &self.conversations),
@@ -129,14 +134,15 @@ impl View {
                 // A restart must not bring a sent text back as a draft.
                 self.keep();
             }
-            (PlanRequest::Replace(link), None)
-                if !self.plans.send_cancellation(
+            (PlanRequest::Replace(link), None) => {
+                let is_cancelling = self.plans.send_cancellation(
                     &link,
                     PlanRequest::CancelReplaced,
                     &mut self.session,
-                ) =>
-            {
-                self.warn_of_both_versions()
+                );
+                if !is_cancelling {
+                    self.warn_of_both_versions();
+                }
             }
             (PlanRequest::CancelReplaced, Some(_)) => self.warn_of_both_versions(),
             (PlanRequest::Schedule(text), Some(failure)) => {
@@ -158,12 +164,21 @@ impl View {
 
     /// Handles an update if it is about plans, and returns whether it was.
     pub(super) fn on_plans_update(&mut self, update: &RawUpdate) -> bool {
-        let is_first = self.plans.waiting().is_none();
+        let had_no_list = self.plans.waiting().is_none();
         let is_handled =
             self.plans.on_update(update, &self.preferences, &self.conversations, &mut self.session);
 
-        // A restart brings back a text that was being scheduled. The first list shows whether a server had got it.
-        for (conv, text) in self.plans.waiting().filter(|_| is_first).into_iter().flatten() {
+        if had_no_list {
+            self.clear_scheduled_drafts();
+        }
+        is_handled
+    }
+
+    /// Clears the drafts that are already scheduled. A restart turns a text that was being
+    /// scheduled back into a draft, and only the first list shows whether a server had received it.
+    fn clear_scheduled_drafts(&mut self) {
+        let Some(waiting) = self.plans.waiting() else { return };
+        for (conv, text) in waiting {
             if let Some(conversation) = self.conversations.get_mut(&conv)
                 && conversation.composer_mode.is_none()
                 && conversation.draft.trim() == text
@@ -172,11 +187,14 @@ impl View {
                 self.composer.save_later(&self.session);
             }
         }
-        is_handled
     }
 
     fn warn_of_both_versions(&mut self) {
-        self.report_failure(tr!("view-scheduled-twice", "The new version is scheduled, but the original could not be cancelled, and may have been sent. Check your scheduled messages."));
+        let text = tr!(
+            "view-scheduled-twice",
+            "The new version is scheduled, but the original could not be cancelled, and may have been sent. Check your scheduled messages."
+        );
+        self.report_failure(text);
     }
 
     fn return_to_draft(&mut self, conv: ConversationId, text: &str) {

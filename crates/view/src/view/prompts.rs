@@ -1,4 +1,8 @@
-//! Applies the [table of actions](crate::offline::table), and turns failures into prompts.
+//! Decides what happens to an action while there is no server, by the
+//! [table of actions](crate::offline::table), and turns failures into prompts.
+//!
+//! A prompt is a failure or a question that the front end shows outside the timeline. The user can
+//! dismiss it, and often retry or confirm the action.
 
 use std::time::Duration;
 
@@ -33,15 +37,11 @@ impl View {
         self.prompts.forget(&attempt);
 
         match rule {
-            // Closing a direct conversation only hides it on this device.
-            _ if matches!(action, Action::Leave(conv) if matches!(conv, ConversationId::Person(_)) || conv.is_group_conversation()) => {
-                self.act(action)
+            _ if only_hides_conversation(&action) => self.act(action),
+            Offline::Disabled(subject) if is_offline => {
+                let retry = (subject != Subject::Schedule).then(|| attempt.clone());
+                self.prompts.fail(subject.failure(), offline_text(), retry);
             }
-            Offline::Disabled(subject) if is_offline => self.prompts.fail(
-                subject.failure(),
-                offline_text(),
-                (subject != Subject::Schedule).then(|| attempt.clone()),
-            ),
             Offline::Disabled(subject) => {
                 if let Some(reason) = self.catch_errors(|view| view.act(action)) {
                     self.prompts.fail(subject.failure(), reason, None);
@@ -56,7 +56,8 @@ impl View {
         }
     }
 
-    /// Fails the action's requests as a server would, so that its form or its command shows the reason.
+    /// Performs an action while offline. Its requests are withheld, and then fail as if a server
+    /// had refused them, so that its form or its command shows the reason.
     fn act_without_requests(&mut self, action: Action) {
         let first = self.session.next_ticket();
         let conv = self.conversations.active_id().unwrap_or_default();
@@ -71,12 +72,15 @@ impl View {
         let refused = self.session.single_attempts_from(first);
         let failure = Failure::Refused(Code::Busy, offline_text());
         let errors = self.catch_errors(|view| {
-            refused.iter().for_each(|ticket| view.on_failed(*ticket, &failure));
+            for ticket in &refused {
+                view.on_failed(*ticket, &failure);
+            }
         });
         if errors.is_some() {
             self.prompts.fail(command_failure(), offline_text(), None);
         }
 
+        // A command that failed stays in the composer.
         if !refused.is_empty()
             && let Some((draft, thread_drafts)) = typed
             && let Some(conversation) = self.conversations.get_mut(&conv)
@@ -86,6 +90,7 @@ impl View {
         }
     }
 
+    /// Handles a failed request, and shows a prompt if the action behind it calls for one.
     pub(super) fn on_attempt_failed(&mut self, ticket: Ticket, failure: &Failure) {
         let Some(attempt) =
             self.prompts.take_attempt(ticket).filter(|_| *failure != Failure::Ended)
@@ -96,7 +101,8 @@ impl View {
         if let Offline::Disabled(subject) = attempt.action.row().offline {
             let shown = self.catch_errors(|view| view.on_failed(ticket, failure));
             let may_succeed = is_temporary(failure) || !failure.is_certain();
-            // A message that was not scheduled is back in the composer, where the user may have written more.
+            // A message that was not scheduled is back in the composer, where the user may have
+            // written more.
             let retry = (may_succeed && subject != Subject::Schedule).then_some(attempt);
             if let Some(reason) = shown.or_else(|| may_succeed.then(|| translate(failure))) {
                 self.prompts.fail(subject.failure(), reason, retry);
@@ -111,7 +117,8 @@ impl View {
         }
     }
 
-    /// Cancels the links that are still being opened. Otherwise the rest of a sentence would go to another conversation.
+    /// Cancels the links that are still being opened. Otherwise the rest of a sentence would go to
+    /// another conversation.
     pub(super) fn stay_for_typing(&mut self) {
         if !self.prompts.is_wanted {
             return;
@@ -136,33 +143,31 @@ impl View {
         }
     }
 
-    /// Returns the errors that some work would have put in a timeline.
+    /// Runs `work`, and returns the errors that it would otherwise have put in a timeline.
     fn catch_errors(&mut self, work: impl FnOnce(&mut Self)) -> Option<String> {
         self.conversations.diverted_errors = Some(Vec::new());
         work(self);
-        self.conversations
-            .diverted_errors
-            .take()
-            .filter(|errors| !errors.is_empty())
-            .map(|errors| errors.join(" "))
+
+        let errors = self.conversations.diverted_errors.take()?;
+        if errors.is_empty() { None } else { Some(errors.join(" ")) }
     }
 
     pub(super) fn act_on_prompt(&mut self, action: PromptAction) {
         let active = self.conversations.active_id();
         match action {
             PromptAction::Confirm => {
-                let Some(question) =
-                    self.prompts.question.take().filter(|question| Some(question.conv) == active)
-                else {
+                let Some(question) = self.prompts.question.take() else { return };
+                if Some(question.conv) != active {
                     return;
-                };
+                }
 
-                self.prompts.is_confirming = true;
-                self.attempt(if question.is_in_thread {
+                let submit = if question.is_in_thread {
                     Action::InThread(Box::new(Action::Submit))
                 } else {
                     Action::Submit
-                });
+                };
+                self.prompts.is_confirming = true;
+                self.attempt(submit);
                 self.prompts.is_confirming = false;
             }
             PromptAction::Cancel => self.prompts.question = None,
@@ -173,7 +178,8 @@ impl View {
                     self.go_to(conv);
                 }
 
-                // Many actions apply to the active conversation, so another must not take its place.
+                // Many actions apply to the active conversation, so another must not take its
+                // place.
                 if conv.is_none() || self.conversations.active_id() == conv {
                     self.attempt(action);
                 } else {
@@ -182,4 +188,10 @@ impl View {
             }
         }
     }
+}
+
+/// Whether an action closes a direct or group conversation, which only hides it on this device.
+fn only_hides_conversation(action: &Action) -> bool {
+    let Action::Leave(conv) = action else { return false };
+    matches!(conv, ConversationId::Person(_)) || conv.is_group_conversation()
 }

@@ -36,6 +36,8 @@ impl View {
         self.conversations.send_options(conv, reply, self.attention.is_in_thread, &self.session)
     }
 
+    /// Sends a text, in several parts if it is long. Returns whether it was accepted. If not, it
+    /// shows an error.
     pub(super) fn send_with(
         &mut self,
         conv: ConversationId,
@@ -74,6 +76,7 @@ impl View {
             // Of a long forward, only the last part has the link.
             let kind = options.kind.mark_for(&text).unwrap_or_default();
             self.send_part(conv, &text, SendOptions { kind, ..options }, None);
+            // Only the first part is urgent.
             options.is_urgent = false;
         }
         true
@@ -119,12 +122,13 @@ impl View {
         self.conversations.outbox.insert(ticket, conv);
     }
 
+    /// Sends a rejected or unconfirmed message again, as a new message that replaces its entry.
     pub(super) fn resend(&mut self, id: EntryId) {
-        let Some(active) =
-            self.conversations.active_id().filter(|_| !self.composer.is_logging_in())
-        else {
+        let Some(active) = self.conversations.active_id() else { return };
+        if self.composer.is_logging_in() {
             return;
-        };
+        }
+
         let Some(conversation) = self.conversations.get_mut(&active) else { return };
         let has_failed = |state: &DeliveryState| {
             matches!(state, DeliveryState::Rejected(_) | DeliveryState::Unconfirmed(_))
@@ -148,8 +152,10 @@ impl View {
         let conv = match to {
             Target::Room(reference) => {
                 let (room, name) = id_and_name(reference);
-                let conv =
-                    room.map_or_else(|| self.conversations.room_named(name), ConversationId::Room);
+                let conv = match room {
+                    Some(room) => ConversationId::Room(room),
+                    None => self.conversations.room_named(name),
+                };
                 self.conversations.get_or_insert(conv, name).has_its_id |= room.is_some();
                 conv
             }
@@ -172,8 +178,8 @@ impl View {
         self.show_outgoing(conv, ticket, entry);
     }
 
-    /// Where [`Action::SubmitInThread`](crate::Action::SubmitInThread) would send a message now, for a file that
-    /// still has to be prepared. It ends the composer's reply mode.
+    /// Where [`Action::SubmitInThread`](crate::Action::SubmitInThread) would send a message now,
+    /// for a file that still has to be prepared. It ends the composer's reply mode.
     ///
     /// # Errors
     /// Why the user can't send a message now.
@@ -199,6 +205,7 @@ impl View {
         Ok(Destination { conv, options })
     }
 
+    /// Sends a file that the front end has already hashed.
     pub(super) fn send_prepared(&mut self, message: &FileMessage) {
         let Some(file) = message.file.to_attachment() else {
             return self.trouble(tr!(
@@ -236,19 +243,7 @@ impl View {
         let Destination { conv, options } = to;
         let caption = caption.trim();
         let caption = &self.prepare_and_warn(conv, caption);
-        let problem = if self.composer.is_logging_in() {
-            Some(tr!("view-because-logging-in", "you are still logging in"))
-        } else if !self.conversations.contains_key(&conv) {
-            Some(tr!("view-because-closed", "its conversation was closed"))
-        } else if options.lacks_recipients(conv, caption) {
-            Some(tr!("view-because-no-mention", "an urgent message must mention someone with @"))
-        } else if self.files.uploads.is_full() {
-            Some(tr!("view-because-many-uploads", "too many uploads are unfinished"))
-        } else {
-            None
-        };
-
-        if let Some(problem) = problem {
+        if let Some(problem) = self.upload_problem(conv, options, caption) {
             return self.trouble(tr!(
                 "view-file-not-sent",
                 "Not sent, because {problem}: {text}",
@@ -267,9 +262,30 @@ impl View {
         let fits = file.text_with(caption).len() <= TEXT_BYTES_MAX;
         self.conversations.use_send_options(conv, options);
         let with_file = SendOptions { is_urgent: options.is_urgent && fits, ..options };
-        self.send_part(conv, if fits { caption } else { "" }, with_file, Some(Arc::new(file)));
+        let file_caption = if fits { caption } else { "" };
+        self.send_part(conv, file_caption, with_file, Some(Arc::new(file)));
         if !fits {
             self.send_with(conv, caption, options);
+        }
+    }
+
+    /// Why an upload can't start now, as a clause that can follow "because".
+    fn upload_problem(
+        &self,
+        conv: ConversationId,
+        options: SendOptions,
+        caption: &str,
+    ) -> Option<String> {
+        if self.composer.is_logging_in() {
+            Some(tr!("view-because-logging-in", "you are still logging in"))
+        } else if !self.conversations.contains_key(&conv) {
+            Some(tr!("view-because-closed", "its conversation was closed"))
+        } else if options.lacks_recipients(conv, caption) {
+            Some(tr!("view-because-no-mention", "an urgent message must mention someone with @"))
+        } else if self.files.uploads.is_full() {
+            Some(tr!("view-because-many-uploads", "too many uploads are unfinished"))
+        } else {
+            None
         }
     }
 

@@ -1,10 +1,11 @@
-//! Looks at what the server sends before the client drops the duplicates, because a duplicate can be news here:
+//! Looks at what the server sends before the client drops the duplicates, because a duplicate can
+//! be news here:
 //!
-//! - A message that is sent again after an outage can have a key on each of two servers, and the smallest one counts.
-//!   The client reports each message once, under the key that it saw first.
+//! - A message that is sent again after an outage can have a key on each of two servers, and the
+//!   smallest one counts. The client reports each message once, under the key that it saw first.
 //! - Every copy of a message carries its current edit and reactions.
-//! - A page from a lagging server lacks entries that the client has reported before. That server sends them when it
-//!   catches up.
+//! - A page from a lagging server lacks entries that the client has reported before. That server
+//!   sends them when it catches up.
 
 use chatty_protocol::client;
 use chatty_protocol::session::{Item, Line};
@@ -14,32 +15,15 @@ use crate::conversations::timeline::Timeline;
 use crate::view::View;
 
 impl View {
-    /// Passes an input to the client.
+    /// Passes an input to the client, and handles a live event that the client drops as a
+    /// duplicate.
     pub(super) fn on_net_input(&mut self, input: client::Input) {
         let mut live = None;
         if let client::Input::Item(conn, item) = &input {
             self.session.imported.observe(lines_in(item));
             self.follow_moves(item);
             if self.session.is_current(*conn) {
-                if let Item::RoomOpened(opened) = item {
-                    self.messages.on_subscribed(
-                        self.session.imported.conversation_of(opened.room.id),
-                        &mut self.conversations,
-                    );
-                }
-
-                if self.session.has_annotations() {
-                    for line in lines_in(item) {
-                        self.messages.absorb(
-                            line,
-                            &mut self.files.tickets,
-                            &mut self.search,
-                            &mut self.conversations,
-                            &self.session,
-                        );
-                    }
-                }
-
+                self.absorb_current_item(item);
                 if let Item::Event(shown) = item {
                     live = Some(shown.line.clone());
                 }
@@ -50,6 +34,27 @@ impl View {
         let reported = self.process_client_outputs();
         if let Some(line) = live.filter(|line| reported != Some(line.key())) {
             self.on_repeated(&line);
+        }
+    }
+
+    /// Takes note of an opened room, and of the edits and reactions, in an item from the current
+    /// server.
+    fn absorb_current_item(&mut self, item: &Item) {
+        if let Item::RoomOpened(opened) = item {
+            let conv = self.session.imported.conversation_of(opened.room.id);
+            self.messages.on_subscribed(conv, &mut self.conversations);
+        }
+
+        if self.session.has_annotations() {
+            for line in lines_in(item) {
+                self.messages.absorb(
+                    line,
+                    &mut self.files.tickets,
+                    &mut self.search,
+                    &mut self.conversations,
+                    &self.session,
+                );
+            }
         }
     }
 
@@ -85,13 +90,17 @@ impl View {
         };
 
         let is_outgoing = self.session.client().ticket_of(message.mid).is_some();
-        let Some(entry) = self
-            .messages
-            .entry_of(conv, line, &mut self.files.tickets, &mut self.conversations, &self.session)
-            .filter(|_| !is_outgoing)
-        else {
+        let entry = self.messages.entry_of(
+            conv,
+            line,
+            &mut self.files.tickets,
+            &mut self.conversations,
+            &self.session,
+        );
+        let Some(entry) = entry else { return };
+        if is_outgoing {
             return;
-        };
+        }
 
         let limit = self.conversations.entries_max(conv);
         let lowest = self.reading.position_in(conv, &self.conversations);
@@ -109,6 +118,7 @@ impl View {
     }
 }
 
+/// The timeline events that an item carries.
 fn lines_in(item: &Item) -> &[Line] {
     match item {
         Item::Event(shown) => std::slice::from_ref(&shown.line),

@@ -1,4 +1,8 @@
-//! Submits the draft: after a confirmation or a lookup, and as a message, an edit or a reply.
+//! Handles the user submitting the draft: asks for confirmation if that is needed, and then sends
+//! it as a message, an edit or a reply, or executes it as a command.
+//!
+//! Input that is typed during a login, or while a conversation is being looked up, waits, and is
+//! submitted from here afterwards.
 
 use crate::commands::confirm::{is_confirmed, warning};
 use crate::commands::grammar::{ParsedInput, password_at};
@@ -19,51 +23,73 @@ impl View {
     /// Submits the draft, or asks for confirmation first.
     pub(super) fn submit(&mut self) {
         if let Some(active) = self.conversations.active_id()
-            && self.composer.awaits().is_none()
-            && !matches!(self.composer.mode(&self.conversations), Some(Mode::Edit(_)))
-            && let Some(warning) = warning(
-                active,
-                &self.composer,
-                &self.messages,
-                &self.preferences,
-                &self.conversations,
-                &self.session,
-            )
-            .or_else(|| self.room_mention_warning(active))
-            .or_else(|| self.name_question(active))
-            && !(is_confirmed(
-                active,
-                &self.composer,
-                &self.messages,
-                &self.preferences,
-                &mut self.conversations,
-                &self.session,
-            ) && self.prompts.accepts_repetition())
+            && let Some(warning) = self.warning_before_submit(active)
+            && !self.is_submit_confirmed(active)
         {
-            if self.prompts.is_wanted {
-                self.prompts.question = Some(Question {
-                    text: warning,
-                    conv: active,
-                    is_in_thread: self.attention.is_in_thread,
-                });
-                return;
-            }
-
-            // The question appears at the end, where the message would lead too.
-            if !self.attention.is_in_thread && self.room_mention_warning(active).is_some() {
-                self.navigation.jump_to_latest(active, &mut self.conversations, &mut self.session);
-            }
-
-            let question = tr!(
-                "view-confirm-with-enter",
-                "{warning} Press Enter again to confirm, or clear the text to cancel.",
-                warning
-            );
-            return self.show_note(active, EntryKind::Error, question);
+            return self.ask_to_confirm(active, warning);
         }
         self.submit_draft();
     }
 
+    /// The warning that the user must confirm before the draft is submitted, if there is one.
+    fn warning_before_submit(&self, active: ConversationId) -> Option<String> {
+        if self.composer.awaits().is_some()
+            || matches!(self.composer.mode(&self.conversations), Some(Mode::Edit(_)))
+        {
+            return None;
+        }
+
+        warning(
+            active,
+            &self.composer,
+            &self.messages,
+            &self.preferences,
+            &self.conversations,
+            &self.session,
+        )
+        .or_else(|| self.room_mention_warning(active))
+        .or_else(|| self.name_question(active))
+    }
+
+    /// Whether this submission confirms an earlier warning. It also records that the user has been
+    /// asked about this draft.
+    fn is_submit_confirmed(&mut self, active: ConversationId) -> bool {
+        let was_asked = is_confirmed(
+            active,
+            &self.composer,
+            &self.messages,
+            &self.preferences,
+            &mut self.conversations,
+            &self.session,
+        );
+        was_asked && self.prompts.accepts_repetition()
+    }
+
+    /// Shows a warning as a prompt if the front end has prompts, and otherwise in the timeline.
+    fn ask_to_confirm(&mut self, active: ConversationId, warning: String) {
+        if self.prompts.is_wanted {
+            self.prompts.question = Some(Question {
+                text: warning,
+                conv: active,
+                is_in_thread: self.attention.is_in_thread,
+            });
+            return;
+        }
+
+        // The question appears at the end of the timeline, where sending would have jumped too.
+        if !self.attention.is_in_thread && self.room_mention_warning(active).is_some() {
+            self.navigation.jump_to_latest(active, &mut self.conversations, &mut self.session);
+        }
+
+        let question = tr!(
+            "view-confirm-with-enter",
+            "{warning} Press Enter again to confirm, or clear the text to cancel.",
+            warning
+        );
+        self.show_note(active, EntryKind::Error, question);
+    }
+
+    /// The warning about a name after `@` that may mean several users, if the draft has one.
     fn name_question(&self, active: ConversationId) -> Option<String> {
         match self.parse(self.composer.draft(&self.conversations)) {
             ParsedInput::Text(text)
@@ -89,26 +115,7 @@ impl View {
         }
 
         let draft = self.composer.draft(&self.conversations).to_owned();
-        let input = match self.parse(&draft) {
-            // A second `/away` without a reason ends the away status, as on IRC and in Slack.
-            ParsedInput::Away(Some(reason)) if reason.is_empty() && self.account.is_away() => {
-                ParsedInput::Away(None)
-            }
-            // `#tea` alone opens a room from the list. Any other hashtag is a message.
-            ParsedInput::Hashtag(name)
-                if self.conversations.contains_key(&self.conversations.room_named(&name)) =>
-            {
-                ParsedInput::Room(name)
-            }
-            ParsedInput::Hashtag(_) => ParsedInput::Text(draft.trim().to_owned()),
-            ParsedInput::Invalid(_) if draft.split_whitespace().next() == Some("/remind") => {
-                ParsedInput::Invalid(tr!(
-                    "view-remind-hint",
-                    "To set a reminder, open a message's menu in the web app and choose Remind me. You can also schedule a message to yourself."
-                ))
-            }
-            input => input,
-        };
+        let input = self.parse_submitted(&draft);
 
         let Some(active) = self.conversations.active_id() else {
             // Until a server has responded there is no conversation to send it to, so it waits.
@@ -147,7 +154,9 @@ impl View {
             ParsedInput::Marked(manner, text) => Some(format!("{}{text}", manner.mark())),
             _ => None,
         };
-        if message.is_some_and(|text| self.submit_reply(active, &text)) {
+        if let Some(text) = message
+            && self.submit_reply(active, &text)
+        {
             return;
         }
 
@@ -157,6 +166,30 @@ impl View {
         match draft.trim().split_once(char::is_whitespace) {
             Some((_, text)) if input == ParsedInput::Status => self.set_status(active, text.trim()),
             _ => self.execute(active, input, &draft),
+        }
+    }
+
+    /// Parses a draft, and resolves the input whose meaning depends on the view's state.
+    fn parse_submitted(&self, draft: &str) -> ParsedInput {
+        match self.parse(draft) {
+            // A second `/away` without a reason ends the away status, as on IRC and in Slack.
+            ParsedInput::Away(Some(reason)) if reason.is_empty() && self.account.is_away() => {
+                ParsedInput::Away(None)
+            }
+            // `#tea` alone opens a room from the list. Any other hashtag is a message.
+            ParsedInput::Hashtag(name)
+                if self.conversations.contains_key(&self.conversations.room_named(&name)) =>
+            {
+                ParsedInput::Room(name)
+            }
+            ParsedInput::Hashtag(_) => ParsedInput::Text(draft.trim().to_owned()),
+            ParsedInput::Invalid(_) if draft.split_whitespace().next() == Some("/remind") => {
+                ParsedInput::Invalid(tr!(
+                    "view-remind-hint",
+                    "To set a reminder, open a message's menu in the web app and choose Remind me. You can also schedule a message to yourself."
+                ))
+            }
+            input => input,
         }
     }
 
@@ -178,11 +211,11 @@ impl View {
         self.session.request_feature(conv, RequestPurpose::Done(done), &update);
     }
 
-    /// Saves the draft as an edit if it is one, and returns whether it is. An edit that can't be saved stays.
+    /// Saves the draft if it is an edit, and returns whether it is. An edit that can't be saved
+    /// stays in the composer.
     fn submit_edit(&mut self) -> bool {
-        let (Some(conv), Some(Mode::Edit(editing))) =
-            (self.conversations.active_id(), self.composer.mode(&self.conversations))
-        else {
+        let Some(conv) = self.conversations.active_id() else { return false };
+        let Some(Mode::Edit(editing)) = self.composer.mode(&self.conversations) else {
             return false;
         };
 
@@ -211,7 +244,8 @@ impl View {
         true
     }
 
-    /// Sends a text as a reply if the draft is one, and returns whether it is. A reply that can't be sent stays.
+    /// Sends a text as a reply if the draft is one, and returns whether it is. A reply that can't
+    /// be sent stays in the composer.
     fn submit_reply(&mut self, conv: ConversationId, text: &str) -> bool {
         let Some(&Mode::Reply(reply)) = self.composer.mode(&self.conversations) else {
             return false;
@@ -225,23 +259,25 @@ impl View {
 
     /// Submits the draft, as a reply to the open thread's root if it is an ordinary message.
     pub(super) fn submit_in_thread(&mut self) {
-        let thread = self.conversations.thread_reply().filter(|_| self.composer.awaits().is_none());
-        let Some((conv, reply)) =
-            thread.filter(|_| self.composer.mode(&self.conversations).is_none())
-        else {
+        let Some((conv, reply)) = self.conversations.thread_reply() else {
             return self.submit();
         };
+        if self.composer.awaits().is_some() || self.composer.mode(&self.conversations).is_some() {
+            return self.submit();
+        }
 
         if let Some(conversation) = self.conversations.get_mut(&conv) {
             conversation.composer_mode = Some(Mode::Reply(reply));
         }
 
         self.submit();
-        match self.conversations.get_mut(&conv).map(|c| &mut c.composer_mode) {
+
+        // The reply mode was only for this submission.
+        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
+        match &mut conversation.composer_mode {
             // The draft was `/edit`.
-            Some(Some(Mode::Edit(editing))) => editing.reply = None,
-            Some(mode) => _ = mode.take_if(|mode| *mode == Mode::Reply(reply)),
-            None => {}
+            Some(Mode::Edit(editing)) => editing.reply = None,
+            mode => _ = mode.take_if(|mode| *mode == Mode::Reply(reply)),
         }
     }
 
@@ -254,6 +290,8 @@ impl View {
         if let Some(thread) = &mut active.thread {
             thread.notes_after = notes_after.or(thread.notes_after);
         }
+
+        // Swap the thread's draft in.
         let own = active.thread_drafts.get(to_root.root).cloned().unwrap_or_default();
         let draft = std::mem::replace(&mut active.draft, own.text);
         let mode = active.composer_mode.replace(Mode::Reply(own.reply.unwrap_or(to_root)));
@@ -261,6 +299,7 @@ impl View {
 
         self.act(action);
 
+        // Store what is left of the thread's draft, and restore the conversation's.
         let Some(active) = self.conversations.get_mut(&conv) else { return };
         let own = ThreadDraft {
             text: active.lasting_draft().to_owned(),
@@ -294,26 +333,31 @@ impl View {
             return self.composer.not_found(ahead, &mut self.conversations, &self.session);
         }
 
-        // The input is neither an edit nor a reply.
-        while self.composer.mode(&self.conversations).is_some()
-            && !(ahead.entered.is_empty() && ahead.draft.is_empty())
-        {
+        // What was typed ahead is neither an edit nor a reply, so leave those modes first.
+        let has_input = !ahead.entered.is_empty() || !ahead.draft.is_empty();
+        while has_input && self.composer.mode(&self.conversations).is_some() {
             self.conversations.cancel_composer_mode();
         }
 
         for line in ahead.entered {
-            // A line may switch to another conversation. The existing draft stays with this one.
-            let here = self.conversations.active_id().filter(|_| self.composer.awaits().is_none());
-            let existing = here.and_then(|here| self.conversations.get_mut(&here));
-            let existing = existing.map(|conversation| std::mem::take(&mut conversation.draft));
-            self.composer.set_draft(line, &mut self.conversations, &self.session);
-            self.submit();
-            if let Some(conversation) = here.and_then(|here| self.conversations.get_mut(&here)) {
-                let unsent =
-                    std::mem::replace(&mut conversation.draft, existing.unwrap_or_default());
-                self.composer.add_to_draft(unsent, &mut self.conversations, &self.session);
-            }
+            self.submit_typed_ahead(line);
         }
         self.composer.add_to_draft(ahead.draft, &mut self.conversations, &self.session);
+    }
+
+    /// Submits one line that was typed ahead. The line may switch to another conversation, but the
+    /// existing draft stays with the current one.
+    fn submit_typed_ahead(&mut self, line: String) {
+        let here = self.conversations.active_id().filter(|_| self.composer.awaits().is_none());
+        let conversation = here.and_then(|here| self.conversations.get_mut(&here));
+        let existing = conversation.map(|conversation| std::mem::take(&mut conversation.draft));
+
+        self.composer.set_draft(line, &mut self.conversations, &self.session);
+        self.submit();
+
+        if let Some(conversation) = here.and_then(|here| self.conversations.get_mut(&here)) {
+            let unsent = std::mem::replace(&mut conversation.draft, existing.unwrap_or_default());
+            self.composer.add_to_draft(unsent, &mut self.conversations, &self.session);
+        }
     }
 }

@@ -12,6 +12,8 @@ use crate::unread::{Preview, Wanted};
 const FETCHES_MAX: usize = 8;
 
 impl View {
+    /// Requests the messages of each preview that is missing or outdated. A preview holds one
+    /// conversation's unread messages. Without a server, it is filled from the cache.
     pub(super) fn advance_unread(&mut self) {
         let mut previews = std::mem::take(&mut self.unread.previews);
         let mut fetches = previews.iter().filter(|preview| !preview.tickets.is_empty()).count();
@@ -42,6 +44,7 @@ impl View {
         self.unread.previews = previews;
     }
 
+    /// The last `count` cached entries of a conversation, without replies that stay in a thread.
     fn latest_cached(&mut self, conv: ConversationId, count: usize) -> Vec<RawEntry> {
         let (entries, _) = self
             .cached_entries(conv, |line| !line.event.details().attention.is_thread_only)
@@ -70,18 +73,30 @@ impl View {
     }
 
     pub(super) fn render_unread(&self) -> Vec<(ConversationId, Vec<TimelineEntry>)> {
-        let render = |preview: &Preview| {
-            let conv = preview.conv;
-            let names = self.preferences.highlight_names(conv, &self.conversations, &self.session);
-            let is_shown = |entry: &&RawEntry| {
-                entry.message().is_some_and(|message| {
-                    !self.preferences.is_ignored(message.author)
-                        && !self.messages.deleted().contains(&self.session.identity(conv, message))
-                })
-            };
-            let entries = preview.entries.as_ref()?.iter().filter(is_shown);
-            Some((conv, entries.map(|entry| self.render_entry(conv, entry, &names)).collect()))
-        };
-        self.unread.previews.iter().filter_map(render).collect()
+        self.unread
+            .previews
+            .iter()
+            .filter_map(|preview| self.render_unread_preview(preview))
+            .collect()
+    }
+
+    /// Returns `None` until the preview's entries are loaded.
+    fn render_unread_preview(
+        &self,
+        preview: &Preview,
+    ) -> Option<(ConversationId, Vec<TimelineEntry>)> {
+        let conv = preview.conv;
+        let names = self.preferences.highlight_names(conv, &self.conversations, &self.session);
+
+        let mut shown = Vec::new();
+        for entry in preview.entries.as_ref()? {
+            let Some(message) = entry.message() else { continue };
+            let is_hidden = self.preferences.is_ignored(message.author)
+                || self.messages.deleted().contains(&self.session.identity(conv, message));
+            if !is_hidden {
+                shown.push(self.render_entry(conv, entry, &names));
+            }
+        }
+        Some((conv, shown))
     }
 }

@@ -1,4 +1,5 @@
-//! Lists and changes user groups, and completes their names.
+//! User groups: named sets of users who can all be mentioned with one `@name`. This module lists
+//! and changes them, and completes their names in the composer.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::members::user_groups::{
@@ -58,10 +59,11 @@ impl View {
     }
 
     pub(super) fn on_user_group_changed(&mut self, failure: Option<&Failure>) {
-        self.load_user_groups(
-            failure
-                .map_or(RequestStatus::Done, |failure| RequestStatus::Failed(translate(failure))),
-        );
+        let status = match failure {
+            None => RequestStatus::Done,
+            Some(failure) => RequestStatus::Failed(translate(failure)),
+        };
+        self.load_user_groups(status);
     }
 
     fn load_user_groups(&mut self, status: RequestStatus) {
@@ -69,6 +71,7 @@ impl View {
         self.session.load(&ListUserGroups::default());
     }
 
+    /// The group mentions that complete the last word of `before`, the text before the cursor.
     pub(super) fn complete_user_group(&self, before: &str) -> impl Iterator<Item = String> {
         let typed = before
             .rsplit(char::is_whitespace)

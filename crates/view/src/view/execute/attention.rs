@@ -1,4 +1,8 @@
-//! Executes the actions and commands about Activity, unread messages, threads, urgent messages and notifications.
+//! Executes the actions and commands about Activity, unread messages, threads, urgent messages and
+//! notifications.
+//!
+//! Activity is the panel that lists the user's mentions, threads and saved messages. Most commands
+//! are translated into an [`AttentionAction`], and then run like one from the front end.
 
 use chatty_protocol::features::account::notifications::{DAY_MINUTES, NotificationPreferences};
 use chatty_protocol::features::room::flags::{RoomMentionRule, SetRoomMentions};
@@ -37,33 +41,32 @@ impl View {
     }
 
     fn require_activity(&self) -> Result<(), String> {
-        let problem = match self.session.wants_activity() {
-            _ if self.session.has_activity() => return Ok(()),
-            true => tr!(
+        if self.session.has_activity() {
+            return Ok(());
+        }
+        if self.session.wants_activity() {
+            return Err(tr!(
                 "view-server-too-old",
                 "This server is too old for that. Ask its operator to upgrade it."
-            ),
-            false => {
-                "That only works in the web app and in the full-screen terminal client.".to_owned()
-            }
-        };
-        Err(problem)
+            ));
+        }
+        Err("That only works in the web app and in the full-screen terminal client.".to_owned())
     }
 
     fn try_attention_action(&mut self, action: AttentionAction) -> Result<(), String> {
-        if !matches!(
+        let works_without_activity = matches!(
             action,
             AttentionAction::Shown(_)
                 | AttentionAction::SetTimeZone(..)
                 | AttentionAction::PreviewUnread(_)
                 | AttentionAction::RefreshUnread
-        ) {
+        );
+        if !works_without_activity {
             self.require_activity()?;
         }
 
         let now = self.session.now();
         let conv = self.conversations.active_id().unwrap_or_default();
-        let panel = self.attention.panel.as_ref();
         match action {
             AttentionAction::Shown(shown) => self.attention.screen.set(shown),
             AttentionAction::OpenActivity(filter) => {
@@ -72,39 +75,15 @@ impl View {
                 self.attention.panel = Some(Panel::new(filter, now));
             }
             AttentionAction::LoadMoreActivity => {
-                self.attention.panel.iter_mut().for_each(|panel| panel.load_more(now));
+                if let Some(panel) = &mut self.attention.panel {
+                    panel.load_more(now);
+                }
             }
             AttentionAction::PreviewUnread(wanted) => self.unread.show(wanted),
             AttentionAction::RefreshUnread => self.unread.refresh(),
             AttentionAction::CloseActivity => self.attention.panel = None,
-            AttentionAction::OpenItem(id) => {
-                if let Some(item) = panel.and_then(|panel| panel.row(&id)).map(|row| &row.shown) {
-                    self.navigation.open_message(
-                        &item.link,
-                        &mut self.conversations,
-                        &self.session,
-                    );
-                    if item.kind == ActivityKind::Thread {
-                        self.navigation.jump_to_its_thread();
-                    }
-                }
-            }
-            AttentionAction::DismissItem(id) => {
-                if let Some((room, change)) =
-                    panel.and_then(|panel| Some(panel.row(&id)?.dismissal()))
-                {
-                    if panel
-                        .and_then(|panel| panel.row(&id))
-                        .is_some_and(|row| row.is_marked(&self.attention.items))
-                    {
-                        self.attention.items.flags.set(room, FlagChange::ClearUnread);
-                    }
-
-                    self.attention.items.flags.set(room, change);
-                    self.composer.save_later(&self.session);
-                    self.attention.items.flags.flush(&mut self.session);
-                }
-            }
+            AttentionAction::OpenItem(id) => self.open_activity_item(&id),
+            AttentionAction::DismissItem(id) => self.dismiss_activity_item(&id),
             AttentionAction::MarkActivityRead => self.mark_all_read(MarkAllRead::Activity)?,
             AttentionAction::MarkConversationRead(conv) => {
                 for room in self.session.imported.earlier(conv).collect::<Vec<_>>() {
@@ -124,8 +103,10 @@ impl View {
                 self.set_flag(conv, reply.root, FlagChange::Follow(reply.root, follows));
             }
             AttentionAction::SetAlsoSendToRoom(is_on) => {
-                let thread = self.conversations.active_mut().and_then(|c| c.thread.as_mut());
-                thread.ok_or_else(no_thread)?.also_sends_to_room = is_on;
+                let thread =
+                    self.conversations.active_mut().and_then(|active| active.thread.as_mut());
+                let thread = thread.ok_or_else(no_thread)?;
+                thread.also_sends_to_room = is_on;
             }
             AttentionAction::JumpToLatestReply => {
                 jump_to_latest_reply(conv, &mut self.conversations, &mut self.session);
@@ -155,20 +136,7 @@ impl View {
                     DoNotDisturb::Until(until_ms) => until_ms,
                 };
             })?,
-            AttentionAction::SetQuietHours(hours) => {
-                if hours.is_some_and(|(start, end)| start == end || start.max(end) >= DAY_MINUTES) {
-                    return Err(tr!(
-                        "view-quiet-hours-invalid",
-                        "Quiet hours must start and end at two different times of day."
-                    ));
-                }
-
-                let zone = self.preferences.notifications.time_zone.clone();
-                self.change_notifications(|settings| {
-                    settings.quiet_hours = hours;
-                    settings.time_zone = zone.unwrap_or_else(|| settings.time_zone.clone());
-                })?;
-            }
+            AttentionAction::SetQuietHours(hours) => self.set_quiet_hours(hours)?,
             AttentionAction::SetWeekendQuietHours(hours) => {
                 let zone = self.preferences.notifications.time_zone.clone();
                 self.change_notifications(|settings| {
@@ -189,6 +157,46 @@ impl View {
         Ok(())
     }
 
+    fn open_activity_item(&mut self, id: &str) {
+        let Some(panel) = &self.attention.panel else { return };
+        let Some(row) = panel.row(id) else { return };
+
+        self.navigation.open_message(&row.shown.link, &mut self.conversations, &self.session);
+        if row.shown.kind == ActivityKind::Thread {
+            self.navigation.jump_to_its_thread();
+        }
+    }
+
+    fn dismiss_activity_item(&mut self, id: &str) {
+        let Some(panel) = &self.attention.panel else { return };
+        let Some(row) = panel.row(id) else { return };
+
+        let (room, change) = row.dismissal();
+        if row.is_marked(&self.attention.items) {
+            self.attention.items.flags.set(room, FlagChange::ClearUnread);
+        }
+
+        self.attention.items.flags.set(room, change);
+        self.composer.save_later(&self.session);
+        self.attention.items.flags.flush(&mut self.session);
+    }
+
+    /// `hours` has the start and the end, in minutes since midnight in this device's time zone.
+    fn set_quiet_hours(&mut self, hours: Option<(u16, u16)>) -> Result<(), String> {
+        if hours.is_some_and(|(start, end)| start == end || start.max(end) >= DAY_MINUTES) {
+            return Err(tr!(
+                "view-quiet-hours-invalid",
+                "Quiet hours must start and end at two different times of day."
+            ));
+        }
+
+        let zone = self.preferences.notifications.time_zone.clone();
+        self.change_notifications(|settings| {
+            settings.quiet_hours = hours;
+            settings.time_zone = zone.unwrap_or_else(|| settings.time_zone.clone());
+        })
+    }
+
     fn set_flag(&mut self, conv: ConversationId, message: MessageRef, change: FlagChange) {
         self.attention.items.flags.set(self.session.identity(conv, message).room, change);
         self.attention.items.flags.flush(&mut self.session);
@@ -207,7 +215,8 @@ impl View {
         Ok(())
     }
 
-    /// This is never queued, because it would cover messages that arrive before it is sent.
+    /// Marks everything in `scope` as read. The request is never queued while offline, because it
+    /// would cover messages that arrive before it is sent.
     fn mark_all_read(&mut self, scope: MarkAllRead) -> Result<(), String> {
         if !self.session.can_use_activity() {
             return Err(offline_text());
@@ -244,7 +253,8 @@ impl View {
             ));
         }
 
-        let (Some(key), thread) = (entry.key, entry.only_in_thread()) else { return Ok(()) };
+        let Some(key) = entry.key else { return Ok(()) };
+        let thread = entry.only_in_thread();
         let Some(conversation) = self.conversations.get_mut(&conv) else { return Ok(()) };
         let count = if let Some(root) = thread {
             self.set_flag(conv, root, FlagChange::Follow(root, true));
@@ -254,7 +264,7 @@ impl View {
                 |entry: &&RawEntry| entry.mid.is_some() && self.preferences.is_wanted(entry);
             let later = conversation.timeline.newest_first().filter(|entry| entry.key >= Some(key));
 
-            // The conversation's own count has the rest.
+            // Leave out the messages that the conversation already counts as unread.
             let count =
                 later.filter(is_counted).count().saturating_sub(conversation.counts.unread.into());
             conversation.divider = Some(Divider::At(key));
@@ -263,7 +273,7 @@ impl View {
         };
 
         if thread.is_some() {
-            // It would be read again at once.
+            // In an open thread, the reply would be marked as read again at once.
             self.messages.close_thread(conv, &mut self.conversations);
         }
 
@@ -276,16 +286,12 @@ impl View {
 
     /// The ID of the open panel's item with this number, counting from 1.
     pub(super) fn activity_item(&self, number: &str) -> Result<String, String> {
-        let items =
-            self.render_activity().and_then(|activity| activity.panel).unwrap_or_default().items;
-        let item =
-            number.parse::<usize>().ok().and_then(|number| items.get(number.checked_sub(1)?));
-        Ok(item
-            .ok_or_else(|| {
-                tr!("view-no-such-item", "No item has that number. /activity lists them.")
-            })?
-            .id
-            .clone())
+        let panel = self.render_activity().and_then(|activity| activity.panel).unwrap_or_default();
+        let index = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
+        match index.and_then(|index| panel.items.get(index)) {
+            Some(item) => Ok(item.id.clone()),
+            None => Err(tr!("view-no-such-item", "No item has that number. /activity lists them.")),
+        }
     }
 
     /// Runs a command. If it fails, `draft` returns to the composer.
@@ -295,23 +301,32 @@ impl View {
         command: AttentionCommand,
         draft: &str,
     ) {
-        let is_accepted = match (self.require_activity(), command) {
-            (Ok(()), AttentionCommand::Urgent(text)) => Ok(self.send_urgent(conv, &text)),
-            (Ok(()), command) => self.try_attention_command(conv, command).map(|answer| {
-                if !answer.is_empty() {
-                    self.show_note(conv, EntryKind::Info, answer);
-                }
-                true
-            }),
-            (Err(problem), _) => Err(problem),
-        };
-
-        if is_accepted != Ok(true) {
+        let result = self.answer_attention_command(conv, command);
+        if result != Ok(true) {
             self.composer.set_draft(draft.to_owned(), &mut self.conversations, &self.session);
         }
-        if let Err(problem) = is_accepted {
+        if let Err(problem) = result {
             self.show_note(conv, EntryKind::Error, problem);
         }
+    }
+
+    /// Runs a command and shows its answer. Returns whether the command's text was accepted, or
+    /// else a problem that the user has not been shown yet.
+    fn answer_attention_command(
+        &mut self,
+        conv: ConversationId,
+        command: AttentionCommand,
+    ) -> Result<bool, String> {
+        self.require_activity()?;
+        if let AttentionCommand::Urgent(text) = &command {
+            return Ok(self.send_urgent(conv, text));
+        }
+
+        let answer = self.try_attention_command(conv, command)?;
+        if !answer.is_empty() {
+            self.show_note(conv, EntryKind::Info, answer);
+        }
+        Ok(true)
     }
 
     /// Returns whether the text was accepted. If not, it shows an error.
@@ -328,7 +343,7 @@ impl View {
         is_sent
     }
 
-    /// Returns the answer, which may be empty.
+    /// Runs a command as the matching action. Returns the answer to show, which may be empty.
     fn try_attention_command(
         &mut self,
         conv: ConversationId,
@@ -370,22 +385,20 @@ impl View {
                 "all" => (Action::MarkEverythingRead, String::new()),
                 _ => return Err(incomplete("markread")),
             },
-            AttentionCommand::MarkUnread { words } => (
-                Action::MarkUnread(chosen(&words, &|message, _| message.author != me)?),
-                String::new(),
-            ),
+            AttentionCommand::MarkUnread { words } => {
+                let id = chosen(&words, &|message, _| message.author != me)?;
+                (Action::MarkUnread(id), String::new())
+            }
             AttentionCommand::Later { words } => {
                 let id = chosen(&words, &|_, _| true)?;
                 let is_saved = self.conversations.target(id).is_some_and(|(_, message, _)| {
-                    self.attention
-                        .items
-                        .is_saved(self.session.identity(conv, message).room, message)
+                    let room = self.session.identity(conv, message).room;
+                    self.attention.items.is_saved(room, message)
                 });
-                let answer = match is_saved {
-                    true => tr!("view-unsaved", "Removed from your saved messages."),
-                    false => {
-                        tr!("view-saved", "Saved for later. /saved lists your saved messages.")
-                    }
+                let answer = if is_saved {
+                    tr!("view-unsaved", "Removed from your saved messages.")
+                } else {
+                    tr!("view-saved", "Saved for later. /saved lists your saved messages.")
                 };
                 (Action::SetSaved(id, !is_saved), answer)
             }
@@ -397,13 +410,9 @@ impl View {
                 tr!("view-thread-unfollowed", "You no longer follow this thread."),
             ),
             AttentionCommand::Broadcast => {
-                let thread = self.conversations.active().and_then(|c| c.thread.as_ref());
-                (
-                    Action::SetAlsoSendToRoom(
-                        thread.is_some_and(|thread| !thread.also_sends_to_room),
-                    ),
-                    String::new(),
-                )
+                let thread = self.conversations.active().and_then(|active| active.thread.as_ref());
+                let turns_on = thread.is_some_and(|thread| !thread.also_sends_to_room);
+                (Action::SetAlsoSendToRoom(turns_on), String::new())
             }
             AttentionCommand::RoomMentions(who) => match who.as_str() {
                 "" => return Ok(describe_rule(self.attention.rules.is_restricted(conv))),
@@ -423,18 +432,18 @@ impl View {
                 return Ok(describe(&settings, now_ms));
             }
             command => {
-                self.try_attention_action(setting_action(
-                    command,
-                    settings.do_not_disturb,
-                    now_ms,
-                )?)?;
-                return Ok(describe(&self.preferences.notifications.render(&self.session), now_ms));
+                let action = setting_action(command, settings.do_not_disturb, now_ms)?;
+                self.try_attention_action(action)?;
+
+                let changed = self.preferences.notifications.render(&self.session);
+                return Ok(describe(&changed, now_ms));
             }
         };
         self.try_attention_action(action)?;
         Ok(answer)
     }
 
+    /// The action of `/activity` with these arguments.
     fn activity_action(&self, arguments: &str) -> Result<AttentionAction, String> {
         Ok(match split(arguments) {
             ("" | "all", "") => AttentionAction::OpenActivity(ActivityFilter::All),
@@ -498,14 +507,13 @@ fn setting_action(
 }
 
 fn describe_rule(is_restricted: bool) -> String {
-    match is_restricted {
-        true => tr!(
+    if is_restricted {
+        tr!(
             "view-room-mentions-moderators",
             "Only moderators can use @channel and @here in this room."
-        ),
-        false => {
-            tr!("view-room-mentions-everyone", "Everyone can use @channel and @here in this room.")
-        }
+        )
+    } else {
+        tr!("view-room-mentions-everyone", "Everyone can use @channel and @here in this room.")
     }
 }
 

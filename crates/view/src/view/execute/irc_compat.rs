@@ -15,16 +15,8 @@ impl View {
     /// (`+1`), or by name.
     pub(super) fn go_in_list(&mut self, to: &str) {
         let conv = match to.parse::<isize>() {
-            Ok(number) => {
-                let list = self.snapshot(&Viewport::new(0, None)).conversations;
-                let at = if to.starts_with(['+', '-']) {
-                    let active = list.iter().position(|entry| entry.is_active);
-                    active.and_then(|active| active.checked_add_signed(number))
-                } else {
-                    usize::try_from(number).ok().and_then(|nth| nth.checked_sub(1))
-                };
-                at.and_then(|at| list.get(at)).map(|entry| entry.id)
-            }
+            Ok(number) if to.starts_with(['+', '-']) => self.listed_at_offset(number),
+            Ok(number) => self.listed_at_number(number),
             Err(_) => Some(self.conversations.named(to)),
         };
         match conv.filter(|conv| self.conversations.contains_key(conv)) {
@@ -34,6 +26,21 @@ impl View {
                 tr!("view-not-listed", "{name} is not in your conversation list.", name = to),
             ),
         }
+    }
+
+    /// The conversation that is `offset` places after the active one in the list.
+    fn listed_at_offset(&self, offset: isize) -> Option<ConversationId> {
+        let list = self.snapshot(&Viewport::new(0, None)).conversations;
+        let active = list.iter().position(|entry| entry.is_active)?;
+        let index = active.checked_add_signed(offset)?;
+        list.get(index).map(|entry| entry.id)
+    }
+
+    /// The conversation with this number in the list, counting from 1.
+    fn listed_at_number(&self, number: isize) -> Option<ConversationId> {
+        let list = self.snapshot(&Viewport::new(0, None)).conversations;
+        let index = usize::try_from(number).ok()?.checked_sub(1)?;
+        list.get(index).map(|entry| entry.id)
     }
 
     /// Closes a direct conversation. A room stays listed, as in irssi, because leaving one is
@@ -69,13 +76,14 @@ impl View {
     /// failure the whole draft is restored.
     pub(super) fn send_to_room(&mut self, name: &str, text: String, draft: &str) {
         let conv = self.conversations.room_named(name);
-        let reason = match self.conversations.contains_key(&conv) {
-            true => self.conversations.read_only_reason(conv),
-            false => Some(tr!(
+        let reason = if self.conversations.contains_key(&conv) {
+            self.conversations.read_only_reason(conv)
+        } else {
+            Some(tr!(
                 "view-not-listed-join",
                 "{name} is not in your conversation list. Use /join {name} first.",
                 name
-            )),
+            ))
         };
 
         if let Some(reason) = reason {
@@ -88,11 +96,8 @@ impl View {
 
         self.go_to(conv);
         if !self.send_message(conv, &text) {
-            self.composer.set_draft(
-                join_drafts(self.composer.draft(&self.conversations).to_owned(), text),
-                &mut self.conversations,
-                &self.session,
-            );
+            let joined = join_drafts(self.composer.draft(&self.conversations).to_owned(), text);
+            self.composer.set_draft(joined, &mut self.conversations, &self.session);
         }
     }
 
@@ -106,11 +111,8 @@ impl View {
             return None;
         }
 
-        self.conversations
-            .completion_names(&self.session)
-            .into_iter()
-            .any(is_match)
-            .then(|| (nick.to_owned(), rest.to_owned()))
+        let is_known = self.conversations.completion_names(&self.session).into_iter().any(is_match);
+        is_known.then(|| (nick.to_owned(), rest.to_owned()))
     }
 
     /// The room and text of a notice that starts with a listed room.

@@ -1,4 +1,5 @@
-//! Builds the parts of a snapshot about Activity, threads and urgent messages.
+//! Builds the parts of a snapshot about threads, urgent messages and Activity, which is the panel
+//! that lists the user's mentions, threads and saved messages.
 
 use chatty_protocol::types::attention::RoomMention;
 
@@ -14,24 +15,28 @@ use crate::view::View;
 
 impl View {
     pub(in crate::view) fn render_activity(&self) -> Option<ActivityState> {
+        if !self.session.has_activity() {
+            return None;
+        }
+
         let items = &self.attention.items;
-        let panel = self.attention.panel.as_ref();
-        self.session.has_activity().then(|| ActivityState {
-            unread: items.total()
-                + self.plans.count_due(&self.messages, &self.conversations, &self.session)
-                + self.reports.count(),
-            panel: panel.map(|panel| {
-                let mut shown =
-                    panel.render(items, self.messages.deleted(), &self.preferences, &self.session);
-                for item in &mut shown.items {
-                    self.rooms.apply_title(item.conversation, &mut item.name, &self.session);
-                    item.author.is_external = self.people.is_external(item.author.account);
-                    item.title = title(item);
-                }
-                shown
-            }),
-            notifications: self.preferences.notifications.render(&self.session),
-        })
+        let unread = items.total()
+            + self.plans.count_due(&self.messages, &self.conversations, &self.session)
+            + self.reports.count();
+
+        let panel = self.attention.panel.as_ref().map(|panel| {
+            let mut shown =
+                panel.render(items, self.messages.deleted(), &self.preferences, &self.session);
+            for item in &mut shown.items {
+                self.rooms.apply_title(item.conversation, &mut item.name, &self.session);
+                item.author.is_external = self.people.is_external(item.author.account);
+                item.title = title(item);
+            }
+            shown
+        });
+
+        let notifications = self.preferences.notifications.render(&self.session);
+        Some(ActivityState { unread, panel, notifications })
     }
 
     /// Whether the server's counts for a conversation are outdated by what the user is looking at.
@@ -46,7 +51,9 @@ impl View {
     pub(super) fn unread_in_active(&self, conv: ConversationId, conversation: &Conversation) -> u8 {
         let is_read = !self.session.has_activity() || self.is_being_read(conv, conversation);
         let unread = if is_read { 0 } else { conversation.counts.unread };
-        self.attention.items.add_to_counts(conv, (unread, 0), &self.session).0
+        let (unread, _mentions) =
+            self.attention.items.add_to_counts(conv, (unread, 0), &self.session);
+        unread
     }
 
     pub(super) fn is_following(&self, conv: ConversationId, thread: &OpenThread) -> bool {
@@ -67,11 +74,14 @@ impl View {
         if !self.session.has_activity() {
             return;
         }
+
         let me = self.session.me();
         let items = &self.attention.items;
         let stored = entry.message().or(entry.stands_for);
-        let room =
-            stored.map_or_else(|| room_of(conv, me), |root| self.session.identity(conv, root).room);
+        let room = match stored {
+            Some(message) => self.session.identity(conv, message).room,
+            None => room_of(conv, me),
+        };
 
         shown.is_saved = entry.message().is_some_and(|message| items.is_saved(room, message));
         if let Some(root) = entry.started_thread() {
@@ -92,7 +102,8 @@ impl View {
         self.adjust_highlights(conv, entry, shown);
     }
 
-    /// Highlights `@channel` where it took effect, and leaves the user's name plain if it needs an `@`.
+    /// Highlights `@channel` where it took effect, and leaves the user's name plain if it needs an
+    /// `@`.
     fn adjust_highlights(&self, conv: ConversationId, entry: &RawEntry, shown: &mut TimelineEntry) {
         let requires_at = self.preferences.notifications.requires_at(&self.session);
         let room = self.conversations.get(&conv).filter(|_| entry.attention.room_mention.is_some());
@@ -119,9 +130,9 @@ impl View {
         }
 
         let stays = |word: &str| {
-            let is_room =
-                RoomMention::NAMES.iter().any(|(name, _)| name.eq_ignore_ascii_case(word));
-            let is_name = !requires_at && (!is_room || name.eq_ignore_ascii_case(word));
+            let is_room_mention =
+                RoomMention::NAMES.iter().any(|(mention, _)| mention.eq_ignore_ascii_case(word));
+            let is_name = !requires_at && (!is_room_mention || name.eq_ignore_ascii_case(word));
             word.starts_with('@') || is_name || self.preferences.has_highlight(word)
         };
         if let Some(rich) = &mut shown.rich_text {
@@ -130,7 +141,7 @@ impl View {
 
         let has_highlight = retain_highlights(&mut shown.text, &stays);
         let is_mine = shown.author.as_ref().is_some_and(|author| author.is_me);
-        shown.mentions_me = !is_mine
-            && (has_highlight || (entry.mentions_me && (!requires_at || shown.groups.is_some())));
+        let is_mention_accepted = entry.mentions_me && (!requires_at || shown.groups.is_some());
+        shown.mentions_me = !is_mine && (has_highlight || is_mention_accepted);
     }
 }

@@ -1,4 +1,4 @@
-//! Builds the panel of pins or files.
+//! Builds the part of a snapshot for the panel that lists a room's pinned messages or files.
 
 use chatty_protocol::types::message::MessageRef;
 
