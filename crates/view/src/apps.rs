@@ -1,4 +1,9 @@
-//! Commands, buttons and private replies of apps, and their administration.
+//! The client's side of apps: their slash commands, buttons and private replies, and their
+//! administration.
+//!
+//! A private reply is an app's answer that only this user sees. `blocks` prepares an app's layouts
+//! for a front end, `interactions` sends what the user does to the app, and `views` holds the open
+//! modals and App Home.
 
 mod blocks;
 mod interactions;
@@ -19,6 +24,7 @@ use chatty_protocol::features::{Feature, FeatureUpdate, Query as _};
 use chatty_protocol::id::{AccountId, Mid};
 use chatty_protocol::session::RawUpdate;
 use chatty_protocol::time::Time;
+use chatty_protocol::types::layout::{Block, Layout};
 use chatty_protocol::types::text::MentionMatcher;
 use interactions::{Origin, Sent};
 
@@ -37,43 +43,49 @@ use crate::translation::translate;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Apps {
+    /// Whether the front end supports apps.
     pub(crate) is_wanted: bool,
     /// Whether the front end draws blocks and modals.
     pub(crate) has_forms: bool,
     all: Vec<AppInfo>,
     surfaces: Vec<(AccountId, AppSurfaces)>,
-    /// Whether the administration area shows them.
+    /// Whether the administration area shows the list of apps.
     is_shown: bool,
+    /// The status of the last administrative change.
     status: RequestStatus,
+    /// The environment variables of the app that has just received tokens.
     environment: Option<String>,
+    /// The ID of the last trigger.
     last_id: u64,
-    /// By the number of its trigger, for as long as the app can answer.
+    /// The interactions that an app can still answer, by trigger ID.
     sent: BTreeMap<u64, Sent>,
     /// The button whose question was shown last.
     confirming: Option<Click>,
     views: views::Views,
 }
 
-/// A draft that is for apps.
+/// A draft that is meant for an app, and is not a message or a built-in command.
 enum AppInput<'a> {
-    /// The apps that have this command, and the text after it.
+    /// The apps that have the command, the command's name, and the text after it.
     Command(Vec<&'a AppInfo>, String, &'a str),
     /// `/click` and a label.
     Click(&'a str),
 }
 
+/// Splits a text into its first word and the trimmed rest.
 fn first_word(text: &str) -> (&str, &str) {
     let (word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
     (word, rest.trim())
 }
 
+/// Everything that can be clicked in an entry, each with the `Click` that refers to it.
 fn clicks(entry: &RawEntry) -> impl Iterator<Item = (Click, blocks::Target)> {
     (0..=u8::MAX)
         .map(|index| Click { entry: entry.id, index, edit: entry.edit })
         .zip(blocks::targets(entry))
 }
 
-/// What `/click` means with this label, in the newest entry that has it.
+/// Finds the target of `/click LABEL` in the first of the entries that has that label.
 fn find_click<'a>(
     entries: impl Iterator<Item = &'a RawEntry>,
     label: &str,
@@ -86,6 +98,7 @@ fn find_click<'a>(
             return Ok(click);
         }
 
+        // Buttons with the same words have numbered labels, and the user left the number out.
         let same = clicks(entry).filter(|(_, target)| target.words.to_lowercase() == typed);
         let labels = same.map(|(_, target)| target.label).collect::<Vec<_>>().join(", ");
         if !labels.is_empty() {
@@ -97,6 +110,41 @@ fn find_click<'a>(
         }
     }
     Err(tr!("view-no-such-button", "No message here has that button. Type /click and its label."))
+}
+
+/// Whether the layout has controls that a plain list of its buttons would not show properly: one
+/// that belongs beside a section, or one that is not among those buttons.
+fn needs_rows(layout: &Layout, button_count: usize) -> bool {
+    let has_accessory =
+        layout.blocks().any(|block| matches!(block, Block::Section { accessory: Some(_), .. }));
+    has_accessory || layout.controls().count() > button_count
+}
+
+/// Whether the entry is this app's private reply with this ID.
+fn is_private_reply(entry: &RawEntry, app: AccountId, id: Mid) -> bool {
+    entry.private.as_ref().is_some_and(|reply| reply.app == app && reply.id == id)
+}
+
+/// An app's row in the administration area, or `None` if the server sent no details of the app.
+fn summary(app: &AppInfo) -> Option<AppSummary> {
+    let mut details = app.details.clone()?;
+    // The limitation arrives as a refusal, so that older clients show it too.
+    let limitation = details.refusal.take_if(|(_, reason)| *reason == String::from(posting_only()));
+    let commands: Vec<_> = app.commands.iter().map(|command| format!("/{command}")).collect();
+
+    Some(AppSummary {
+        account: app.app,
+        name: app.name.clone(),
+        commands: commands.join(" "),
+        url: details.url,
+        responsible: details.responsible,
+        is_own: details.is_own,
+        is_paused: details.is_paused,
+        is_connected: details.is_connected,
+        missed: details.missed,
+        limitation: limitation.map(|_| translate(&posting_only())),
+        refusal: details.refusal,
+    })
 }
 
 impl Apps {
@@ -112,6 +160,7 @@ impl Apps {
             .unwrap_or_default()
     }
 
+    /// The buttons and blocks to show with an entry, or `None` if it is an ordinary message.
     pub(crate) fn render_entry(
         &self,
         entry: &RawEntry,
@@ -127,20 +176,15 @@ impl Apps {
         let buttons: Vec<_> =
             clicks(entry).filter(|(_, target)| target.choice.is_none()).map(button).collect();
         let is_of_app = blocks::is_of_app(entry);
+
+        // A front end that can't draw blocks gets them as text, if the buttons are not enough.
         let drawn =
             entry.layout.as_ref().filter(|layout| self.has_forms && blocks::adds_to_text(layout));
-
-        let in_text = entry.layout.as_ref().filter(|layout| {
-            let is_in_row = |block: &_| {
-                matches!(
-                    block,
-                    chatty_protocol::types::layout::Block::Section { accessory: Some(_), .. }
-                )
-            };
-            let needs_rows =
-                layout.blocks().any(is_in_row) || layout.controls().count() > buttons.len();
-            self.is_wanted && !self.has_forms && is_of_app && needs_rows
-        });
+        let can_use_text = self.is_wanted && !self.has_forms && is_of_app;
+        let in_text = entry
+            .layout
+            .as_ref()
+            .filter(|layout| can_use_text && needs_rows(layout, buttons.len()));
 
         let shown = AppEntry {
             is_private: entry.private.is_some(),
@@ -149,32 +193,42 @@ impl Apps {
             text: in_text.map(|layout| blocks::text(layout, &blocks::targets(entry), names)),
             buttons,
         };
-        (shown.is_private || !shown.buttons.is_empty() || drawn.or(in_text).is_some())
-            .then_some(shown)
+        let has_blocks = drawn.is_some() || in_text.is_some();
+        let is_needed = shown.is_private || !shown.buttons.is_empty() || has_blocks;
+        is_needed.then_some(shown)
     }
 
+    /// Recognises `/click LABEL`, `/app NAME COMMAND TEXT` and an app's own `/COMMAND TEXT`.
     fn parse<'a>(&'a self, draft: &'a str) -> Option<AppInput<'a>> {
-        let (word, rest) =
-            first_word(draft.trim().strip_prefix('/').filter(|_| !self.all.is_empty())?);
-        let (name, (command, text)) = match word.to_lowercase().as_str() {
+        if self.all.is_empty() {
+            return None;
+        }
+
+        let (word, rest) = first_word(draft.trim().strip_prefix('/')?);
+        let (name, command, text) = match word.to_lowercase().as_str() {
             "click" => return Some(AppInput::Click(rest)),
-            "app" => (
-                Some(first_word(rest).0.trim_start_matches('@')),
-                first_word(first_word(rest).1.trim_start_matches('/')),
-            ),
+            "app" => {
+                let (name, after_name) = first_word(rest);
+                let (command, text) = first_word(after_name.trim_start_matches('/'));
+                (Some(name.trim_start_matches('@')), command, text)
+            }
             _ if is_built_in(word) => return None,
-            _ => (None, (word, rest)),
+            _ => (None, word, rest),
         };
 
         let command = command.to_lowercase();
-        let has_it = |app: &&AppInfo| {
+        let has_command = |app: &&AppInfo| {
             app.commands.contains(&command)
                 && name.is_none_or(|name| name.eq_ignore_ascii_case(&app.name))
         };
-        let apps: Vec<_> = self.all.iter().filter(has_it).collect();
-        (name.is_some() || !apps.is_empty()).then_some(AppInput::Command(apps, command, text))
+        let apps: Vec<_> = self.all.iter().filter(has_command).collect();
+        if name.is_none() && apps.is_empty() {
+            return None;
+        }
+        Some(AppInput::Command(apps, command, text))
     }
 
+    /// The apps' commands that start with the text before the cursor.
     pub(crate) fn complete(&self, before: &str) -> impl Iterator<Item = String> {
         let typed = before.strip_prefix('/').map(str::to_lowercase);
         let commands =
@@ -217,6 +271,8 @@ impl Apps {
         true
     }
 
+    /// Shows a private reply in place of any earlier one with its ID. A reply without text only
+    /// removes the earlier one.
     fn show_private_reply(
         reply: PrivateReply,
         conversations: &mut Conversations,
@@ -225,21 +281,16 @@ impl Apps {
         let id = conversations.next_entry_id();
         let time_ms = session.clock_ms();
         let conv = conversations.in_room(reply.room, session);
-        let Some(timeline) = conv
-            .and_then(|conv| conversations.get_mut(&conv))
-            .map(|conversation| &mut conversation.timeline)
-        else {
-            return;
-        };
+        let Some(conversation) = conv.and_then(|conv| conversations.get_mut(&conv)) else { return };
+        let timeline = &mut conversation.timeline;
 
-        let is_earlier = |entry: &&RawEntry| {
-            entry
-                .private
-                .as_ref()
-                .is_some_and(|private| (private.app, private.id) == (reply.app, reply.id))
-        };
-        let earlier = timeline.newest_first().find(is_earlier).map(|entry| entry.id);
-        earlier.into_iter().for_each(|id| _ = timeline.remove(id));
+        let earlier = timeline
+            .newest_first()
+            .find(|entry| is_private_reply(entry, reply.app, reply.id))
+            .map(|entry| entry.id);
+        if let Some(earlier) = earlier {
+            timeline.remove(earlier);
+        }
 
         if !reply.text.is_empty() {
             let who = Some((reply.app, reply.nick.clone()));
@@ -261,9 +312,7 @@ impl Apps {
     fn add_to_reply(view: AppView, id: Mid, conversations: &mut Conversations, session: &Session) {
         let conv = conversations.in_room(view.content.room, session);
         let Some(conversation) = conv.and_then(|conv| conversations.get_mut(&conv)) else { return };
-        let is_reply = |entry: &&RawEntry| {
-            entry.private.as_ref().is_some_and(|reply| (reply.app, reply.id) == (view.app, id))
-        };
+        let is_reply = |entry: &&RawEntry| is_private_reply(entry, view.app, id);
         let Some(mut entry) = conversation.timeline.newest_first().find(is_reply).cloned() else {
             return;
         };
@@ -274,7 +323,8 @@ impl Apps {
         conversation.timeline.note(entry);
     }
 
-    /// Executes the draft if it is for an app, and returns whether it is. One that can't be sent stays.
+    /// Executes the draft if it is meant for an app, and returns whether it is. A draft that can't
+    /// be sent stays in the composer.
     pub(crate) fn submit(
         &mut self,
         conv: ConversationId,
@@ -285,7 +335,7 @@ impl Apps {
     ) -> bool {
         let outcome = match self.parse(draft) {
             None => {
-                // It may be the command of an app that is new, which the next attempt then knows.
+                // The command may belong to a new app. Reload the list for the next attempt.
                 let is_unknown = draft
                     .trim()
                     .strip_prefix('/')
@@ -301,8 +351,9 @@ impl Apps {
                     conversation.iter().flat_map(|open| &open.thread).map(|thread| &thread.replies);
                 let timelines = in_thread.chain(conversation.map(|open| &open.timeline));
                 let entries = timelines.flat_map(|timeline| timeline.newest_first());
+                let is_confirmed = false;
                 find_click(entries, label)
-                    .and_then(|click| self.click(conv, click, false, conversations, session))
+                    .and_then(|click| self.click(conv, click, is_confirmed, conversations, session))
             }
             Some(AppInput::Command(apps, command, text)) => match apps[..] {
                 [app] => {
@@ -335,32 +386,26 @@ impl Apps {
         session: &mut Session,
     ) {
         // An open thread may hide the conversation, so it shows the app's answer too.
-        if matches!(
+        let may_be_answered = matches!(
             action,
             AppAction::Click(_)
                 | AppAction::ClickConfirmed(_)
                 | AppAction::Use(..)
                 | AppAction::Shortcut(..)
-        ) {
+        );
+        if may_be_answered {
             let next = conversations.next_entry_id();
-            if let Some(thread) =
-                conversations.active_mut().and_then(|active| active.thread.as_mut())
+            if let Some(active) = conversations.active_mut()
+                && let Some(thread) = &mut active.thread
             {
                 thread.notes_after.get_or_insert(next);
             }
         }
+
+        let is_confirmed = matches!(action, AppAction::ClickConfirmed(_));
         match (action, conversations.active_id()) {
-            (
-                ref action @ (AppAction::Click(click) | AppAction::ClickConfirmed(click)),
-                Some(conv),
-            ) => {
-                if let Err(text) = self.click(
-                    conv,
-                    click,
-                    matches!(action, AppAction::ClickConfirmed(_)),
-                    conversations,
-                    session,
-                ) {
+            (AppAction::Click(click) | AppAction::ClickConfirmed(click), Some(conv)) => {
+                if let Err(text) = self.click(conv, click, is_confirmed, conversations, session) {
                     conversations.show_note(conv, EntryKind::Error, text, session);
                 }
             }
@@ -385,33 +430,35 @@ impl Apps {
             }
             (AppAction::CloseHome, _) => self.views.home = None,
             (AppAction::Refresh, _) if session.client().server().is_some() => self.load(session),
-            (AppAction::Dismiss(entry), _) => {
-                let timeline =
-                    conversations.active_mut().map(|conversation| &mut conversation.timeline);
-                timeline
-                    .filter(|timeline| {
-                        timeline.get(entry).is_some_and(|entry| entry.private.is_some())
-                    })
-                    .and_then(|timeline| timeline.remove(entry));
+            (AppAction::Dismiss(id), _) => {
+                if let Some(active) = conversations.active_mut()
+                    && active.timeline.get(id).is_some_and(|entry| entry.private.is_some())
+                {
+                    active.timeline.remove(id);
+                }
             }
             (AppAction::Load, _) => {
                 self.is_shown = true;
                 self.load(session);
             }
-            (AppAction::Create(name, commands, url), _) => self.change(
-                &CreateApp::new(name.trim().into(), AppSetup::parse(&commands, &url)),
-                session,
-            ),
-            (AppAction::Change(app, commands, url), _) => {
-                self.change(&ChangeApp::new(app, AppSetup::parse(&commands, &url)), session)
+            (AppAction::Create(name, commands, url), _) => {
+                let request = CreateApp::new(name.trim().into(), AppSetup::parse(&commands, &url));
+                self.change(&request, session);
             }
-            (AppAction::AddTo(app, conv), _) => self.change(
-                &AddMember::new(room_of(conv, session.me()), UserRef::Account(app)),
-                session,
-            ),
+            (AppAction::Change(app, commands, url), _) => {
+                let request = ChangeApp::new(app, AppSetup::parse(&commands, &url));
+                self.change(&request, session);
+            }
+            (AppAction::AddTo(app, conv), _) => {
+                let request = AddMember::new(room_of(conv, session.me()), UserRef::Account(app));
+                self.change(&request, session);
+            }
             (AppAction::ReplaceTokens(app), _) => self.change(&ReplaceAppTokens::new(app), session),
             (AppAction::Remove(app), _) => self.change(&RemoveApp::new(app), session),
-            (AppAction::Close, _) => (self.environment, self.status) = Default::default(),
+            (AppAction::Close, _) => {
+                self.environment = None;
+                self.status = RequestStatus::default();
+            }
             (
                 AppAction::Click(_) | AppAction::ClickConfirmed(_) | AppAction::Shortcut(..),
                 None,
@@ -420,43 +467,21 @@ impl Apps {
         }
     }
 
+    /// Sends an administrative request. Its response goes to [`Self::on_changed`].
     fn change(&mut self, request: &impl Feature, session: &mut Session) {
         self.status = RequestStatus::Pending;
         session.request_feature(NO_CONVERSATION, RequestPurpose::ChangeApp, request);
     }
 
     pub(crate) fn on_changed(&mut self, failure: Option<&Failure>, session: &mut Session) {
-        self.status = failure
-            .map_or(RequestStatus::Done, |failure| RequestStatus::Failed(translate(failure)));
+        self.status = match failure {
+            Some(failure) => RequestStatus::Failed(translate(failure)),
+            None => RequestStatus::Done,
+        };
         self.load(session);
     }
 
     pub(crate) fn render(&self, composer: &Composer, conversations: &Conversations) -> AppsState {
-        let summary = |app: &AppInfo| {
-            let mut details = app.details.clone()?;
-            // It arrives as a refusal, which older clients show too.
-            let limitation =
-                details.refusal.take_if(|(_, reason)| *reason == String::from(posting_only()));
-            Some(AppSummary {
-                account: app.app,
-                name: app.name.clone(),
-                commands: app
-                    .commands
-                    .iter()
-                    .map(|command| format!("/{command}"))
-                    .collect::<Vec<_>>()
-                    .join(" "),
-                url: details.url,
-                responsible: details.responsible,
-                is_own: details.is_own,
-                is_paused: details.is_paused,
-                is_connected: details.is_connected,
-                missed: details.missed,
-                limitation: limitation.map(|_| translate(&posting_only())),
-                refusal: details.refusal,
-            })
-        };
-
         let draft_recipient = match self.parse(composer.draft(conversations)) {
             Some(AppInput::Command(apps, ..)) if apps.len() == 1 => Some(apps[0].name.clone()),
             _ => None,

@@ -1,4 +1,7 @@
-//! Prepares an app's blocks for a front end: as they are drawn, or as text with labels to click.
+//! Prepares an app's blocks (its layout of sections, buttons and fields) for a front end.
+//!
+//! `parts` is for front ends that draw blocks. `text` is for the others: it writes the blocks as
+//! text, with labels that the user can pass to `/click`.
 
 use chatty_protocol::types::layout::{Block, Control, ControlKind, Layout};
 use chatty_protocol::types::markup::{Markup, Tables};
@@ -23,15 +26,17 @@ fn parsed(text: &str, names: &MentionMatcher, tables: Tables) -> Vec<TextSpan> {
     }
 }
 
-/// `errors` are by block ID. `here` is the ID of the current room.
+/// Converts a layout for drawing. `errors` are pairs of block ID and message. `here` is the ID of
+/// the current room, which some controls start with.
 pub(super) fn parts(
     layout: &Layout,
     names: &MentionMatcher,
     errors: &[(String, String)],
     here: Option<&str>,
 ) -> Vec<AppPart> {
+    // Controls are numbered through the whole layout.
     let mut count = 0_u16;
-    let mut shown = |control: &Control| {
+    let mut convert_control = |control: &Control| {
         count = count.saturating_add(1);
         let here = here.filter(|_| control.starts_here && control.initial.is_empty());
         AppControl {
@@ -58,44 +63,55 @@ pub(super) fn parts(
         }
     };
 
-    let mut block = |block: &Block| match block {
+    let mut convert_block = |block: &Block| match block {
         Block::Header(text) => AppBlock::Header(text.clone()),
         Block::Section { text, fields, accessory } => AppBlock::Section {
             text: formatted(text, names),
             fields: fields.iter().map(|field| formatted(field, names)).collect(),
-            accessory: accessory.as_ref().map(&mut shown),
+            accessory: accessory.as_ref().map(&mut convert_control),
         },
         Block::Context(text) => AppBlock::Context(formatted(text, names)),
         Block::Divider => AppBlock::Divider,
-        Block::Actions(controls) => AppBlock::Actions(controls.iter().map(&mut shown).collect()),
-        Block::Input { label, hint, control } => {
-            AppBlock::Input { label: label.clone(), hint: hint.clone(), control: shown(control) }
+        Block::Actions(controls) => {
+            AppBlock::Actions(controls.iter().map(&mut convert_control).collect())
         }
+        Block::Input { label, hint, control } => AppBlock::Input {
+            label: label.clone(),
+            hint: hint.clone(),
+            control: convert_control(control),
+        },
         Block::Unsupported(kind) => AppBlock::Unsupported(kind.clone()),
     };
 
     let parts = layout.parts.iter().map(|part| AppPart {
         bar: part.bar.map(|colour| format!("#{colour:06x}")),
-        blocks: part.blocks.iter().map(&mut block).collect(),
+        blocks: part.blocks.iter().map(&mut convert_block).collect(),
     });
     parts.collect()
 }
 
 /// Whether a message's blocks show more than its text does.
 pub(super) fn adds_to_text(layout: &Layout) -> bool {
-    let is_text = |block: &Block| matches!(block, Block::Section { fields, accessory: None, .. } if fields.is_empty());
-    layout.parts.iter().any(|part| part.bar.is_some()) || !layout.blocks().all(is_text)
+    let has_bar = layout.parts.iter().any(|part| part.bar.is_some());
+    has_bar || !layout.blocks().all(is_only_text)
+}
+
+fn is_only_text(block: &Block) -> bool {
+    matches!(block, Block::Section { fields, accessory: None, .. } if fields.is_empty())
 }
 
 /// A button, or a choice of a menu.
 #[derive(Clone)]
 pub(super) struct Target {
-    /// It has a number if another in the entry has the same words.
+    /// The words, followed by a number if another target in the entry has the same words.
     pub(super) label: String,
+    /// The text that the app gave the button or choice.
     pub(super) words: String,
     /// Its position among the controls, or among the buttons of an entry without blocks.
     pub(super) index: usize,
+    /// The value of a menu's choice, or `None` for a button.
     pub(super) choice: Option<String>,
+    /// What the user must confirm first, or empty.
     pub(super) question: String,
     pub(super) is_primary: bool,
     pub(super) is_dangerous: bool,
@@ -133,33 +149,40 @@ pub(super) fn targets(entry: &RawEntry) -> Vec<Target> {
                 ..target(index, &control.label, &control.question)
             }),
             ControlKind::Select | ControlKind::Overflow | ControlKind::Radio => {
-                all.extend(control.choices.iter().filter(|choice| choice.url.is_empty()).map(
-                    |choice| Target {
-                        choice: Some(choice.value.clone()),
-                        ..target(index, &choice.label, &control.question)
-                    },
-                ));
+                let choices = control.choices.iter().filter(|choice| choice.url.is_empty());
+                all.extend(choices.map(|choice| Target {
+                    choice: Some(choice.value.clone()),
+                    ..target(index, &choice.label, &control.question)
+                }));
             }
             _ => {}
         }
     }
 
     all.sort_by_key(|target| target.choice.is_some());
+    // A `Click` refers to its target by a `u8` index.
     all.truncate(usize::from(u8::MAX));
-    let words: Vec<_> = all.iter().map(|target| target.words.to_lowercase()).collect();
-    for (at, target) in all.iter_mut().enumerate() {
-        let same = |others: &[String]| others.iter().filter(|other| **other == words[at]).count();
-        if same(&words) > 1 {
-            target.label = format!("{} {}", target.words, same(&words[..=at]));
+    number_duplicates(&mut all);
+    all
+}
+
+/// Appends 1, 2 and so on to the labels of targets that have the same words, ignoring case.
+fn number_duplicates(targets: &mut [Target]) {
+    let words: Vec<_> = targets.iter().map(|target| target.words.to_lowercase()).collect();
+    for (at, target) in targets.iter_mut().enumerate() {
+        let count_in =
+            |others: &[String]| others.iter().filter(|other| **other == words[at]).count();
+        if count_in(&words) > 1 {
+            target.label = format!("{} {}", target.words, count_in(&words[..=at]));
         }
     }
-    all
 }
 
 pub(super) fn is_of_app(entry: &RawEntry) -> bool {
     entry.who.as_ref().is_some_and(|(account, _)| account.is_app())
 }
 
+/// Writes the control at `index` as text: `[label]` for each of its targets, and its links.
 fn control_text(control: &Control, index: usize, targets: &[Target]) -> String {
     let labels = targets
         .iter()
@@ -172,19 +195,21 @@ fn control_text(control: &Control, index: usize, targets: &[Target]) -> String {
 
     let links = control.choices.iter().filter(|choice| !choice.url.is_empty());
     labels.extend(links.map(|choice| format!("{}: {}", choice.label, choice.url)));
-    match (labels.join(" "), control.kind) {
-        _ if !control.url.is_empty() => format!("{}: {}", control.label, control.url),
-        (labels, _) if labels.is_empty() => {
-            tr!("view-control-needs-web", "(a field that needs the web app)")
-        }
-        (labels, ControlKind::Select) if !control.label.is_empty() => {
-            format!("{}: {labels}", control.label)
-        }
-        (labels, _) => labels,
+    let labels = labels.join(" ");
+
+    if !control.url.is_empty() {
+        format!("{}: {}", control.label, control.url)
+    } else if labels.is_empty() {
+        tr!("view-control-needs-web", "(a field that needs the web app)")
+    } else if matches!(control.kind, ControlKind::Select) && !control.label.is_empty() {
+        format!("{}: {labels}", control.label)
+    } else {
+        labels
     }
 }
 
-/// What stands for a red, amber or green bar, which is often all that says whether something failed.
+/// The emoji that stands for a red, amber or green bar (`0xRRGGBB`). The colour is often the only
+/// sign of whether something failed.
 const fn sign(colour: u32) -> Option<&'static str> {
     match colour.to_be_bytes() {
         [_, 0xa0..=0xff, ..0x60, ..0x60] => Some("❌"),
@@ -199,43 +224,49 @@ pub(super) fn text(layout: &Layout, targets: &[Target], names: &MentionMatcher) 
     let mut controls =
         layout.controls().enumerate().map(|(index, control)| control_text(control, index, targets));
     let mut shown = Vec::new();
-    let signed = layout.parts.iter().flat_map(|part| {
-        let signs = part.bar.and_then(sign).into_iter().map(Some).chain(std::iter::repeat(None));
-        part.blocks.iter().zip(signs)
-    });
 
-    for (block, sign) in signed {
-        let mut line = match block {
-            Block::Header(text) => vec![TextSpan::Bold(vec![TextSpan::Text(plain(text))])],
-            Block::Section { text, fields, .. } => {
-                let texts: Vec<_> = [text]
-                    .into_iter()
-                    .chain(fields)
-                    .filter(|text| !text.is_empty())
-                    .cloned()
-                    .collect();
-                parsed(&texts.join("\n"), names, Tables::None)
+    for part in &layout.parts {
+        // Only the first block of a part gets the sign.
+        let mut bar_sign = part.bar.and_then(sign);
+        for block in &part.blocks {
+            let mut line = block_text(block, names);
+
+            let labels: Vec<_> = controls.by_ref().take(block.controls().len()).collect();
+            let labels = plain(&labels.join(" "));
+            if !labels.is_empty() {
+                let labels = if is_inline(line.last()) { format!(" {labels}") } else { labels };
+                line.push(TextSpan::Text(labels));
             }
-            Block::Context(text) => parsed(text, names, Tables::None),
-            Block::Input { label, .. } => vec![TextSpan::Text(plain(label))],
-            Block::Actions(_) | Block::Divider | Block::Unsupported(_) => Vec::new(),
-        };
 
-        let labels =
-            plain(&controls.by_ref().take(block.controls().len()).collect::<Vec<_>>().join(" "));
-        if !labels.is_empty() {
-            let is_in_line = line.last().is_some_and(|span| !span.is_block());
-            line.push(TextSpan::Text(if is_in_line { format!(" {labels}") } else { labels }));
+            if let Some(sign) = bar_sign.take() {
+                line.insert(0, TextSpan::Text(format!("{sign} ")));
+            }
+            if is_inline(shown.last()) && is_inline(line.first()) {
+                shown.push(TextSpan::Text("\n".into()));
+            }
+            shown.extend(line);
         }
-
-        line.splice(..0, sign.map(|sign| TextSpan::Text(format!("{sign} "))));
-        let is_inline = |span: Option<&TextSpan>| span.is_some_and(|span| !span.is_block());
-        if is_inline(shown.last()) && is_inline(line.first()) {
-            shown.push(TextSpan::Text("\n".into()));
-        }
-        shown.extend(line);
     }
     shown
+}
+
+/// The text of a block, without its controls.
+fn block_text(block: &Block, names: &MentionMatcher) -> Vec<TextSpan> {
+    match block {
+        Block::Header(text) => vec![TextSpan::Bold(vec![TextSpan::Text(plain(text))])],
+        Block::Section { text, fields, .. } => {
+            let texts = [text].into_iter().chain(fields);
+            let texts: Vec<_> = texts.filter(|text| !text.is_empty()).cloned().collect();
+            parsed(&texts.join("\n"), names, Tables::None)
+        }
+        Block::Context(text) => parsed(text, names, Tables::None),
+        Block::Input { label, .. } => vec![TextSpan::Text(plain(label))],
+        Block::Actions(_) | Block::Divider | Block::Unsupported(_) => Vec::new(),
+    }
+}
+
+fn is_inline(span: Option<&TextSpan>) -> bool {
+    span.is_some_and(|span| !span.is_block())
 }
 
 #[cfg(test)]

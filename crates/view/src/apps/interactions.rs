@@ -1,4 +1,8 @@
 //! Sends what a user does with an app, at most once, and tells them if it didn't arrive.
+//!
+//! An interaction is a command, a click, a shortcut or the use of a modal or App Home. Each carries
+//! a [`Trigger`]: an ID, the only server that may accept it, and a deadline. The app's
+//! acknowledgement, and any modal that it opens, refer to that ID.
 
 use std::time::Duration;
 
@@ -23,7 +27,7 @@ use crate::translation::translate;
 
 /// How long an acknowledgement may take to come back.
 const ACKNOWLEDGEMENT_LIMIT: Duration = Duration::from_millis(INTERACTION_MS + 1000);
-/// How long a modal may take.
+/// How long after an interaction a modal that it opens may take to arrive.
 const TRIGGER_LIMIT: Duration = Duration::from_millis(INTERACTION_MS + TRIGGER_MS + 1000);
 
 /// Where a user did something, and so where they are told of a failure.
@@ -32,7 +36,7 @@ pub(super) enum Origin {
     Conversation(ConversationId),
     Form(Mid),
     Home,
-    /// The App Home was opened, which an app answers by publishing it.
+    /// The user opened the App Home. The app answers by publishing the page.
     HomeOpened,
 }
 
@@ -43,7 +47,9 @@ pub(super) struct Sent {
     name: String,
     origin: Origin,
     at: Time,
+    /// Whether the user is still waiting for the app, and must be told of a failure.
     pub(super) is_awaited: bool,
+    /// Cleared once the app has opened a modal, because a trigger opens only one.
     can_open_modal: bool,
 }
 
@@ -53,6 +59,7 @@ impl Sent {
     }
 }
 
+/// The error message for an entry that was edited or removed after the user saw it.
 fn changed() -> String {
     tr!("view-button-changed", "That message has changed. Read it again before you click.")
 }
@@ -62,6 +69,8 @@ fn author(entry: &RawEntry) -> Result<(AccountId, String), String> {
 }
 
 impl Apps {
+    /// Sends the request that `request` builds from a new trigger, and returns the ID of the
+    /// trigger.
     pub(super) fn interact<F: Feature>(
         &mut self,
         origin: Origin,
@@ -76,16 +85,17 @@ impl Apps {
         // All of the user's devices get the acknowledgement, so the number must differ from theirs.
         let id = (self.last_id + 1).max(now_ms * 1000);
         self.last_id = id;
-        self.sent.insert(
-            id,
-            Sent { app, name, origin, at: session.now(), is_awaited: true, can_open_modal: true },
-        );
+        let at = session.now();
+        let sent = Sent { app, name, origin, at, is_awaited: true, can_open_modal: true };
+        self.sent.insert(id, sent);
+
         let conv = if let Origin::Conversation(conv) = origin { conv } else { NO_CONVERSATION };
         let request = request(Trigger::new(id, server, now_ms + INTERACTION_MS));
         session.request_feature(conv, RequestPurpose::Interaction(id), &request);
         Ok(id)
     }
 
+    /// Shows an error message where the user started the interaction.
     pub(super) fn fail(
         &mut self,
         origin: Origin,
@@ -104,12 +114,12 @@ impl Apps {
                 }
             }
             Origin::Home | Origin::HomeOpened => {
-                let is_due = |home: &&mut Home| origin == Origin::Home || home.view.is_none();
-                self.views
-                    .home
-                    .iter_mut()
-                    .filter(is_due)
-                    .for_each(|home| home.error = Some(text.clone()));
+                // Opening the App Home has succeeded if the page has arrived.
+                if let Some(home) = &mut self.views.home
+                    && (origin == Origin::Home || home.view.is_none())
+                {
+                    home.error = Some(text);
+                }
             }
         }
     }
@@ -121,7 +131,8 @@ impl Apps {
         conversations: &mut Conversations,
         session: &Session,
     ) {
-        // The first server may have passed it on before a second one refused it.
+        // Ignore the refusal of an interaction that is no longer awaited. The first server may have
+        // passed it on before a second one refused it.
         if let Some(sent) = self.sent.get_mut(&id).filter(|sent| sent.is_awaited) {
             sent.is_awaited = false;
             let origin = sent.origin;
@@ -129,7 +140,8 @@ impl Apps {
         }
     }
 
-    /// Returns whether the user was told of anything.
+    /// Reports the interactions that were not acknowledged in time, and forgets those that can no
+    /// longer be answered. Returns whether it reported any.
     pub(crate) fn expire(
         &mut self,
         now: Time,
@@ -171,10 +183,10 @@ impl Apps {
             ViewPlace::Reply(id) => Self::add_to_reply(view, id, conversations, session),
             ViewPlace::Modal(modal) if modal.trigger.is_some() => {
                 let sent = modal.trigger.and_then(|trigger| self.sent.get_mut(&trigger));
-                let Some(sent) = sent.filter(|sent| sent.app == view.app && sent.can_open_modal)
-                else {
+                let Some(sent) = sent else { return };
+                if sent.app != view.app || !sent.can_open_modal {
                     return;
-                };
+                }
 
                 sent.can_open_modal = false;
                 if self.has_forms {
@@ -205,10 +217,11 @@ impl Apps {
         let entry = Self::entry(conv, click.entry, click.edit, conversations)?;
         let target =
             blocks::targets(entry).into_iter().nth(click.index.into()).ok_or_else(changed)?;
-        if !target.question.is_empty()
-            && !is_confirmed
-            && self.confirming.replace(click) != Some(click)
-        {
+
+        // The first click shows the question, and a second click on the same button confirms it.
+        let needs_confirmation = !target.question.is_empty() && !is_confirmed;
+        if needs_confirmation && self.confirming != Some(click) {
+            self.confirming = Some(click);
             return Err(tr!(
                 "view-button-confirm",
                 "{question} Do it again to confirm.",
@@ -221,26 +234,22 @@ impl Apps {
             let mut values: Vec<_> =
                 layout.controls().map(|control| control.initial.clone()).collect();
             values[target.index] = target.choice.into_iter().collect::<Vec<_>>();
-            return self.use_in_entry(
-                conv,
-                entry,
-                Gesture::Control(target.index as u16),
-                values,
-                session,
-            );
+            let gesture = Gesture::Control(target.index as u16);
+            return self.use_in_entry(conv, entry, gesture, values, session);
         }
 
         let source = match (&entry.private, entry.message()) {
             (Some(reply), _) => ButtonSource::Private(reply.clone()),
-            (None, message) => ButtonSource::Message(
-                message.ok_or_else(changed)?.in_room(room_of(conv, session.me())),
-                click.edit,
-            ),
+            (None, message) => {
+                let message = message.ok_or_else(changed)?;
+                ButtonSource::Message(message.in_room(room_of(conv, session.me())), click.edit)
+            }
         };
         let request = |trigger| ClickButton::new(trigger, source, click.index);
         self.interact(Origin::Conversation(conv), author(entry)?, request, session).map(drop)
     }
 
+    /// Finds an entry, provided that `edit` is still its latest edit.
     fn entry(
         conv: ConversationId,
         id: EntryId,
@@ -261,16 +270,17 @@ impl Apps {
     ) -> Result<(), String> {
         let source = match (&entry.private_view, entry.message()) {
             (Some(view), _) => ControlSource::View(view.clone()),
-            (None, message) => ControlSource::Message(
-                message.ok_or_else(changed)?.in_room(room_of(conv, session.me())),
-                entry.edit,
-            ),
+            (None, message) => {
+                let message = message.ok_or_else(changed)?;
+                ControlSource::Message(message.in_room(room_of(conv, session.me())), entry.edit)
+            }
         };
         let request = |trigger| UseControl::new(trigger, source, gesture, values, Vec::new());
         self.interact(Origin::Conversation(conv), author(entry)?, request, session).map(drop)
     }
 
-    /// Returns where a failure is to be shown.
+    /// Sends a gesture in a message, the App Home or the top modal. On failure, returns where to
+    /// show the error, and its text.
     pub(super) fn use_surface(
         &mut self,
         surface: AppSurface,
@@ -283,21 +293,16 @@ impl Apps {
             AppSurface::Entry(id, edit) => {
                 let conv = conversations.active_id()?;
                 let entry = Self::entry(conv, id, edit, conversations);
-                (
-                    Origin::Conversation(conv),
-                    entry
-                        .and_then(|entry| self.use_in_entry(conv, entry, gesture, values, session)),
-                )
+                let outcome = entry
+                    .and_then(|entry| self.use_in_entry(conv, entry, gesture, values, session));
+                (Origin::Conversation(conv), outcome)
             }
             AppSurface::Home(version) => {
                 let home = self.views.home.as_mut()?;
                 home.error = None;
                 let view = home.view.clone().filter(|view| view.content.version == version)?;
-                (
-                    Origin::Home,
-                    self.use_view(Origin::Home, view, gesture, values, Vec::new(), session)
-                        .map(drop),
-                )
+                let sent = self.use_view(Origin::Home, view, gesture, values, Vec::new(), session);
+                (Origin::Home, sent.map(drop))
             }
             AppSurface::Form(version) => {
                 let id = self.views.forms.last()?.modal.id;
@@ -307,6 +312,8 @@ impl Apps {
         outcome.err().map(|text| (origin, text))
     }
 
+    /// Sends a gesture in a modal or App Home, and returns the ID of its trigger. `below` has the
+    /// IDs of the modals under this one.
     fn use_view(
         &mut self,
         origin: Origin,
@@ -318,14 +325,11 @@ impl Apps {
     ) -> Result<u64, String> {
         let app = (view.app, view.nick.clone());
         let source = ControlSource::View(Box::new(view));
-        self.interact(
-            origin,
-            app,
-            |trigger| UseControl::new(trigger, source, gesture, values, below),
-            session,
-        )
+        let request = |trigger| UseControl::new(trigger, source, gesture, values, below);
+        self.interact(origin, app, request, session)
     }
 
+    /// Handles a gesture in the top modal. `version` is the version that the user saw.
     fn use_form(
         &mut self,
         version: u64,
@@ -337,10 +341,12 @@ impl Apps {
         let below: Vec<_> = lower.iter().map(|form| form.modal.id).collect();
         let origin = Origin::Form(top.modal.id);
         let view = top.view.clone();
+
         if matches!(gesture, Gesture::Close | Gesture::CloseAll) {
             let gesture = if top.modal.closes_all { Gesture::CloseAll } else { gesture };
             let is_reported = top.modal.reports_closing && !top.is_submitting;
-            self.views.forms.truncate(if gesture == Gesture::CloseAll { 0 } else { below.len() });
+            let kept = if gesture == Gesture::CloseAll { 0 } else { below.len() };
+            self.views.forms.truncate(kept);
             if is_reported {
                 self.use_view(origin, view, gesture, values, below, session)?;
             }
@@ -352,13 +358,16 @@ impl Apps {
                 "view-form-changed",
                 "This form has just changed. Check it, and try again."
             ));
-        } else if top.is_submitting {
+        }
+        if top.is_submitting {
             return Ok(());
         }
 
         top.error = None;
         let trigger = self.use_view(origin, view, gesture, values, below, session)?;
-        if let Some(top) = self.views.forms.last_mut().filter(|_| gesture == Gesture::Submit) {
+        if gesture == Gesture::Submit
+            && let Some(top) = self.views.forms.last_mut()
+        {
             top.submission = Some(trigger);
             top.is_submitting = true;
             top.errors.clear();
@@ -390,20 +399,21 @@ impl Apps {
     ) -> Result<(), String> {
         let nick = self.name_of(app);
         self.views.home = Some(Home { app, nick: nick.clone(), view: None, error: None });
-        let id = self.interact(
-            Origin::HomeOpened,
-            (app, nick),
-            |trigger| UseShortcut::new(trigger, app, None, None),
-            session,
-        )?;
+        let request = |trigger| UseShortcut::new(trigger, app, None, None);
+        let id = self.interact(Origin::HomeOpened, (app, nick), request, session)?;
 
-        // As in Slack, an event has no trigger.
+        // As in Slack, opening an App Home is an event, which doesn't let the app open a modal.
         self.sent.entry(id).and_modify(|sent| sent.can_open_modal = false);
         Ok(())
     }
 
-    /// An app acknowledges the opening of its App Home before it has published that.
+    /// Stops waiting for an interaction. The opening of an App Home stays awaited, because the app
+    /// acknowledges it before it has published the page.
     pub(super) fn on_acknowledged(&mut self, id: u64) {
-        self.sent.entry(id).and_modify(|sent| sent.is_awaited &= sent.origin == Origin::HomeOpened);
+        if let Some(sent) = self.sent.get_mut(&id)
+            && sent.origin != Origin::HomeOpened
+        {
+            sent.is_awaited = false;
+        }
     }
 }

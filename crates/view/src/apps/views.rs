@@ -1,4 +1,7 @@
-//! The open modals and App Home. They live only here, and a front end holds what the user has entered.
+//! The open modals and App Home, which Slack calls views. A modal is an app's dialog, also called a
+//! form here, and an App Home is an app's own page.
+//!
+//! Open views exist only in this state. The front end holds what the user has entered in them.
 
 use chatty_protocol::features::app_views::{AppView, FormOutcome, MODALS_MAX, Modal, ViewPlace};
 use chatty_protocol::id::{AccountId, Mid, RoomId};
@@ -10,22 +13,24 @@ use crate::tr;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Views {
-    /// From the bottom.
+    /// The stack of open modals. The last is on top.
     pub(super) forms: Vec<Form>,
     pub(super) home: Option<Home>,
 }
 
+/// An open modal.
 #[derive(Clone, Debug)]
 pub(super) struct Form {
     pub(super) view: AppView,
     pub(super) modal: Modal,
-    /// The room that was open when it appeared.
+    /// The room that was open when the modal appeared.
     here: Option<RoomId>,
-    /// The trigger of its last submission, until that is answered.
+    /// The trigger ID of the last submission, until the app answers it.
     pub(super) submission: Option<u64>,
     pub(super) is_submitting: bool,
-    /// The app's, by block ID.
+    /// The app's error messages for single fields, as pairs of block ID and text.
     pub(super) errors: Vec<(String, String)>,
+    /// An error message for the whole form.
     pub(super) error: Option<String>,
 }
 
@@ -33,14 +38,36 @@ pub(super) struct Form {
 pub(super) struct Home {
     pub(super) app: AccountId,
     pub(super) nick: String,
+    /// `None` until the app has sent the page.
     pub(super) view: Option<AppView>,
     pub(super) error: Option<String>,
 }
 
+/// Whether `new` is a later version from the same app. If it names the version that it replaces,
+/// that must be the version of `old`.
 fn can_replace(new: &AppView, old: &AppView) -> bool {
     new.app == old.app
         && new.content.version > old.content.version
         && new.content.replaces.is_none_or(|version| version == old.content.version)
+}
+
+impl Form {
+    fn render(&self) -> AppForm {
+        let Self { view, modal, here, is_submitting, errors, error, .. } = self;
+        let here = here.map(|room| room.to_string());
+        let names = MentionMatcher::default();
+        AppForm {
+            id: modal.id.to_string(),
+            surface: AppSurface::Form(view.content.version),
+            app: Author::new(view.app, &view.nick, false),
+            title: modal.title.clone(),
+            submit: modal.submit.clone(),
+            close: modal.close.clone(),
+            parts: blocks::parts(&view.content.layout, &names, errors, here.as_deref()),
+            is_submitting: *is_submitting,
+            error: error.clone(),
+        }
+    }
 }
 
 impl Views {
@@ -48,10 +75,13 @@ impl Views {
         self.forms.iter_mut().find(|form| form.modal.id == id)
     }
 
-    /// Opens a modal for which the user has asked.
+    /// Opens a modal that the user has asked for. It replaces the open ones, unless the same app
+    /// pushes it on top of them.
     pub(super) fn open(&mut self, view: AppView, modal: Modal, here: Option<RoomId>) {
         let is_of_same_app = self.forms.last().is_some_and(|top| top.view.app == view.app);
-        self.forms.truncate(if modal.is_pushed && is_of_same_app { MODALS_MAX - 1 } else { 0 });
+        let kept = if modal.is_pushed && is_of_same_app { MODALS_MAX - 1 } else { 0 };
+        self.forms.truncate(kept);
+
         self.forms.push(Form {
             view,
             modal,
@@ -67,17 +97,17 @@ impl Views {
     pub(super) fn update(&mut self, mut view: AppView) {
         match view.content.place.clone() {
             ViewPlace::Modal(modal) => {
-                if let Some(form) =
-                    self.form_mut(modal.id).filter(|form| can_replace(&view, &form.view))
+                if let Some(form) = self.form_mut(modal.id)
+                    && can_replace(&view, &form.view)
                 {
                     std::mem::swap(&mut form.view, &mut view);
                     form.modal = modal;
                 }
             }
             ViewPlace::Home => {
-                let home = self.home.as_mut().filter(|home| home.app == view.app);
-                if let Some(home) =
-                    home.filter(|home| home.view.as_ref().is_none_or(|old| can_replace(&view, old)))
+                if let Some(home) = &mut self.home
+                    && home.app == view.app
+                    && home.view.as_ref().is_none_or(|old| can_replace(&view, old))
                 {
                     home.view = Some(view);
                     home.error = None;
@@ -87,7 +117,8 @@ impl Views {
         }
     }
 
-    /// It also takes an answer that comes after the user was told that none did.
+    /// Applies the app's answer to a submitted form, even if the user has already been told that
+    /// none came in time.
     pub(super) fn on_answer(&mut self, app: AccountId, trigger: u64, outcome: FormOutcome) {
         let is_submitted = |form: &Form| form.submission == Some(trigger) && form.view.app == app;
         let Some(at) = self.forms.iter().position(is_submitted) else { return };
@@ -100,6 +131,7 @@ impl Views {
             FormOutcome::Close => drop(self.forms.remove(at)),
             FormOutcome::CloseAll => drop(self.forms.drain(..=at)),
             FormOutcome::Stay(errors) => {
+                // An error that belongs to no field is shown for the whole form.
                 let has_field = |block: &String| {
                     form.view.content.layout.controls().any(|control| control.block_id == *block)
                 };
@@ -120,26 +152,7 @@ impl Views {
     }
 
     pub(super) fn render_forms(&self) -> Vec<AppForm> {
-        let form = |Form { view, modal, here, is_submitting, errors, error, .. }: &Form| {
-            let here = here.map(|room| room.to_string());
-            AppForm {
-                id: modal.id.to_string(),
-                surface: AppSurface::Form(view.content.version),
-                app: Author::new(view.app, &view.nick, false),
-                title: modal.title.clone(),
-                submit: modal.submit.clone(),
-                close: modal.close.clone(),
-                parts: blocks::parts(
-                    &view.content.layout,
-                    &MentionMatcher::default(),
-                    errors,
-                    here.as_deref(),
-                ),
-                is_submitting: *is_submitting,
-                error: error.clone(),
-            }
-        };
-        self.forms.iter().map(form).collect()
+        self.forms.iter().map(Form::render).collect()
     }
 
     pub(super) fn render_home(&self) -> Option<AppHome> {
