@@ -1,4 +1,8 @@
-//! The user's recent changes to their flags. They apply here at once, and are sent until a server accepts them.
+//! The user's recent changes to their flags. A flag records that they have seen, saved or marked a
+//! message, or follow or have read its thread.
+//!
+//! A change takes effect in this client at once, and is sent until a server accepts it. It is held
+//! for a while after that, so that it can be sent again after a failover.
 
 use std::time::Duration;
 
@@ -13,9 +17,11 @@ use crate::model::ConversationId;
 use crate::requests::{AttentionRequest, RequestPurpose, is_temporary};
 use crate::session::Session;
 
-/// The maximum number of changes that are held. Beyond it the oldest is dropped, which at worst leaves an item unread.
+/// The maximum number of held changes. Beyond it, the oldest accepted change is dropped, or else
+/// the oldest of all. At worst, that leaves an item unread.
 const HELD_MAX: usize = 1000;
-/// For how long an accepted change is sent again after a failover, because the lost server may not have passed it on.
+/// For how long an accepted change is sent again after a failover, because the lost server may not
+/// have passed it on.
 const RESEND_WINDOW: Duration = Duration::from_secs(90);
 
 /// The changes, oldest first, and at most one for each flag.
@@ -32,7 +38,8 @@ struct HeldChange {
     /// The result of a [`FlagChange::MarkUnread`].
     marked: Option<MarkedUnread>,
     stage: Stage,
-    /// Whether the server has reported its effect. If it later reports otherwise, that is newer.
+    /// Whether the server has reported the change's effect. If the server later reports otherwise,
+    /// the flag has been changed again since.
     is_confirmed: bool,
 }
 
@@ -73,7 +80,8 @@ impl Flags {
         self.find(room, like).map(|held| held.change)
     }
 
-    /// From where a conversation is marked as unread, if the user has changed that.
+    /// The held change to a conversation's "unread" mark. `Some(None)` means that the user has
+    /// cleared the mark, and `None` that no change is held.
     pub(super) fn marked_unread(&self, room: RoomId) -> Option<Option<MarkedUnread>> {
         self.find(room, FlagChange::ClearUnread).map(|held| held.marked)
     }
@@ -82,7 +90,8 @@ impl Flags {
         self.held.iter().find(|held| held.room == room && is_same_flag(held.change, like))
     }
 
-    /// Compares the changes with what the server reports. `has_effect` is `None` for those that the report omits.
+    /// Compares the sent changes with what the server reports, and drops those that have been
+    /// overridden since. `has_effect` returns `None` for a change that the report omits.
     pub(crate) fn confirm(
         &mut self,
         room: RoomId,
@@ -90,13 +99,19 @@ impl Flags {
     ) {
         self.held.retain_mut(|held| {
             let is_sent = held.room == room && held.stage != Stage::Queued;
-            let Some(has_effect) = has_effect(held.change).filter(|_| is_sent) else { return true };
-            held.is_confirmed |= has_effect;
-            has_effect || !held.is_confirmed
+            match has_effect(held.change) {
+                Some(true) if is_sent => {
+                    held.is_confirmed = true;
+                    true
+                }
+                Some(false) if is_sent => !held.is_confirmed,
+                _ => true,
+            }
         });
     }
 
-    /// The changes that no server has accepted, except the one that could undo a later mark of another device.
+    /// The changes that no server has accepted. `ClearUnread` is left out, because it could undo a
+    /// later mark from another device.
     pub(crate) fn unaccepted(&self) -> Vec<(RoomId, FlagChange)> {
         let is_waiting = |held: &&HeldChange| {
             !matches!(held.stage, Stage::Accepted(_)) && held.change != FlagChange::ClearUnread
@@ -124,6 +139,7 @@ impl Flags {
         let is_online = session.can_use_activity();
         let is_old = |at| is_online && now.since(at) > RESEND_WINDOW;
         self.held.retain(|held| !matches!(held.stage, Stage::Accepted(at) if is_old(at)));
+
         let is_queued = |held: &HeldChange| held.stage == Stage::Queued;
         if !self.throttle.poll(is_online && self.held.iter().any(is_queued), now) {
             return;
@@ -152,13 +168,16 @@ impl Flags {
     ) -> bool {
         let mut is_refused = false;
         self.held.retain_mut(|held| {
+            if held.stage != Stage::Sent(ticket) {
+                return true;
+            }
+
             match failure {
-                _ if held.stage != Stage::Sent(ticket) => {}
                 None => held.stage = Stage::Accepted(now),
                 Some(failure) if is_temporary(failure) || !failure.is_certain() => {
                     held.stage = Stage::Queued;
                 }
-                // What is on screen would be reported again at once if it were dropped.
+                // If this change were dropped, what is on screen would cause it again at once.
                 Some(_) if is_automatic(held.change) => held.stage = Stage::Accepted(now),
                 Some(_) => {
                     is_refused = true;
@@ -171,6 +190,7 @@ impl Flags {
     }
 }
 
+/// Whether the client makes this kind of change by itself, as the user reads.
 const fn is_automatic(change: FlagChange) -> bool {
     matches!(change, FlagChange::Seen(_) | FlagChange::ThreadRead(..) | FlagChange::ClearUnread)
 }

@@ -1,5 +1,8 @@
-//! Each conversation's unread items, saved messages and "marked as unread", as the server reports them and the user
-//! has changed them since.
+//! Each conversation's unread items, saved messages and "unread" mark. An item is a message that
+//! mentions the user, or a thread that they follow.
+//!
+//! The answers combine what the server last reported with the user's own changes since then, which
+//! [`Flags`] holds.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::timeline::activity::{
@@ -42,6 +45,7 @@ impl Items {
         }
     }
 
+    /// Subscribes again after a timeout. Any other failure counts as the answer.
     pub(crate) fn on_watch_failed(&mut self, failure: &Failure, session: &mut Session) {
         if *failure != Failure::TimedOut {
             self.is_known = true;
@@ -89,14 +93,16 @@ impl Items {
         self.get(room).is_some_and(|state| state.unread.len() >= ITEMS_MAX)
     }
 
-    /// Whether an item is unread because the user marked its room or a thread so.
+    /// Whether an item is unread because the user marked its room or a thread as unread.
     pub(crate) fn is_marked(&self, room: RoomId, kind: ActivityKind, key: Key) -> bool {
         let is_thread = kind == ActivityKind::Thread;
+        // A mark with a count of 0 is on a reply that is only in its thread.
         self.marked_unread(room)
             .is_some_and(|marked| marked.key <= key && (marked.count == 0) == is_thread)
     }
 
-    /// Whether the user has read an item on this device, which the server may not know yet, and not marked it since.
+    /// Whether the user has read an item on this device, and has not marked it as unread since. The
+    /// server may not know yet.
     pub(crate) fn was_read_here(
         &self,
         room: RoomId,
@@ -107,6 +113,7 @@ impl Items {
         self.was_seen_here(room, kind, message, key) && !self.is_marked(room, kind, key)
     }
 
+    /// Whether a held change says that the user has seen an item, or has unfollowed its thread.
     pub(crate) fn was_seen_here(
         &self,
         room: RoomId,
@@ -134,6 +141,7 @@ impl Items {
         item.map_or(0, |item| item.new_replies.max(1))
     }
 
+    /// The number of unread items in all conversations.
     pub(crate) fn total(&self) -> u32 {
         let total: usize = self.rooms.iter().map(|state| self.unread(state.room).count()).sum();
         u32::try_from(total).unwrap_or(u32::MAX)
@@ -151,7 +159,8 @@ impl Items {
         self.flags.marked_unread(room).unwrap_or_else(|| self.get(room)?.marked_unread)
     }
 
-    /// The same, unless the mark is on a reply that is only in its thread.
+    /// Like [`Self::marked_unread`], but `None` if the mark is on a reply that is only in its
+    /// thread.
     pub(crate) fn marked_in_room(&self, room: RoomId) -> Option<MarkedUnread> {
         self.marked_unread(room).filter(|marked| marked.count > 0)
     }
@@ -165,21 +174,20 @@ impl Items {
     ) -> (u8, u8) {
         let room = room_of(conv, session.me());
         let (unread, mentions) = counts;
-        let count = |threads: bool| {
-            self.unread(room).filter(|item| (item.kind == ActivityKind::Thread) == threads).count()
+        let threads = self.unread(room).filter(|item| item.kind == ActivityKind::Thread).count();
+        let others = self.unread(room).filter(|item| item.kind != ActivityKind::Thread).count();
+
+        let mentions = match conv {
+            ConversationId::Room(_) => usize::from(mentions) + others,
+            // Every direct message counts already.
+            ConversationId::Person(_) => usize::from(mentions).max(others),
         };
-        let mentions = count(true)
-            + match conv {
-                ConversationId::Room(_) => usize::from(mentions) + count(false),
-                // Every direct message counts already.
-                ConversationId::Person(_) => usize::from(mentions).max(count(false)),
-            };
         let marked = self.marked_in_room(room).map_or(0, |marked| marked.count);
-        (capped(usize::from(unread) + usize::from(marked)), capped(mentions))
+        (capped(usize::from(unread) + usize::from(marked)), capped(mentions + threads))
     }
 }
 
-/// A count as it is shown.
+/// Limits a count to the highest that is shown.
 pub(crate) fn capped(count: usize) -> u8 {
     u8::try_from(count).unwrap_or(u8::MAX).min(UNREAD_COUNT_MAX)
 }
@@ -188,6 +196,7 @@ fn is_thread(item: &UnreadItem, root: MessageRef) -> bool {
     item.kind == ActivityKind::Thread && item.message == root
 }
 
+/// Whether the server's state reflects a change, or `None` if that state can't show it.
 fn has_effect(change: FlagChange, state: &RoomActivity) -> Option<bool> {
     let mut unread = state.unread.iter();
     Some(match change {

@@ -1,4 +1,5 @@
-//! `@channel` and `@here`: who can use them, the question before they are sent, and their highlighting.
+//! Mentions of a whole room, with `@channel` or `@here`: who can use them, the warning before they
+//! are sent, and their highlighting.
 
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::room::flags::RoomMentionRule;
@@ -13,7 +14,7 @@ use crate::conversations::{CONVERSATIONS_MAX, Conversations};
 use crate::model::{ConversationId, TextSpan};
 use crate::tr;
 
-/// The most members that are notified without a question.
+/// In a room with more members than this, the user must confirm a mention of everyone.
 const UNCONFIRMED_MEMBERS_MAX: u32 = 20;
 
 /// The rooms in which only moderators can mention everyone, up to [`CONVERSATIONS_MAX`].
@@ -40,8 +41,13 @@ impl RoomMentionRules {
         conv: ConversationId,
         conversations: &'a Conversations,
     ) -> Option<&'a Conversation> {
-        let room = conversations.get(&conv).filter(|_| matches!(conv, ConversationId::Room(_)));
-        room.filter(|room| !self.is_restricted(conv) || room.rank >= Some(Rank::Op))
+        if !matches!(conv, ConversationId::Room(_)) {
+            return None;
+        }
+
+        let room = conversations.get(&conv)?;
+        let is_allowed = !self.is_restricted(conv) || room.rank >= Some(Rank::Op);
+        is_allowed.then_some(room)
     }
 
     /// The completions of the word before the cursor.
@@ -75,8 +81,8 @@ impl RoomMentionRules {
         let room = self.allowing(conv, conversations)?;
         let mention = RoomMention::find(&text, |name| has_member(room, name))?;
         let name = &room.name;
-
         let members = &room.members;
+
         Some(match mention {
             // Only the active room's members are kept up to date.
             _ if conv != active => {
@@ -104,12 +110,13 @@ fn has_member(room: &Conversation, nick: &str) -> bool {
     room.members.people.iter().any(|member| member.nick.eq_ignore_ascii_case(nick))
 }
 
-/// The names after `@` that mention a room, unless a member has them.
+/// The names that mention the whole room after `@`, except any that a member has as a nickname.
 pub(crate) fn room_names(room: &Conversation) -> impl Iterator<Item = &'static str> {
     RoomMention::NAMES.into_iter().map(|(name, _)| name).filter(|name| !has_member(room, name))
 }
 
-/// Turns the highlights that fail a test into plain text. Returns whether any are left.
+/// Turns the highlights for which `stays` is false into plain text. Returns whether any highlights
+/// are left.
 pub(crate) fn retain_highlights(spans: &mut Vec<TextSpan>, stays: &dyn Fn(&str) -> bool) -> bool {
     let mut has_highlight = false;
     for mut span in std::mem::take(spans) {
@@ -129,10 +136,14 @@ pub(crate) fn retain_highlights(spans: &mut Vec<TextSpan>, stays: &dyn Fn(&str) 
                 }
             }
             TextSpan::List { items, .. } => {
-                items.iter_mut().for_each(|item| has_highlight |= retain_highlights(item, stays));
+                for item in items.iter_mut() {
+                    has_highlight |= retain_highlights(item, stays);
+                }
             }
             _ => {}
         }
+
+        // Merge adjacent plain texts.
         match (spans.last_mut(), span) {
             (Some(TextSpan::Text(text)), TextSpan::Text(more)) => text.push_str(&more),
             (_, span) => spans.push(span),

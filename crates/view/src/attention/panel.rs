@@ -1,4 +1,7 @@
-//! The Activity panel: its items with their text, its pages, and its refreshes.
+//! The Activity panel, which lists the user's mentions, followed threads and saved messages.
+//!
+//! The list is loaded from the server a page at a time. When something changes, the newest rows are
+//! read again and joined to the older ones that are already loaded.
 
 use std::time::Duration;
 
@@ -46,14 +49,18 @@ pub(crate) struct Panel {
     status: RequestStatus,
     /// Newest first.
     rows: Vec<Row>,
+    /// Where the next older page starts, if there may be one.
     next: Option<Key>,
+    /// Whether a page came from a server that was still catching up.
     is_incomplete: bool,
-    /// The pending request, and where it continues.
+    /// The pending request, and the position before which it reads (`None` for the newest rows).
     request: Option<(Ticket, Option<Key>)>,
     /// Whether the newest rows must be read again.
     is_stale: bool,
-    /// Whether the older rows are dropped then, because the user may no longer read them.
+    /// Whether the next refresh drops the older rows, because the user may have lost access to
+    /// them.
     drops_older: bool,
+    /// Whether the next older page must be requested.
     wants_more: bool,
     throttle: Throttle,
 }
@@ -64,8 +71,9 @@ pub(crate) struct Row {
     kind: activity::ActivityKind,
     /// The message, or the thread's first message.
     subject: Identity,
-    /// The message that it shows, and its position.
+    /// The message that the row shows.
     message: Identity,
+    /// The position of that message.
     key: Key,
     pub(crate) shown: ActivityItem,
 }
@@ -76,7 +84,7 @@ impl Row {
             && items.is_marked(self.subject.room, self.kind, self.key)
     }
 
-    /// The change that dismisses it.
+    /// The flag change that marks this row as read, or removes it from the saved messages.
     pub(crate) fn dismissal(&self) -> (RoomId, FlagChange) {
         let subject = self.subject.into();
         let change = match self.kind {
@@ -135,6 +143,7 @@ impl Panel {
 
     /// Applies an update to the rows, because a refresh does not reach the older ones.
     pub(crate) fn on_update(&mut self, update: &ActivityUpdate) {
+        // A full list may be cut short, so an item that it lacks can still be unread.
         for state in update.rooms.iter().filter(|state| state.unread.len() < ITEMS_MAX) {
             for row in self.rows.iter_mut().filter(|row| row.subject.room == state.room) {
                 let item = (row.kind, row.subject.into());
@@ -155,7 +164,9 @@ impl Panel {
 
         let before = self.next.filter(|_| self.wants_more);
         let limit = if before.is_some() { PAGE } else { self.rows.len().clamp(PAGE, ITEMS_MAX) };
-        self.is_stale &= before.is_some();
+        if before.is_none() {
+            self.is_stale = false;
+        }
         self.wants_more = false;
         let ticket = session.next_ticket();
         self.request = Some((ticket, before));
@@ -183,18 +194,13 @@ impl Panel {
             return;
         };
 
-        let rows = page.items.into_iter();
+        let items = page.items.into_iter();
         let rows =
-            rows.filter_map(|item| row_of(item, &page.roots, preferences, conversations, session));
+            items.filter_map(|item| row_of(item, &page.roots, preferences, conversations, session));
         let (mut newer, older) = match before {
             Some(_) => (std::mem::take(&mut self.rows), rows.collect()),
             None => {
-                let mut older = std::mem::take(&mut self.rows);
-                // The older rows stay only if they follow the page without a gap.
-                let is_joined = |next: &Key| older.first().is_some_and(|row| *next <= row.key);
-                let end = page.next.filter(is_joined).filter(|_| !self.drops_older);
-                older.retain(|row| end.is_some_and(|end| row.key < end));
-                self.drops_older &= self.is_stale;
+                let older = self.take_rows_older_than(page.next);
                 self.is_incomplete = false;
                 (rows.collect(), older)
             }
@@ -212,8 +218,11 @@ impl Panel {
         }
 
         newer.truncate(ROWS_MAX);
-        self.next.take_if(|_| newer.len() == ROWS_MAX);
+        if newer.len() == ROWS_MAX {
+            self.next = None;
+        }
         self.rows = newer;
+
         if !page.is_complete {
             self.is_incomplete = true;
             self.is_stale = true;
@@ -222,6 +231,26 @@ impl Panel {
 
         // The server may stop before it has found anything.
         self.wants_more |= self.rows.is_empty() && self.next.is_some();
+    }
+
+    /// Takes all rows, and returns those that stay below a refreshed first page. `page_end` is
+    /// where the list continues after that page.
+    fn take_rows_older_than(&mut self, page_end: Option<Key>) -> Vec<Row> {
+        let mut rows = std::mem::take(&mut self.rows);
+
+        // The older rows stay only if they follow the page without a gap.
+        if let Some(end) = page_end
+            && rows.first().is_some_and(|newest| end <= newest.key)
+            && !self.drops_older
+        {
+            rows.retain(|row| row.key < end);
+        } else {
+            rows.clear();
+        }
+
+        // If another refresh is due, the reason to drop rows may be newer than this page.
+        self.drops_older &= self.is_stale;
+        rows
     }
 
     pub(crate) fn on_response(&mut self, ticket: Ticket, failure: Option<&Failure>) {
@@ -258,22 +287,26 @@ impl Panel {
 
             let is_gone =
                 deleted.contains(&row.message) || preferences.is_ignored(row.message.account);
-            (is_listed && !is_gone).then(|| {
-                let new_replies = if is_unread { row.shown.new_replies } else { 0 };
-                ActivityItem { is_unread, new_replies, ..row.shown.clone() }
-            })
+            if !is_listed || is_gone {
+                return None;
+            }
+
+            let new_replies = if is_unread { row.shown.new_replies } else { 0 };
+            Some(ActivityItem { is_unread, new_replies, ..row.shown.clone() })
+        };
+
+        let status = match &self.status {
+            RequestStatus::Pending if session.outage() >= OFFLINE_AFTER => {
+                RequestStatus::Failed(tr!(
+                    "view-activity-offline",
+                    "You're offline. This list loads when you are connected again."
+                ))
+            }
+            status => status.clone(),
         };
         ActivityPanel {
             filter: self.filter,
-            status: match &self.status {
-                RequestStatus::Pending if session.outage() >= OFFLINE_AFTER => {
-                    RequestStatus::Failed(tr!(
-                        "view-activity-offline",
-                        "You're offline. This list loads when you are connected again."
-                    ))
-                }
-                status => status.clone(),
-            },
+            status,
             items: self.rows.iter().filter_map(render).collect(),
             has_more: self.next.is_some(),
             is_incomplete: self.is_incomplete,
@@ -281,6 +314,7 @@ impl Panel {
     }
 }
 
+/// Converts an item from the server. `roots` are the first messages of the page's threads.
 fn row_of(
     item: activity::ActivityItem,
     roots: &[Line],
@@ -321,6 +355,7 @@ fn row_of(
     Some(Row { kind: item.kind, subject: item.message, message, key: item.line.key(), shown })
 }
 
+/// The heading of an item, such as "Mention in lobby".
 pub(crate) fn title(item: &ActivityItem) -> String {
     let what = match (item.kind, item.new_replies) {
         (ActivityKind::Urgent, _) => tr!("view-activity-urgent", "Urgent"),

@@ -1,4 +1,5 @@
-//! The entries that are on screen, and what the user has thereby seen.
+//! Tracks which timeline entries the front end has on screen, and marks the unread mentions and
+//! thread replies among them as read.
 
 use chatty_protocol::features::timeline::activity::ActivityKind;
 use chatty_protocol::features::timeline::flags::FlagChange;
@@ -37,8 +38,9 @@ impl Screen {
         self.shown.iter().filter_map(|id| conversation.entry(*id))
     }
 
-    /// The first and the last entry that the timeline shows. An entry that the open thread has too may be on screen
-    /// only there, so it counts only if it follows one that is not.
+    /// The first and the last entry that the timeline shows. An entry that is also in the open
+    /// thread may be on screen only there, so it counts only if it follows one that is not in the
+    /// thread.
     pub(crate) fn range(
         &self,
         conversation: &Conversation,
@@ -48,12 +50,18 @@ impl Screen {
         let thread = conversation.thread.as_ref();
         let is_in_thread = |entry: &RawEntry| thread.is_some_and(|thread| thread.has(entry));
         let shown = self.shown.iter().filter_map(|id| timeline.get(*id));
-        let shown = shown.filter(|entry| entry.key.is_some() && !is_in_thread(entry));
-        let (first, mut last) = shown.fold(None, |range, entry| {
-            let (first, last) = range.unwrap_or((entry.id, entry.id));
-            let first = if timeline.is_above(entry.id, first) { entry.id } else { first };
-            Some((first, if timeline.is_above(last, entry.id) { entry.id } else { last }))
-        })?;
+        let mut shown = shown.filter(|entry| entry.key.is_some() && !is_in_thread(entry));
+
+        let mut first = shown.next()?.id;
+        let mut last = first;
+        for entry in shown {
+            if timeline.is_above(entry.id, first) {
+                first = entry.id;
+            }
+            if timeline.is_above(last, entry.id) {
+                last = entry.id;
+            }
+        }
 
         let wanted = |entry: &RawEntry| preferences.is_wanted(entry);
         while let Some(next) =
@@ -64,7 +72,8 @@ impl Screen {
         Some((first, last))
     }
 
-    /// Marks the items on screen as read, and the open thread as far as it is shown. Returns whether there were any.
+    /// Marks the items on screen as read, and the open thread as far as it is shown. Returns
+    /// whether that changed any flag.
     pub(crate) fn mark_seen(
         &self,
         room: RoomId,
@@ -81,31 +90,33 @@ impl Screen {
 
         let mut changes = Vec::new();
         let settled = conversation.thread.as_ref().filter(|thread| thread.position.is_settled());
-        let is_in_place = |entry: &&RawEntry| {
-            settled.is_some_and(|thread| thread.has(entry))
-                || (!navigation.is_passing()
-                    && conversation
-                        .timeline
-                        .get(entry.id)
-                        .is_some_and(|raw| preferences.is_wanted(raw)))
+        // Entries that only pass by, on the way to others, have not been read.
+        let is_being_read = |entry: &&RawEntry| {
+            if settled.is_some_and(|thread| thread.has(entry)) {
+                return true;
+            }
+            let in_timeline = conversation.timeline.get(entry.id);
+            !navigation.is_passing() && in_timeline.is_some_and(|raw| preferences.is_wanted(raw))
         };
 
-        for entry in self.entries(conversation).filter(is_in_place) {
+        for entry in self.entries(conversation).filter(is_being_read) {
             let Some(message) = entry.message().filter(|message| message.author != me) else {
                 continue;
             };
 
-            let is_in_room = |root| {
+            let is_reply_in_room = |root| {
                 !entry.attention.is_thread_only
                     && entry.reply.is_some_and(|reply| reply.root == root)
             };
             let is_item = items.unread(room).any(|item| match item.kind {
-                ActivityKind::Thread => is_in_room(item.message),
+                ActivityKind::Thread => is_reply_in_room(item.message),
                 _ => item.message == message,
             });
-            let may_be_item = entry.mentions_me || entry.attention.room_mention.is_some();
+            // If the server's list is cut short, any mention may be an item that it left out.
+            let may_be_item =
+                is_cut && (entry.mentions_me || entry.attention.room_mention.is_some());
             let seen = FlagChange::Seen(message);
-            if (is_item || (is_cut && may_be_item)) && items.flags.get(room, seen).is_none() {
+            if (is_item || may_be_item) && items.flags.get(room, seen).is_none() {
                 changes.push(seen);
             }
         }
@@ -113,18 +124,19 @@ impl Screen {
         if let Some(thread) = settled
             && items.new_replies(room, thread.root) > 0
         {
-            let wanted = |entry: &RawEntry| preferences.is_unblocked(entry);
-            let seen = self.shown.iter().filter_map(|id| thread.replies.seen_upto(*id, wanted));
+            // A mark with a count of 0 is on a reply that is only in its thread.
             let marked = items.marked_unread(room).filter(|marked| marked.count == 0);
             if marked.is_some_and(|marked| thread.replies.message(marked.message).is_some()) {
                 changes.push(FlagChange::ClearUnread);
             }
 
-            let is_news =
-                |key: &_| !items.was_seen_here(room, ActivityKind::Thread, thread.root, *key);
-            changes.extend(
-                seen.max().filter(is_news).map(|key| FlagChange::ThreadRead(thread.root, key)),
-            );
+            let wanted = |entry: &RawEntry| preferences.is_unblocked(entry);
+            let seen = self.shown.iter().filter_map(|id| thread.replies.seen_upto(*id, wanted));
+            if let Some(key) = seen.max()
+                && !items.was_seen_here(room, ActivityKind::Thread, thread.root, key)
+            {
+                changes.push(FlagChange::ThreadRead(thread.root, key));
+            }
         }
 
         for change in &changes {

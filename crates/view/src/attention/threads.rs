@@ -1,4 +1,5 @@
-//! The summaries of the threads on screen, and where the open thread starts.
+//! Loads the server's summaries of the threads on screen, and moves a newly opened thread to the
+//! reply at which it should start: the first unread one, or one that a link points to.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::event::Identity;
@@ -11,7 +12,7 @@ use crate::attention::items::Items;
 use crate::attention::screen::Screen;
 use crate::attention::throttle::Throttle;
 use crate::conversations::state::Conversation;
-use crate::conversations::thread::{REPLIES_MAX, Stage, ThreadPosition};
+use crate::conversations::thread::{OpenThread, REPLIES_MAX, Stage, ThreadPosition};
 use crate::conversations::timeline::{EntryLocation, OlderEntries, RawEntry};
 use crate::conversations::{Conversations, PAGE};
 use crate::messages::thread::load_older_replies;
@@ -22,10 +23,11 @@ use crate::session::Session;
 
 /// The maximum number of summaries. The one that was needed first is dropped first.
 const SUMMARIES_MAX: usize = 500;
-/// How many replies are loaded on the way back to a linked one, before the page that ends with it replaces them.
+/// The most replies that are loaded on the way back to a linked reply. Beyond that, they are
+/// replaced by the page that ends with the linked reply.
 const SEEK_MAX: usize = 4 * PAGE as usize;
 
-/// What the server has said about threads.
+/// The thread summaries that have been requested from the server.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Summaries {
     known: Vec<KnownThread>,
@@ -36,7 +38,7 @@ pub(crate) struct Summaries {
 #[derive(Clone, Debug)]
 struct KnownThread {
     summary: ThreadSummary,
-    /// The number of replies that its first message had when the summary was requested.
+    /// The reply count of the thread's first message when the summary was requested.
     replies: u32,
     freshness: Freshness,
 }
@@ -73,7 +75,8 @@ impl Summaries {
         }
     }
 
-    /// Requests the missing or outdated summaries of the open thread and of those on screen, if that is due.
+    /// Requests the missing or outdated summaries of the open thread and of the threads on screen,
+    /// if a request is due.
     pub(crate) fn advance(
         &mut self,
         conv: ConversationId,
@@ -109,7 +112,9 @@ impl Summaries {
             self.known.push(KnownThread { summary, replies: replies(*root), freshness });
         }
 
-        self.known.drain(..self.known.len().saturating_sub(SUMMARIES_MAX));
+        let excess = self.known.len().saturating_sub(SUMMARIES_MAX);
+        self.known.drain(..excess);
+
         self.is_requesting = true;
         let purpose = RequestPurpose::Attention(AttentionRequest::Summaries);
         session.request_feature(ConversationId::default(), purpose, &GetThreads::new(room, roots));
@@ -132,7 +137,8 @@ impl Summaries {
 }
 
 impl ThreadPosition {
-    /// Whether the replies on screen are those that the user is reading, and not a stop on the way to others.
+    /// Whether the replies on screen are those that the user is reading, and not a stop on the way
+    /// to others.
     pub(crate) const fn is_settled(&self) -> bool {
         matches!(self.stage, Stage::Settled)
     }
@@ -141,11 +147,15 @@ impl ThreadPosition {
         self.stage = Stage::Reply(Box::new(reply));
     }
 
-    /// Stays wherever the user has gone.
+    /// Stops positioning the thread, and leaves it wherever the user has scrolled.
     pub(crate) fn settle(&mut self) {
         self.stage = Stage::Settled;
         self.focus = None;
     }
+}
+
+fn open_thread(conversations: &mut Conversations) -> Option<&mut OpenThread> {
+    conversations.active_mut()?.thread.as_mut()
 }
 
 /// Takes the next step towards the reply at which the open thread starts.
@@ -158,10 +168,12 @@ pub(crate) fn position_thread(
     session: &mut Session,
 ) {
     let Some(conv) = conversations.active_id() else { return };
-    let Some(thread) = conversations.active_mut().and_then(|c| c.thread.as_mut()) else { return };
+    let Some(thread) = open_thread(conversations) else { return };
     let replies = &mut thread.replies;
     let position = &mut thread.position;
     let root = session.identity(conv, thread.root);
+
+    // A thread with unread replies waits for a fresh summary, which names the first of them.
     if matches!(position.stage, Stage::Opened) {
         summaries.invalidate(|other| other == root);
         summaries.throttle.expedite(session.now());
@@ -177,6 +189,7 @@ pub(crate) fn position_thread(
         position.stage = Stage::FirstUnread;
     }
 
+    // The position to reach, and the most replies to load on the way there.
     let (key, limit) = match &position.stage {
         Stage::FirstUnread => (position.divider, REPLIES_MAX - PAGE as usize),
         Stage::Reply(reply) => (reply.key, SEEK_MAX),
@@ -199,16 +212,19 @@ pub(crate) fn position_thread(
     let is_far = replies.newest_first().count() >= limit;
     let (entry, is_first_unread) = match (location, &position.stage, key) {
         (EntryLocation::Here(entry), stage, _) => (entry, matches!(stage, Stage::FirstUnread)),
+        // The target is further back, so load another page.
         (EntryLocation::OlderEntries, ..) if !is_far => {
             if session.can_use_activity() {
                 load_older_replies(conversations, session);
             }
             return;
         }
+        // Paging won't reach the linked reply, so start again from that reply.
         (_, Stage::Reply(reply), Some(key)) if is_far || replies.has_unloaded_newer() => {
             replies.detach_at(key, RawEntry::clone(reply));
             return load_older_replies(conversations, session);
         }
+        // The first unread reply is too far back, so start at the oldest loaded one.
         (EntryLocation::OlderEntries, ..)
             if let Some(first) = replies.entry_after(None, 1, wanted) =>
         {
@@ -216,10 +232,11 @@ pub(crate) fn position_thread(
         }
         _ => return position.settle(),
     };
+
     let serial = conversations.next_entry_id().0;
     conversations.mark_changed(true);
 
-    if let Some(thread) = conversations.active_mut().and_then(|c| c.thread.as_mut()) {
+    if let Some(thread) = open_thread(conversations) {
         thread.position.focus = Some(Focus { entry, serial, is_first_unread });
         thread.position.stage =
             if screen.contains(entry) { Stage::Settled } else { Stage::Scrolling };
