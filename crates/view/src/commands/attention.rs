@@ -1,10 +1,12 @@
-//! The commands about Activity, unread messages, threads, urgent messages and notifications.
+//! Parses the slash commands about Activity, unread messages, threads, urgent messages and
+//! notifications, and describes the notification settings as text.
 
 use crate::commands::grammar::{incomplete, split};
 use crate::model::{DoNotDisturb, NotificationSettings};
 use crate::tr;
 
-/// Such a command. `words` chooses the last message that contains them, or the last one if they are empty.
+/// A command about what needs the user's attention. `words` chooses the last message that contains
+/// them, or the last message of all if they are empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum AttentionCommand {
@@ -66,14 +68,24 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Result<AttentionComman
 
 /// Parses `22:00-7:30` or `22-7` into minutes after midnight.
 pub(crate) fn parse_hours(text: &str) -> Option<(u16, u16)> {
-    let minutes = |time: &str| {
-        let (hour, minute) = time.trim().split_once(':').unwrap_or((time.trim(), "0"));
-        let hour = hour.parse::<u16>().ok()?;
-        let minute = minute.parse::<u16>().ok()?;
-        (hour < 24 && minute < 60).then(|| hour * 60 + minute)
-    };
     let (start, end) = text.split_once(['-', '–'])?;
-    Some((minutes(start)?, minutes(end)?))
+    Some((parse_time_of_day(start)?, parse_time_of_day(end)?))
+}
+
+/// Parses `7:30` or `7` into minutes after midnight.
+fn parse_time_of_day(time: &str) -> Option<u16> {
+    let time = time.trim();
+    let (hour, minute) = time.split_once(':').unwrap_or((time, "0"));
+    let hour = hour.parse::<u16>().ok()?;
+    let minute = minute.parse::<u16>().ok()?;
+    (hour < 24 && minute < 60).then(|| hour * 60 + minute)
+}
+
+/// Formats a start and an end, in minutes after midnight, as `22:00-07:30`.
+fn format_hours((start, end): (u16, u16)) -> String {
+    // Equal times mean the whole day.
+    let end = if start == end { end + 24 * 60 } else { end };
+    format!("{:02}:{:02}-{:02}:{:02}", start / 60, start % 60, end / 60, end % 60)
 }
 
 /// Describes the settings, each with the command that changes it.
@@ -87,12 +99,9 @@ pub(crate) fn describe(settings: &NotificationSettings, now_ms: u64) -> String {
             minutes => tr!("view-paused-hours", "on for {count} hours", count = minutes / 60),
         },
     };
-    let time = |minutes: u16| format!("{:02}:{:02}", minutes / 60, minutes % 60);
-    let range = |(start, end)| {
-        format!("{}-{}", time(start), time(if start == end { end + 24 * 60 } else { end }))
-    };
-    let mut hours = settings.quiet_hours.map_or(switch(false), range);
-    if let Some(weekend) = settings.weekend_quiet_hours.map(range) {
+
+    let mut hours = settings.quiet_hours.map_or(switch(false), format_hours);
+    if let Some(weekend) = settings.weekend_quiet_hours.map(format_hours) {
         hours = tr!("view-quiet-hours-weekend", "{hours}, at weekends {weekend}", hours, weekend);
     }
     if settings.quiet_hours.or(settings.weekend_quiet_hours).is_some() {

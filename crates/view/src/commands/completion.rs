@@ -1,4 +1,4 @@
-//! Tab completion.
+//! Tab completion of commands, rooms, users and emoji in the composer.
 
 use chatty_protocol::types::pattern::Pattern;
 use chatty_protocol::types::strings::invisible::is_invisible;
@@ -23,11 +23,13 @@ pub fn complete<'c, 'r, 'p>(
     }
 
     let word = before.rsplit(char::is_whitespace).next().unwrap_or_default();
-    let ahead = before[..before.len() - word.len()].trim_matches(is_invisible);
-    let command = ahead.strip_prefix('/').filter(|word| !word.contains(char::is_whitespace));
+    let preceding = before[..before.len() - word.len()].trim_matches(is_invisible);
+    // The command, if the word is its first argument.
+    let command = preceding.strip_prefix('/').filter(|name| !name.contains(char::is_whitespace));
+
     match word.chars().next() {
         None => Vec::new(),
-        Some('/') if ahead.is_empty() => with_prefix(commands, "", word),
+        Some('/') if preceding.is_empty() => with_prefix(commands, "", word),
         Some(':') if word.trim_matches(':').len() >= 2 => {
             crate::emoji::complete(word).into_iter().map(|found| found.emoji.to_owned()).collect()
         }
@@ -38,14 +40,16 @@ pub fn complete<'c, 'r, 'p>(
     }
 }
 
-/// The names that start with this word, ignoring case, with their prefix mark. After `@` or `#`, those
-/// follow in which a search would find it: in any part, and ignoring accents.
+/// The names that start with `word`, ignoring case, each with `mark` in front. If there is a mark
+/// (`@` or `#`), they are followed by the names in which a search would find the word: in any part,
+/// and ignoring accents.
 fn with_prefix<'a>(names: impl Iterator<Item = &'a str>, mark: &str, word: &str) -> Vec<String> {
     let begins = |name: &str| {
         let mut letters = name.chars().flat_map(folded);
         word.chars().flat_map(folded).all(|letter| letters.next() == Some(letter))
     };
     let (mut found, others): (Vec<&str>, Vec<&str>) = names.partition(|name| begins(name));
+
     let pattern = Pattern::parse(word);
     if !mark.is_empty() && !pattern.phrases().is_empty() {
         found.extend(others.into_iter().filter(|name| pattern.is_match(name)));

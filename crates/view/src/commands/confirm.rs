@@ -1,7 +1,8 @@
-//! Asks for confirmation before a command that can't be undone, or a text that becomes many messages.
+//! Asks for confirmation before a command that can't be undone, or a text that becomes many
+//! messages.
 //!
-//! The question appears in the timeline and the draft stays in the composer, so every front end gets it. Submitting the
-//! same draft again confirms; changing it cancels.
+//! The question appears in the timeline and the draft stays in the composer, so every front end
+//! gets it. Submitting the same draft again confirms; changing it cancels.
 
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::room::policy::Door;
@@ -14,7 +15,7 @@ use crate::conversations::sending::message_count;
 use crate::conversations::state::{Conversation, ConversationStatus};
 use crate::conversations::{Conversations, PAGE};
 use crate::messages::Messages;
-use crate::model::{ConversationId, EntryKind, HistoryState};
+use crate::model::{Author, ConversationId, EntryKind, HistoryState};
 use crate::preferences::Preferences;
 use crate::requests::account::AccountCommand;
 use crate::session::Session;
@@ -66,7 +67,8 @@ pub fn last_member_warning(room: &str) -> String {
     )
 }
 
-/// Whether the user has been asked about this draft already. If not, it records that they are asked now.
+/// Whether the user has been asked about this draft already. If not, records that they are being
+/// asked now.
 pub(crate) fn is_confirmed(
     active: ConversationId,
     composer: &Composer,
@@ -83,11 +85,15 @@ pub(crate) fn is_confirmed(
         }
         _ => None,
     };
+
     let Some(conversation) = conversations.get_mut(&active) else { return true };
-    let is_same = std::mem::replace(&mut conversation.confirming_deletion, deleted) == deleted;
-    std::mem::replace(&mut conversation.is_confirming, true) && is_same
+    let was_asked = conversation.is_confirming && conversation.confirming_deletion == deleted;
+    conversation.is_confirming = true;
+    conversation.confirming_deletion = deleted;
+    was_asked
 }
 
+/// The warning that the user must confirm before the draft is submitted, if it needs one.
 pub(crate) fn warning(
     active: ConversationId,
     composer: &Composer,
@@ -96,7 +102,6 @@ pub(crate) fn warning(
     conversations: &Conversations,
     session: &Session,
 ) -> Option<String> {
-    let conversation = |id| conversations.get(&id);
     match parse(composer.draft(conversations)) {
         ParsedInput::Text(text)
         | ParsedInput::Marked(_, text)
@@ -111,41 +116,14 @@ pub(crate) fn warning(
                 count
             ))
         }
-        // The question does not repeat the text, which would then outlive the message.
         ParsedInput::Message(MessageCommand::Delete { words }) => {
-            let author = session.author_of(message_to_delete(
-                active,
-                &words,
-                messages,
-                preferences,
-                conversations,
-                session,
-            )?)?;
-
-            let nick = &author.nick;
-            Some(match (author.is_me, words.is_empty()) {
-                (true, true) => tr!(
-                    "view-deletes-own-last",
-                    "This deletes your last message for everyone. You can't undo it."
-                ),
-                (true, false) => tr!(
-                    "view-deletes-own-matching",
-                    "This deletes your last message with that text for everyone. You can't undo it."
-                ),
-                (false, true) => tr!(
-                    "view-deletes-their-last",
-                    "This deletes {nick}'s last message for everyone. You can't undo it.",
-                    nick
-                ),
-                (false, false) => tr!(
-                    "view-deletes-their-matching",
-                    "This deletes {nick}'s last message with that text for everyone. You can't undo it.",
-                    nick
-                ),
-            })
+            let entry =
+                message_to_delete(active, &words, messages, preferences, conversations, session)?;
+            let author = session.author_of(entry)?;
+            Some(deletion_warning(&author, &words))
         }
         ParsedInput::Delete(name)
-            if conversation(conversations.room_named(&name)).is_some_and(is_unused) =>
+            if conversations.get(&conversations.room_named(&name)).is_some_and(is_unused) =>
         {
             None
         }
@@ -154,18 +132,7 @@ pub(crate) fn warning(
         }
         ParsedInput::Leave(name) => {
             let id = name.map_or(active, |name| conversations.named(&name));
-            let room = conversation(id).filter(|room| room.join_policy == Door::Invited)?;
-            match room.members.total {
-                _ if conversations.removal_reason(id).is_some() => None,
-                // Only the active room's members are kept up to date.
-                _ if id != active => Some(tr!(
-                    "view-leaves-private-room",
-                    "{name} is private. Unless a member adds you again, you can never read it again.",
-                    name = room.name
-                )),
-                1 => Some(last_member_warning(&room.name)),
-                _ => None,
-            }
+            leave_warning(id, active, conversations)
         }
         // These fail outside a room.
         ParsedInput::Moderation(_) if matches!(active, ConversationId::Person(_)) => None,
@@ -173,7 +140,56 @@ pub(crate) fn warning(
     }
 }
 
-/// Whether a room is known to have no messages and no other members, like one that a typo has just created.
+/// The warning for `/delete-message WORDS`. It does not quote the message, because the quote would
+/// outlive the deletion.
+fn deletion_warning(author: &Author, words: &str) -> String {
+    let nick = &author.nick;
+    match (author.is_me, words.is_empty()) {
+        (true, true) => tr!(
+            "view-deletes-own-last",
+            "This deletes your last message for everyone. You can't undo it."
+        ),
+        (true, false) => tr!(
+            "view-deletes-own-matching",
+            "This deletes your last message with that text for everyone. You can't undo it."
+        ),
+        (false, true) => tr!(
+            "view-deletes-their-last",
+            "This deletes {nick}'s last message for everyone. You can't undo it.",
+            nick
+        ),
+        (false, false) => tr!(
+            "view-deletes-their-matching",
+            "This deletes {nick}'s last message with that text for everyone. You can't undo it.",
+            nick
+        ),
+    }
+}
+
+/// The warning for leaving the conversation `id`, if it is a private room that may be lost.
+fn leave_warning(
+    id: ConversationId,
+    active: ConversationId,
+    conversations: &Conversations,
+) -> Option<String> {
+    let room = conversations.get(&id)?;
+    if room.join_policy != Door::Invited || conversations.removal_reason(id).is_some() {
+        return None;
+    }
+
+    // Only the active room's members are kept up to date.
+    if id != active {
+        return Some(tr!(
+            "view-leaves-private-room",
+            "{name} is private. Unless a member adds you again, you can never read it again.",
+            name = room.name
+        ));
+    }
+    (room.members.total == 1).then(|| last_member_warning(&room.name))
+}
+
+/// Whether a room is known to have no messages and no other members, like one that a typo has just
+/// created.
 fn is_unused(room: &Conversation) -> bool {
     let is_message =
         |kind| matches!(kind, EntryKind::Message | EntryKind::Emote | EntryKind::Notice);

@@ -14,7 +14,7 @@ use crate::translation::translate;
 /// The maximum number of list entries that get their own line.
 const LISTED_MAX: usize = 200;
 
-/// The first entries, one per line, and a count of the rest.
+/// The first entries, one per line, and a count of the rest. `all` is the total number of entries.
 pub(crate) fn listed(entries: impl Iterator<Item = String>, all: usize) -> String {
     let mut lines: Vec<String> = entries.take(LISTED_MAX).collect();
     if all > LISTED_MAX {
@@ -49,15 +49,13 @@ pub(crate) fn people(
     }
 
     let names: Vec<&str> = others.iter().map(|one| one.nick.as_str()).collect();
-    format!(
-        "{text}\n  {}",
-        tr!(
-            "view-list-more-names",
-            "and {count} more: {names}",
-            count = others.len(),
-            names = names.join(", ")
-        )
-    )
+    let more = tr!(
+        "view-list-more-names",
+        "and {count} more: {names}",
+        count = others.len(),
+        names = names.join(", ")
+    );
+    format!("{text}\n  {more}")
 }
 
 fn person(person: &Participant) -> String {
@@ -67,17 +65,14 @@ fn person(person: &Participant) -> String {
         Rank::Member => String::new(),
     };
 
-    let position = match person.servers.as_slice() {
+    let presence = match person.servers.as_slice() {
         [] => tr!("view-away", "away"),
         servers => {
-            tr!(
-                "view-online-at",
-                "at {servers}",
-                servers = servers.iter().map(ServerName::as_str).collect::<Vec<_>>().join(", ")
-            )
+            let names: Vec<&str> = servers.iter().map(ServerName::as_str).collect();
+            tr!("view-online-at", "at {servers}", servers = names.join(", "))
         }
     };
-    format!("  {}{rank}, {position}", person.nick)
+    format!("  {}{rank}, {presence}", person.nick)
 }
 
 /// Reports the user's current nickname. `taken` is the requested one, if someone else holds it.
@@ -136,12 +131,8 @@ pub(crate) fn topic(room: &str, topic: &str, set: Option<(String, u64)>, now_ms:
 
 /// The servers, as one of them sees them.
 pub(crate) fn servers(status: &Status) -> String {
-    let mut lines = vec![format!(
-        "  {}: {} ({})",
-        status.server,
-        status.state,
-        tr!("view-server-connected", "connected")
-    )];
+    let connected = tr!("view-server-connected", "connected");
+    let mut lines = vec![format!("  {}: {} ({connected})", status.server, status.state)];
 
     for link in &status.links {
         let behind = if link.behind > 0 {

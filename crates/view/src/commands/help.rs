@@ -18,8 +18,11 @@ const SPECIALIST_GROUPS: [(&str, &str); 4] = [
     (OWNER, "invitations and owner commands"),
     (ALSO, "irssi, WeeChat, Slack commands"),
 ];
-/// Commands that need a room.
+/// The command that is left out of the help while no room is active.
 const ROOM_ONLY: &str = "/topic";
+
+/// The minimum width of the column of headings.
+const HEADING_WIDTH_MIN: usize = 7;
 
 /// A row of the help: what to type, and what it does.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,13 +41,15 @@ pub fn for_rank(rank: Option<Rank>) -> Vec<HelpRow> {
     let fits = |command: &&Command| {
         let word = command.usage.split([' ', ',']).next().unwrap_or_default();
         let is_offered = offered.contains(&word) || word.starts_with("//");
-        let is_aside = [MESSAGES, OWNER, ALSO].contains(&command.group);
-        is_offered && !is_aside && (rank.is_some() || word != ROOM_ONLY)
+        let is_only_on_own_page = [MESSAGES, OWNER, ALSO].contains(&command.group);
+        is_offered && !is_only_on_own_page && (rank.is_some() || word != ROOM_ONLY)
     };
 
     let mut rows = to_rows(COMMANDS.iter().filter(fits));
+
+    // Point to the pages whose commands are not listed.
     for (group, does) in SPECIALIST_GROUPS {
-        if rows.iter().all(|rows| rows.heading != group) {
+        if rows.iter().all(|row| row.heading != group) {
             let typed = format!("/help {}", group.to_lowercase());
             rows.push(HelpRow { heading: "", typed, does });
         }
@@ -75,6 +80,7 @@ pub(crate) fn about(subject: &str) -> String {
     rows.into_iter().map(explained).collect::<Vec<_>>().join("\n")
 }
 
+/// A command's usage, description, example and aliases, on a line each.
 fn explained(row: &Command) -> String {
     let example = tr!("view-command-example", "Example: {example}", example = row.example);
     let help =
@@ -88,16 +94,16 @@ fn explained(row: &Command) -> String {
     format!("{help}\n{}", tr!("view-command-aliases", "Aliases: {aliases}", aliases))
 }
 
-/// What a command does. Its code has the fixed words of the first form, as in `view-help-appoint-as-inviter`.
+/// The translatable text that says what a command does. Its message ID is made of the literal words
+/// of the first form in `usage`: `/appoint NICK as inviter` gives `view-help-appoint-as-inviter`.
 fn description(usage: &str, english: &str) -> Text {
     let first = usage.trim_start_matches('/').split(',').next().unwrap_or_default();
-    let words =
-        first.split(' ').filter(|word| word.chars().all(|c| c.is_ascii_lowercase() || c == '-'));
-    Text::new(
-        &format!("view-help-{}", words.into_iter().collect::<Vec<_>>().join("-")),
-        english,
-        &[],
-    )
+    let words: Vec<&str> = first
+        .split(' ')
+        .filter(|word| word.chars().all(|c| c.is_ascii_lowercase() || c == '-'))
+        .collect();
+    let id = format!("view-help-{}", words.join("-"));
+    Text::new(&id, english, &[])
 }
 
 fn to_rows(commands: impl Iterator<Item = &'static Command>) -> Vec<HelpRow> {
@@ -113,7 +119,7 @@ fn to_rows(commands: impl Iterator<Item = &'static Command>) -> Vec<HelpRow> {
 /// Formats rows in columns, for a front end without its own help screen. It must be shown as
 /// [`crate::Span::Block`].
 pub(crate) fn text(rows: &[HelpRow]) -> String {
-    let width = rows.iter().map(|row| row.heading.len() + 1).fold(7, usize::max);
+    let width = rows.iter().map(|row| row.heading.len() + 1).fold(HEADING_WIDTH_MIN, usize::max);
     let row = |HelpRow { heading, typed, does }: &HelpRow| {
         let does = translate(&description(typed, does));
         format!("{heading:<width$}{typed:<38}{does}").trim_end().to_owned()

@@ -1,4 +1,5 @@
-//! The commands about messages, for front ends without a pointer. Like `/pin`, they choose a message by its text.
+//! Parses the slash commands about messages, and finds the message that one refers to. They are for
+//! front ends without a pointer, so, like `/pin`, they choose a message by its text.
 
 use chatty_protocol::types::message::MessageRef;
 
@@ -12,7 +13,8 @@ use crate::session::Session;
 use crate::tr;
 use chatty_protocol::types::poll::Poll;
 
-/// A command about messages. `words` chooses the last message that contains them, or the last one if they are empty.
+/// A command about messages. `words` chooses the last message that contains them, or the last
+/// message of all if they are empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum MessageCommand {
@@ -25,7 +27,7 @@ pub enum MessageCommand {
     },
     /// Reply to someone else's last message.
     Reply {
-        /// Whose, or anyone's.
+        /// The author of the message. `None` means anyone else.
         nick: Option<String>,
         /// The reply.
         text: String,
@@ -102,11 +104,9 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Option<MessageCommand>
         }
         "vote" if rest == "none" => MessageCommand::Vote(0),
         "vote" if !rest.is_empty() => {
-            let numbers = rest
-                .split([' ', ','])
-                .filter(|number| !number.is_empty())
-                .map(|number| number.parse().ok());
-            MessageCommand::Vote(Poll::choices(&numbers.collect::<Option<Vec<u8>>>()?)?)
+            let words = rest.split([' ', ',']).filter(|word| !word.is_empty());
+            let numbers: Option<Vec<u8>> = words.map(|word| word.parse().ok()).collect();
+            MessageCommand::Vote(Poll::choices(&numbers?)?)
         }
         "thread" => MessageCommand::Thread { words: all },
         "permalink" => MessageCommand::Permalink { words: all },
@@ -127,7 +127,7 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Option<MessageCommand>
     })
 }
 
-/// The last message that contains these words and fits.
+/// The last message that contains `words`, ignoring case, and for which `fits` is true.
 pub(crate) fn choose(
     words: &str,
     fits: impl Fn(MessageRef, &RawEntry) -> bool,
@@ -154,17 +154,13 @@ pub(crate) fn message_to_delete<'a>(
     conversations: &'a Conversations,
     session: &Session,
 ) -> Option<&'a RawEntry> {
-    let id = choose(
-        words,
-        |message, _| {
-            messages.can_delete(conv, message, conversations, session)
-                && (message.author == session.me() || !words.is_empty())
-        },
-        preferences,
-        conversations,
-        session,
-    );
-    conversations.get(&conv)?.entry(id.ok()?)
+    // Without words, only the user's own messages count.
+    let fits = |message: MessageRef, _: &RawEntry| {
+        messages.can_delete(conv, message, conversations, session)
+            && (message.author == session.me() || !words.is_empty())
+    };
+    let id = choose(words, fits, preferences, conversations, session).ok()?;
+    conversations.get(&conv)?.entry(id)
 }
 
 pub(crate) fn no_match() -> String {

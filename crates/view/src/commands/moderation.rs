@@ -11,6 +11,7 @@ use chatty_protocol::features::room::policy::{
     Door, Listing, RoomDetails, RoomRelation, RoomRules, SetRoom, Writers,
 };
 use chatty_protocol::features::user_ref::UserRef;
+use chatty_protocol::id::RoomId;
 use chatty_protocol::wire::session::CONVERSATIONS_SINCE;
 
 use crate::commands::grammar::{incomplete, required_nick, split};
@@ -42,9 +43,10 @@ pub enum ModerationCommand {
     Restrict(RoomMode),
     /// Archive or unarchive the room.
     Archive(bool),
-    /// Create a private room with these users.
+    /// Open a group conversation with these users. With only one user, or on a server that has no
+    /// group conversations, create a private room instead.
     Group(Vec<String>),
-    /// Creates a private room with these users.
+    /// Create a private room with these users.
     PrivateGroup(Vec<String>),
 }
 
@@ -89,6 +91,7 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Result<ModerationComma
         "transfer" => ModerationCommand::Transfer(nick()?),
         "group" => ModerationCommand::group(&rest.split_whitespace().collect::<Vec<&str>>())?,
         "close-room" => ModerationCommand::Room(Some(RoomSetting::Join(Door::Invited))),
+        // The remaining cases are the arguments of `/room`.
         _ if rest.eq_ignore_ascii_case("archive") => ModerationCommand::Archive(true),
         _ if rest.eq_ignore_ascii_case("unarchive") => ModerationCommand::Archive(false),
         _ => match restrictions::parse(rest)? {
@@ -102,7 +105,10 @@ pub(crate) fn parse_command(command: &str, rest: &str) -> Result<ModerationComma
 pub(crate) fn parse_setting(input: &str) -> Option<RoomSetting> {
     let input = input.to_lowercase();
     let input = input.strip_prefix("writers ").unwrap_or(&input);
-    Some(match if input.starts_with(['+', '-']) { split(input).0 } else { input.trim() } {
+    let is_irc_mode = input.starts_with(['+', '-']);
+    let name = if is_irc_mode { split(input).0 } else { input.trim() };
+
+    Some(match name {
         "public" | "open" | "-i" => RoomSetting::Join(Door::Open),
         "invited" | "closed" | "private" | "+i" => RoomSetting::Join(Door::Invited),
         "listed" | "-s" | "-p" => RoomSetting::Listing(Listing::Listed),
@@ -156,6 +162,7 @@ fn describe_rules(name: &str, rules: RoomRules) -> String {
     )
 }
 
+/// Executes a command in the active conversation.
 pub(crate) fn run_moderation(
     active: ConversationId,
     command: ModerationCommand,
@@ -169,6 +176,7 @@ pub(crate) fn run_moderation(
         (ConversationId::Person(_), ModerationCommand::Group(_)) => Default::default(),
         (ConversationId::Person(_), _) => return conversations.show_needs_room(active, session),
     };
+
     match command {
         ModerationCommand::Ban(nick, for_ms, reason) => {
             let text =
@@ -206,35 +214,15 @@ pub(crate) fn run_moderation(
             } else {
                 tr!("rooms-unarchive-done", "The room is no longer archived.")
             };
-            session.request_feature(
-                active,
-                RequestPurpose::Done(text),
-                &SetArchived::new(room, is_archived),
-            );
+            let request = SetArchived::new(room, is_archived);
+            session.request_feature(active, RequestPurpose::Done(text), &request);
         }
         ModerationCommand::Transfer(nick) => {
             let request = TransferRoom { room, to: UserRef::Nick(nick) };
             session.request_feature(active, RequestPurpose::Nothing, &request);
         }
-        ModerationCommand::Room(Some(rule)) => {
-            // No confirmation is needed, because everyone in the room receives the new
-            // settings.
-            let mut purpose = RequestPurpose::Nothing;
-            let mut set = SetRoom { room, door: None, listing: None, writers: None };
-            match rule {
-                RoomSetting::Join(join_policy) => {
-                    set.door = Some(join_policy);
-                    if join_policy == Door::Open && !conversations.is_public(active) {
-                        purpose = RequestPurpose::Done(tr!(
-                            "view-room-now-public",
-                            "Everyone can now read this room, including its earlier messages. /room private undoes this."
-                        ));
-                    }
-                }
-                RoomSetting::Listing(listing) => set.listing = Some(listing),
-                RoomSetting::Writers(writers) => set.writers = Some(writers),
-            }
-            session.request_feature(active, purpose, &set);
+        ModerationCommand::Room(Some(setting)) => {
+            change_setting(active, room, setting, conversations, session);
         }
         ModerationCommand::Room(None) => {
             show_rules(active, conversations, session);
@@ -255,14 +243,37 @@ pub(crate) fn run_moderation(
         }
         ModerationCommand::Group(people) | ModerationCommand::PrivateGroup(people) => {
             let people = people.into_iter().map(UserRef::Nick).collect();
-            session.request_feature(
-                active,
-                RequestPurpose::Group,
-                &CreateGroup { name: None, people },
-            );
+            let request = CreateGroup { name: None, people };
+            session.request_feature(active, RequestPurpose::Group, &request);
             composer.type_ahead(tr!("view-the-new-room", "the new room"), conversations, session);
         }
     }
+}
+
+fn change_setting(
+    active: ConversationId,
+    room: RoomId,
+    setting: RoomSetting,
+    conversations: &Conversations,
+    session: &mut Session,
+) {
+    // Success usually needs no note, because everyone in the room receives the new settings.
+    let mut purpose = RequestPurpose::Nothing;
+    let mut set = SetRoom { room, door: None, listing: None, writers: None };
+    match setting {
+        RoomSetting::Join(join_policy) => {
+            set.door = Some(join_policy);
+            if join_policy == Door::Open && !conversations.is_public(active) {
+                purpose = RequestPurpose::Done(tr!(
+                    "view-room-now-public",
+                    "Everyone can now read this room, including its earlier messages. /room private undoes this."
+                ));
+            }
+        }
+        RoomSetting::Listing(listing) => set.listing = Some(listing),
+        RoomSetting::Writers(writers) => set.writers = Some(writers),
+    }
+    session.request_feature(active, purpose, &set);
 }
 
 fn show_rules(conv: ConversationId, conversations: &mut Conversations, session: &Session) {
@@ -284,11 +295,8 @@ pub(crate) fn on_room_details(
     let RoomDetails { room, name, rules, to_you } = details;
     match to_you {
         RoomRelation::Joinable { by } => {
-            conversations.show_in_active(
-                EntryKind::Info,
-                tr!("view-invited", "{by} invited you to {name}: /join {name}", by, name),
-                session,
-            );
+            let text = tr!("view-invited", "{by} invited you to {name}: /join {name}", by, name);
+            conversations.show_in_active(EntryKind::Info, text, session);
         }
         RoomRelation::Open => {
             let conv = ConversationId::Room(room);
@@ -296,12 +304,8 @@ pub(crate) fn on_room_details(
             let Some(conversation) = conversations.get_mut(&conv) else { return };
             let before = conversation.rules.replace(rules);
             if before.is_some_and(|before| before != rules) {
-                conversations.show_note(
-                    conv,
-                    EntryKind::Info,
-                    describe_rules(&name, rules),
-                    session,
-                );
+                let text = describe_rules(&name, rules);
+                conversations.show_note(conv, EntryKind::Info, text, session);
             }
         }
     }

@@ -1,4 +1,5 @@
-//! Showing and changing a room's [restrictions](crate::model::RoomRestrictions), and joining a room with a key.
+//! Shows and changes a room's [restrictions](crate::model::RoomRestrictions), which are IRC's
+//! channel modes such as a key, a member limit or a ban mask. Also joins a room with a key.
 
 use chatty_protocol::features::room::modes::{GetRoomModes, MaskList, RoomMode, SetRoomMode};
 use chatty_protocol::features::room::naming::FindRoom;
@@ -15,14 +16,13 @@ use crate::tr;
 
 const USAGE: &str = "/room [no] key KEY, limit NUMBER, topic-lock, voice NICK, ban-mask MASK, except-mask MASK or invite-mask MASK";
 
-/// Parses arguments of `/room` such as `key hunter2`, `no voice bob` or `+l 10`. Returns `None` if they are about
-/// something else.
+/// Parses arguments of `/room` such as `key hunter2`, `no voice bob` or `+l 10`. Returns `None` if
+/// they are about something else.
 pub(crate) fn parse(arguments: &str) -> Result<Option<RoomMode>, String> {
     let (first, rest) = split(arguments);
-    let (on, (name, value)) = match first {
-        "no" => (false, split(rest)),
-        _ => (!first.starts_with('-'), (first.trim_start_matches(['+', '-']), rest)),
-    };
+    let on = first != "no" && !first.starts_with('-');
+    let (name, value) =
+        if first == "no" { split(rest) } else { (first.trim_start_matches(['+', '-']), rest) };
 
     let kind = match name {
         "key" | "k" => RestrictionKind::Key,
@@ -66,13 +66,11 @@ pub(crate) fn load(
     conversations: &Conversations,
     session: &mut Session,
 ) {
-    session.request_feature(
-        ConversationId::Room(room),
-        purpose,
-        &GetRoomModes(reference(room, conversations)),
-    );
+    let request = GetRoomModes(reference(room, conversations));
+    session.request_feature(ConversationId::Room(room), purpose, &request);
 }
 
+/// The text by which a request names a listed room. It is empty if the room is not listed.
 fn reference(room: RoomId, conversations: &Conversations) -> String {
     let conversation = conversations.get(&ConversationId::Room(room));
     conversation.map(|conversation| conversation.room_reference(room)).unwrap_or_default()
@@ -86,21 +84,22 @@ pub(crate) fn show(
     session: &Session,
 ) {
     let Some(restrictions) = &account.state().restrictions else { return };
-    let text = match restrictions.lines().join("\n") {
-        lines if lines.is_empty() => {
-            tr!("view-no-restrictions", "No other restrictions. To add one: {usage}", usage = USAGE)
-        }
+    let lines = restrictions.lines().join("\n");
+    let text = if lines.is_empty() {
+        tr!("view-no-restrictions", "No other restrictions. To add one: {usage}", usage = USAGE)
+    } else {
         // Preformatted, because masks contain asterisks.
-        lines => tr!(
+        tr!(
             "view-restrictions",
             "Restrictions (to remove one: /room no …):\n```\n{list}\n```",
             list = lines
-        ),
+        )
     };
     conversations.show_note(conversation, EntryKind::Info, text, session);
 }
 
-/// Joins a room with a key, once it is known to exist: the two words may also be a new room's name.
+/// Starts to join a room with a key. It first looks the room up, because the two words of `/join
+/// NAME KEY` may also be the name of a new room.
 pub(crate) fn join_with_key(
     active: ConversationId,
     name: String,
