@@ -1,4 +1,8 @@
-//! The signalling of calls, and when one rings.
+//! The client's side of call signalling: tracks the calls that the server lists, sends the requests
+//! to join, update, leave and decline one, and decides when a call rings.
+//!
+//! The front end handles the media. This module only passes its offer to the server, and the
+//! server's answer back.
 
 use std::collections::BTreeMap;
 
@@ -30,19 +34,24 @@ const RING_MS: u64 = 45_000;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Calls {
+    /// Whether the front end supports calls.
     pub(crate) is_wanted: bool,
+    /// Whether the server has calls turned on.
     is_enabled: bool,
+    /// Counts the connections to a server. Each needs a new media connection.
     attachment: u32,
     all: BTreeMap<RoomId, KnownCall>,
-    /// The latest call of each conversation that the user has joined or declined. It outlasts the call's entry in the list,
-    /// which a partition can remove for a while.
+    /// The latest call of each conversation that the user has joined or declined. It outlasts the
+    /// call's entry in `all`, which a network partition can remove for a while.
     reactions: BTreeMap<RoomId, Reaction>,
-    /// The call that this device is in, and when it started, once a server has let it in.
+    /// The room of the call that this device is in or is joining. The call's start time is added
+    /// once a server lists the user as a participant.
     own: Option<(RoomId, Option<u64>)>,
+    /// The outcome of the latest attempt to join or test a call.
     response: Option<CallResponse>,
-    /// What the server leaves out towards this device.
+    /// Which media the server does not send to this device.
     throttle: Throttle,
-    /// The conversation of a link that was opened before it was listed.
+    /// The room of an opened link to a call, until its conversation is listed.
     linked: Option<RoomId>,
 }
 
@@ -54,12 +63,14 @@ struct KnownCall {
     declined: Vec<AccountId>,
 }
 
+/// Records that the user joined or declined the call that started at this time.
 #[derive(Clone, Copy, Debug)]
 struct Reaction {
     started_ms: u64,
     is_declined: bool,
 }
 
+/// The explanation for the user, if this reason has one.
 fn end_text(reason: CallEnd) -> Option<String> {
     Some(match reason {
         CallEnd::Moved => tr!("view-call-moved", "You have joined the call on another device."),
@@ -81,6 +92,31 @@ const fn sending(media: CallMedia) -> Sending {
     Sending::new(media.has_voice, media.has_camera, media.has_screen)
 }
 
+fn render_member(participant: &CallParticipant, me: AccountId) -> CallMember {
+    let site = match &participant.site {
+        Some(site) if site.is_empty() => Some(tr!("view-main-site", "the main site")),
+        site => site.clone(),
+    };
+    // Cameras are dropped before shared screens are.
+    let video_lost_at =
+        if participant.sending.has_screen { Throttle::NoVideo } else { Throttle::NoCameras };
+
+    CallMember {
+        user: Author::new(participant.account, &participant.nick, participant.account == me),
+        speaker: participant.speaker,
+        can_speak: participant.can_speak,
+        media: CallMedia {
+            has_voice: participant.sending.has_voice,
+            has_camera: participant.sending.has_camera,
+            has_screen: participant.sending.has_screen,
+        },
+        is_lost: participant.is_lost,
+        site,
+        lacks_video: participant.throttle >= video_lost_at,
+        lacks_audio: participant.throttle == Throttle::NoAudio,
+    }
+}
+
 impl Calls {
     pub(crate) fn on_refused(&mut self, attempt: u32, failure: &Failure) {
         let outcome = if failure.is_certain() {
@@ -91,7 +127,8 @@ impl Calls {
         self.respond(attempt, outcome);
     }
 
-    /// An earlier attempt may be answered after a later one, because it is sent again to the next server.
+    /// Records the outcome of an attempt, unless a later attempt has one already. Answers can
+    /// arrive out of order, because an attempt is sent again to the next server.
     fn respond(&mut self, attempt: u32, outcome: CallOutcome) {
         if self.response.as_ref().is_none_or(|response| response.attempt <= attempt) {
             self.response = Some(CallResponse { attempt, outcome });
@@ -99,55 +136,58 @@ impl Calls {
     }
 
     fn on_list(&mut self, list: CallList, session: &mut Session) {
-        let me = session.me();
         self.is_enabled = list.is_enabled;
-        self.all.retain(|room, _| {
-            !list.is_complete || list.calls.iter().any(|call| call.room == *room)
-        });
+        if list.is_complete {
+            self.all.retain(|room, _| list.calls.iter().any(|call| call.room == *room));
+        }
 
         for call in list.calls {
-            let room = call.room;
-            let has_me = call.participants.iter().any(|participant| participant.account == me);
-            if let Some((_, started_ms)) =
-                self.own.as_mut().filter(|(own, _)| *own == room && has_me)
-            {
-                *started_ms = Some(call.started_ms);
-            }
-
-            let earlier = self.all.remove(&room).map(|known| (known.was_answered, known.declined));
-            if has_me {
-                let joined = Reaction { started_ms: call.started_ms, is_declined: false };
-                self.reactions.insert(room, joined);
-            }
-
-            if !call.participants.is_empty() {
-                let reaction =
-                    self.reactions.get(&room).filter(|known| known.started_ms == call.started_ms);
-
-                // The caller's server may have missed it.
-                if earlier.is_none() && reaction.is_some_and(|reaction| reaction.is_declined) {
-                    let decline = DeclineCall::new(room);
-                    session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &decline);
-                }
-
-                let (was_answered, declined) = earlier.unwrap_or_default();
-                self.all.insert(
-                    room,
-                    KnownCall { call, was_answered: was_answered || reaction.is_some(), declined },
-                );
-            }
+            self.on_call(call, session);
         }
     }
 
+    /// Applies the server's current state of one call.
+    fn on_call(&mut self, call: Call, session: &mut Session) {
+        let me = session.me();
+        let room = call.room;
+        let has_me = call.participants.iter().any(|participant| participant.account == me);
+        if has_me {
+            if let Some((own_room, started_ms)) = &mut self.own
+                && *own_room == room
+            {
+                *started_ms = Some(call.started_ms);
+            }
+            let joined = Reaction { started_ms: call.started_ms, is_declined: false };
+            self.reactions.insert(room, joined);
+        }
+
+        // A call without participants has ended.
+        let earlier = self.all.remove(&room).map(|known| (known.was_answered, known.declined));
+        if call.participants.is_empty() {
+            return;
+        }
+
+        // If a declined call reappears, decline it again: the caller's server may have missed it.
+        let reaction =
+            self.reactions.get(&room).filter(|known| known.started_ms == call.started_ms);
+        if earlier.is_none() && reaction.is_some_and(|reaction| reaction.is_declined) {
+            let decline = DeclineCall::new(room);
+            session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &decline);
+        }
+
+        let (was_answered, declined) = earlier.unwrap_or_default();
+        let was_answered = was_answered || reaction.is_some();
+        self.all.insert(room, KnownCall { call, was_answered, declined });
+    }
+
+    /// Subscribes to the list of calls on a new server.
     pub(crate) fn watch(&mut self, session: &mut Session) {
         self.attachment += 1;
         if self.is_wanted && session.server_minor() >= Some(CALLS_SINCE) {
-            session.request_feature(
-                NO_CONVERSATION,
-                RequestPurpose::Background,
-                &WatchCalls::default(),
-            );
+            let request = WatchCalls::default();
+            session.request_feature(NO_CONVERSATION, RequestPurpose::Background, &request);
         } else {
+            // Act as if the server had said that calls are off and that there are none.
             self.on_list(CallList::new(false, true, Vec::new()), session);
         }
     }
@@ -157,11 +197,17 @@ impl Calls {
         if let Some(list) = CallList::read(update) {
             self.on_list(list, session);
         } else if let Some(CallConnection { attempt, answer, .. }) = CallConnection::read(update) {
-            let ended = |reason| end_text(reason).map_or(CallOutcome::Failed, CallOutcome::Ended);
-            self.respond(attempt, answer.map_or_else(ended, CallOutcome::Answer));
+            let outcome = match answer {
+                Ok(answer) => CallOutcome::Answer(answer),
+                Err(reason) => end_text(reason).map_or(CallOutcome::Failed, CallOutcome::Ended),
+            };
+            self.respond(attempt, outcome);
         } else if let Some(CallDeclined { room, account, .. }) = CallDeclined::read(update) {
-            let known = self.all.get_mut(&room).filter(|known| !known.declined.contains(&account));
-            known.into_iter().for_each(|known| known.declined.push(account));
+            if let Some(known) = self.all.get_mut(&room)
+                && !known.declined.contains(&account)
+            {
+                known.declined.push(account);
+            }
         } else if let Some(CallThrottled { throttle, .. }) = CallThrottled::read(update) {
             self.throttle = throttle;
         } else {
@@ -176,32 +222,35 @@ impl Calls {
         match action {
             CallAction::Join { conversation, device, media, attempt, offer, .. } => {
                 let room = room_of(conversation, me);
-                let resumed = self.own.filter(|(own, _)| *own == room);
+                // Only a rejoin of the same call keeps its start time.
+                let started_ms = match self.own {
+                    Some((own_room, started_ms)) if own_room == room => started_ms,
+                    _ => None,
+                };
+                self.own = Some((room, started_ms));
                 self.throttle = Throttle::None;
-                let (_, started_ms) = *self.own.insert(resumed.unwrap_or((room, None)));
+
                 let request =
                     JoinCall::new(room, device, started_ms, sending(media), attempt, offer);
                 session.request_feature(NO_CONVERSATION, RequestPurpose::Call(attempt), &request);
             }
             CallAction::Test { attempt, offer } => {
-                session.request_feature(
-                    NO_CONVERSATION,
-                    RequestPurpose::Call(attempt),
-                    &TestCall::new(attempt, offer),
-                );
+                let request = TestCall::new(attempt, offer);
+                session.request_feature(NO_CONVERSATION, RequestPurpose::Call(attempt), &request);
             }
             CallAction::Update { media, screen, cameras, is_large } => {
                 self.response
                     .take_if(|response| matches!(response.outcome, CallOutcome::Answer(_)));
+
                 let mut viewing = Viewing::default();
                 viewing.screen = screen;
                 viewing.is_large = is_large;
-                viewing.cameras.iter_mut().zip(cameras).for_each(|(slot, account)| *slot = account);
-                session.request_feature(
-                    NO_CONVERSATION,
-                    background,
-                    &UpdateCall::new(sending(media), viewing),
-                );
+                for (slot, account) in viewing.cameras.iter_mut().zip(cameras) {
+                    *slot = account;
+                }
+
+                let request = UpdateCall::new(sending(media), viewing);
+                session.request_feature(NO_CONVERSATION, background, &request);
             }
             CallAction::Leave => {
                 self.own = None;
@@ -241,7 +290,7 @@ impl Calls {
         self.own.is_some()
     }
 
-    /// The message that must precede an action, if that starts a call.
+    /// The message to post before an action, if the action starts a new call.
     pub(crate) fn announcement(
         &self,
         action: &CallAction,
@@ -255,6 +304,7 @@ impl Calls {
         (is_new && can_post).then(|| (*conversation, announcement(origin, room)))
     }
 
+    /// Whether a call should ring for the user, regardless of how long ago it started.
     fn rings(
         conversation: ConversationId,
         known: &KnownCall,
@@ -280,44 +330,19 @@ impl Calls {
         conversations: &Conversations,
         session: &Session,
     ) -> CallsState {
-        let member = |participant: &CallParticipant| CallMember {
-            user: Author::new(
-                participant.account,
-                &participant.nick,
-                participant.account == session.me(),
-            ),
-            speaker: participant.speaker,
-            can_speak: participant.can_speak,
-            media: CallMedia {
-                has_voice: participant.sending.has_voice,
-                has_camera: participant.sending.has_camera,
-                has_screen: participant.sending.has_screen,
-            },
-            is_lost: participant.is_lost,
-            site: participant.site.clone().map(|site| {
-                if site.is_empty() { tr!("view-main-site", "the main site") } else { site }
-            }),
-            lacks_video: participant.throttle
-                >= if participant.sending.has_screen {
-                    Throttle::NoVideo
-                } else {
-                    Throttle::NoCameras
-                },
-            lacks_audio: participant.throttle == Throttle::NoAudio,
-        };
-
         let summary = |known: &KnownCall| {
             let Call { room, started_ms, ref participants, .. } = known.call;
             let conversation = conversations.in_room(room, session)?;
-            let rings_until_ms = Some(started_ms.saturating_add(RING_MS));
+            let rings_until_ms = started_ms.saturating_add(RING_MS);
+            let is_ringing = session.clock_ms() < rings_until_ms
+                && Self::rings(conversation, known, preferences, session);
+            let members =
+                participants.iter().map(|participant| render_member(participant, session.me()));
             Some(CallSummary {
                 conversation,
                 started_ms,
-                rings_until_ms: rings_until_ms.filter(|ms| {
-                    session.clock_ms() < *ms
-                        && Self::rings(conversation, known, preferences, session)
-                }),
-                members: participants.iter().map(member).collect(),
+                rings_until_ms: is_ringing.then_some(rings_until_ms),
+                members: members.collect(),
                 declined: known.declined.clone(),
             })
         };

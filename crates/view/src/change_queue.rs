@@ -1,4 +1,7 @@
 //! The queue of edits, deletions, reactions, votes and reminders that no server has confirmed.
+//!
+//! If the front end has storage, it stores the encoded queue whenever the queue's version has
+//! grown, so that the changes survive a restart.
 
 use chatty_protocol::client::{Failure, Ticket};
 use chatty_protocol::event::Identity;
@@ -13,18 +16,19 @@ use crate::saved_state::SavedConversationId;
 /// The most changes that the user can queue.
 pub(crate) const QUEUED_MAX: usize = 500;
 
-/// The first byte of a stored queue.
+/// The format version, which is the first byte of a stored queue.
 const VERSION: u8 = 1;
 
+/// A change to a message that waits for a server to confirm it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Queued {
     pub(crate) account: AccountId,
     pub(crate) conv: SavedConversationId,
     pub(crate) message: Identity,
     pub(crate) change: Change,
-    /// Its ID, once a server may know it.
+    /// The change's ID. It is `None` as long as no server can have seen the change.
     pub(crate) id: Option<Mid>,
-    /// The first version of the queue that has its ID.
+    /// The first version of the queue that contains this change's ID.
     #[serde(skip)]
     pub(crate) version: u64,
     /// The request that is under way.
@@ -42,11 +46,28 @@ pub(crate) struct ChangeQueue {
     pub(crate) stored: Option<u64>,
 }
 
+/// Decodes a stored queue. Returns `None` if it is damaged or in another format.
+fn decode(bytes: &[u8]) -> Option<Vec<Queued>> {
+    let payload = bytes.strip_prefix(&[VERSION])?;
+    postcard::from_bytes(payload).ok()
+}
+
+/// Whether a later change to the same message makes an earlier one pointless.
+fn replaces(later: &Change, earlier: &Change) -> bool {
+    match (earlier, later) {
+        (_, Change::Delete)
+        | (Change::Edit(_), Change::Edit(_))
+        | (Change::Vote { .. }, Change::Vote { .. })
+        | (Change::Remind { .. }, Change::Remind { .. }) => true,
+        (Change::React { emoji, .. }, Change::React { emoji: other, .. }) => emoji == other,
+        _ => false,
+    }
+}
+
 impl ChangeQueue {
     /// Takes over stored queues. Without any storage, changes wait in memory.
     pub(crate) fn restore(stored: Option<&[Vec<u8>]>) -> Self {
-        let decode = |bytes: &Vec<u8>| postcard::from_bytes(bytes.strip_prefix(&[VERSION])?).ok();
-        let queues = stored.into_iter().flatten().filter_map::<Vec<Queued>, _>(decode);
+        let queues = stored.into_iter().flatten().filter_map(|bytes| decode(bytes));
         Self { queued: queues.flatten().collect(), version: 0, stored: stored.map(|_| 0) }
     }
 
@@ -66,7 +87,10 @@ impl ChangeQueue {
 
     /// Records that this version is stored, or with `None` that storage has failed.
     pub(crate) fn on_stored(&mut self, version: Option<u64>) {
-        self.stored = self.stored.zip(version).map(|(before, version)| before.max(version));
+        self.stored = match (self.stored, version) {
+            (Some(before), Some(version)) => Some(before.max(version)),
+            _ => None,
+        };
     }
 
     pub(crate) const fn is_full(&self) -> bool {
@@ -81,16 +105,9 @@ impl ChangeQueue {
         message: Identity,
         change: Change,
     ) {
-        let is_replaced = |earlier: &Change| match (earlier, &change) {
-            (_, Change::Delete)
-            | (Change::Edit(_), Change::Edit(_))
-            | (Change::Vote { .. }, Change::Vote { .. })
-            | (Change::Remind { .. }, Change::Remind { .. }) => true,
-            (Change::React { emoji, .. }, Change::React { emoji: other, .. }) => emoji == other,
-            _ => false,
-        };
         self.queued.retain(|queued| {
-            !(queued.message == message && queued.id.is_none() && is_replaced(&queued.change))
+            let is_unsent = queued.id.is_none();
+            !(queued.message == message && is_unsent && replaces(&change, &queued.change))
         });
 
         let conv = conv.into();

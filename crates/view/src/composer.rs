@@ -1,4 +1,7 @@
-//! Drafts, which belong to their conversations and survive a restart.
+//! The composer is the field in which the user types a message. This module decides which draft the
+//! input goes to, and collects the drafts for saving.
+//!
+//! Each conversation has its own draft, and drafts survive a restart.
 
 pub(crate) mod markup;
 pub(crate) mod modes;
@@ -55,6 +58,7 @@ pub(crate) struct Composer {
     initial_draft: String,
     /// Input typed during a user lookup or login.
     type_ahead: Option<TypeAhead>,
+    /// See [`Self::dropped`].
     dropped: usize,
     save_at: Option<Time>,
 }
@@ -70,7 +74,8 @@ impl Composer {
         self.dropped
     }
 
-    /// Gives the draft typed before there was a conversation to one that has none.
+    /// Moves the draft that was typed before there was any conversation into this conversation,
+    /// unless it has a draft of its own.
     pub(crate) fn hand_over_draft(&mut self, conversation: &mut Conversation) {
         if conversation.draft.is_empty() {
             conversation.draft = std::mem::take(&mut self.initial_draft);
@@ -97,11 +102,14 @@ impl Composer {
             return;
         }
 
-        let conversation = conversations.active_mut();
-        let draft = conversation.map_or(&mut self.initial_draft, |conversation| {
-            conversation.is_confirming &= conversation.draft == text;
-            &mut conversation.draft
-        });
+        let draft = match conversations.active_mut() {
+            Some(conversation) => {
+                // Changing the draft cancels a pending confirmation.
+                conversation.is_confirming &= conversation.draft == text;
+                &mut conversation.draft
+            }
+            None => &mut self.initial_draft,
+        };
         if *draft != text {
             *draft = text;
             self.save_later(session);
@@ -120,45 +128,33 @@ impl Composer {
         session: &Session,
     ) -> SavedState {
         self.save_at = None;
-        let active = conversations.active_id().zip(conversations.active());
-        let active = active.filter(|(_, c)| !c.was_never_opened());
-        let active = active.map(|(conv, c)| (conv, c.name.clone()));
-        // Never save a password that is being typed.
-        let is_saved = |draft: &str| !draft.is_empty() && password_at(draft).is_none();
 
-        // Until a server has a text that is being scheduled, a restart brings it back as a draft.
-        let draft_of = |conv: ConversationId, conversation: &Conversation| {
-            let pending = session
-                .pending()
-                .filter(|(of, _)| *of == conv)
-                .filter_map(|(_, purpose)| purpose.unsaved_text());
-            pending
-                .chain([conversation.lasting_draft()])
-                .filter(|text| is_saved(text))
-                .map(str::to_owned)
-                .reduce(join_drafts)
-        };
-
-        let drafts = conversations
-            .iter()
-            .filter_map(|(conv, c)| draft_of(*conv, c).map(|text| (*conv, c.name.clone(), text)))
-            .collect();
-
-        let rooms = conversations.iter().filter_map(|(conv, c)| match conv {
-            ConversationId::Room(room)
-                if conversations.active_id() == Some(*conv)
-                    || draft_of(*conv, c).is_some()
-                    || !c.thread_drafts.is_empty() =>
-            {
-                c.has_its_id.then_some(*room)
+        let active = match (conversations.active_id(), conversations.active()) {
+            (Some(conv), Some(conversation)) if !conversation.was_never_opened() => {
+                Some((conv, conversation.name.clone()))
             }
             _ => None,
-        });
+        };
 
+        let mut drafts = Vec::new();
+        for (conv, conversation) in conversations.iter() {
+            if let Some(text) = draft_to_save(*conv, conversation, session) {
+                drafts.push((*conv, conversation.name.clone(), text));
+            }
+        }
+
+        let rooms = conversations.iter().filter_map(|(conv, conversation)| {
+            let ConversationId::Room(room) = *conv else { return None };
+            let is_in_use = conversations.active_id() == Some(*conv)
+                || draft_to_save(*conv, conversation, session).is_some()
+                || !conversation.thread_drafts.is_empty();
+            (is_in_use && conversation.has_its_id).then_some(room)
+        });
         let rooms = rooms.collect();
         let me = session.my_name().to_owned();
         let people = recent_partners(conversations);
         let names = SavedNames { me, people, rooms };
+
         let mut closed_directs = Vec::new();
         let mut closed_groups = Vec::new();
         for conv in conversations.closed() {
@@ -169,21 +165,11 @@ impl Composer {
         }
 
         let opened_groups = conversations.opened_groups().iter().copied().collect();
-        let replies = conversations.iter().filter_map(|(conv, c)| {
-            let reply = c.lasting_reply();
-            let threads = c.thread_drafts.filter(is_saved);
-            let is_needed = reply.is_some() || !threads.is_empty();
-            is_needed.then(|| SavedReplies {
-                conversation: (*conv).into(),
-                name: c.name.clone(),
-                reply,
-                threads,
-            })
+        let replies = replies_to_save(conversations);
+        let urgent = conversations.iter().filter(|(_, conversation)| {
+            conversation.is_draft_urgent && should_save(conversation.lasting_draft())
         });
 
-        let replies = replies.collect();
-        let urgent =
-            conversations.iter().filter(|(_, c)| c.is_draft_urgent && is_saved(c.lasting_draft()));
         SavedState {
             active,
             drafts,
@@ -200,9 +186,46 @@ impl Composer {
     }
 }
 
+/// Whether a draft is saved. A password that is being typed never is.
+fn should_save(draft: &str) -> bool {
+    !draft.is_empty() && password_at(draft).is_none()
+}
+
+/// The draft that a conversation should have after a restart. It includes any text that is being
+/// scheduled and that no server has yet.
+fn draft_to_save(
+    conv: ConversationId,
+    conversation: &Conversation,
+    session: &Session,
+) -> Option<String> {
+    let pending = session
+        .pending()
+        .filter(|(of, _)| *of == conv)
+        .filter_map(|(_, purpose)| purpose.unsaved_text());
+    pending
+        .chain([conversation.lasting_draft()])
+        .filter(|text| should_save(text))
+        .map(str::to_owned)
+        .reduce(join_drafts)
+}
+
+/// The replies that are being written, in conversations and in their threads.
+fn replies_to_save(conversations: &Conversations) -> Vec<SavedReplies> {
+    let mut replies = Vec::new();
+    for (conv, conversation) in conversations.iter() {
+        let reply = conversation.lasting_reply();
+        let threads = conversation.thread_drafts.filter(should_save);
+        if reply.is_some() || !threads.is_empty() {
+            let name = conversation.name.clone();
+            replies.push(SavedReplies { conversation: (*conv).into(), name, reply, threads });
+        }
+    }
+    replies
+}
+
 /// The most recent direct conversation partners, with their names.
 fn recent_partners(conversations: &Conversations) -> Vec<(AccountId, String)> {
-    let all = conversations.iter().map(|(conv, c)| (c.visited, *conv));
+    let all = conversations.iter().map(|(conv, conversation)| (conversation.visited, *conv));
     let mut all: Vec<(u64, ConversationId)> = all.collect();
     all.sort();
     let people = all.into_iter().rev().filter_map(|(_, conv)| match conv {

@@ -22,6 +22,7 @@ const ENTERED_MAX: usize = 32;
 #[derive(Clone, Debug)]
 pub(crate) struct TypeAhead {
     awaits: Awaits,
+    /// The lines that the user has submitted, oldest first.
     pub(crate) entered: Vec<String>,
     /// The composer's text.
     pub(crate) draft: String,
@@ -85,14 +86,14 @@ impl Composer {
 
     /// Whether any text will be sent as soon as its recipient is known.
     pub(crate) fn has_waiting_text(&self, session: &Session) -> bool {
-        let begins = |(_, purpose): &(ConversationId, RequestPurpose)| {
+        let is_lookup_with_text = |(_, purpose): &(ConversationId, RequestPurpose)| {
             matches!(purpose, RequestPurpose::Person(Some(_)))
         };
         let is_entered = self.type_ahead.as_ref().is_some_and(|ahead| !ahead.entered.is_empty());
-        is_entered || session.pending().any(begins)
+        is_entered || session.pending().any(is_lookup_with_text)
     }
 
-    /// Submits the draft while a lookup or login is pending.
+    /// Queues the draft until the pending lookup or login has finished.
     pub(crate) fn submit_ahead(&mut self) {
         if let Some(ahead) = &mut self.type_ahead
             && !ahead.draft.trim().is_empty()
@@ -105,7 +106,7 @@ impl Composer {
     /// Takes the input that was waiting for this request's response.
     pub(crate) fn take_ahead(&mut self, ticket: Ticket) -> Option<TypeAhead> {
         self.type_ahead.take_if(
-            |ahead| matches!(ahead.awaits, Awaits::Lookup(purpose, _) if purpose == ticket),
+            |ahead| matches!(ahead.awaits, Awaits::Lookup(awaited, _) if awaited == ticket),
         )
     }
 
@@ -119,11 +120,8 @@ impl Composer {
         let existing = self.draft(conversations).to_owned();
         if !existing.is_empty() && password_at(&more).is_some() {
             // After other text, the password would be sent as a message.
-            conversations.show_in_active(
-                EntryKind::Info,
-                tr!("view-unfinished-draft", "Unfinished draft: {text}", text = existing),
-                session,
-            );
+            let note = tr!("view-unfinished-draft", "Unfinished draft: {text}", text = existing);
+            conversations.show_in_active(EntryKind::Info, note, session);
             return self.set_draft(more, conversations, session);
         }
         self.set_draft(join_drafts(existing, more), conversations, session);
@@ -141,6 +139,7 @@ impl Composer {
             let entered = ahead.as_ref().map_or(0, |ahead| ahead.entered.len());
             self.dropped += usize::from(text.is_some()) + entered;
         }
+
         match (ahead, text) {
             (Some(mut ahead), text) => {
                 if let Some(text) = text {
@@ -150,11 +149,8 @@ impl Composer {
             }
             // The user has switched conversations, and typed nothing ahead.
             (None, Some(text)) => {
-                conversations.show_in_active(
-                    EntryKind::Error,
-                    tr!("view-not-sent", "Not sent: {text}", text),
-                    session,
-                );
+                let note = tr!("view-not-sent", "Not sent: {text}", text);
+                conversations.show_in_active(EntryKind::Error, note, session);
             }
             (None, None) => {}
         }
@@ -173,14 +169,15 @@ impl Composer {
 
     /// Cancels a pending lookup. A login continues.
     pub(crate) fn cancel_lookup(&mut self, conversations: &mut Conversations, session: &Session) {
-        let login = self.type_ahead.as_ref().map(|ahead| ahead.awaits.clone());
+        let awaits = self.type_ahead.as_ref().map(|ahead| ahead.awaits.clone());
         self.discard_ahead(conversations, session);
-        self.type_ahead =
-            login.filter(|awaits| matches!(awaits, Awaits::Login(_))).map(TypeAhead::of);
+        if let Some(login @ Awaits::Login(_)) = awaits {
+            self.type_ahead = Some(TypeAhead::of(login));
+        }
     }
 
-    /// Shows the unsent input to the user. It goes into no composer, from which it could be sent to
-    /// others or by another account.
+    /// Shows the unsent input to the user in a note. It is not put back into a composer, because
+    /// from there it could be sent to the wrong people or by another account.
     pub(crate) fn discard_ahead(&mut self, conversations: &mut Conversations, session: &Session) {
         let Some(TypeAhead { awaits, mut entered, draft }) = self.type_ahead.take() else {
             return;
@@ -189,8 +186,8 @@ impl Composer {
         entered.push(draft);
         let shown = entered.iter().filter(|line| password_at(line).is_none());
         let typed = shown.map(|line| line.trim()).collect::<Vec<_>>().join("\n");
-        if !typed.trim().is_empty() {
-            let typed = typed.trim();
+        let typed = typed.trim();
+        if !typed.is_empty() {
             let text = match awaits {
                 Awaits::Lookup(_, target) => tr!(
                     "view-typed-not-sent-to",
@@ -213,6 +210,7 @@ impl Composer {
         self.type_ahead.take_if(|ahead| matches!(ahead.awaits, Awaits::Login(_)))
     }
 
+    /// Looks up a user to open a direct conversation, and to send them `text` if there is one.
     pub(crate) fn look_up_user(
         &mut self,
         nick: &str,
