@@ -62,7 +62,8 @@ pub enum MessageCommand {
     },
     /// Search. Without a query, load more hits.
     Search(String),
-    /// Open a link, or the search hit with this number. Without either, return to the newest messages.
+    /// Open a link, or the search hit with this number. Without either, return to the newest
+    /// messages.
     Goto(String),
     /// Choose which messages of a room notify the user.
     Notify {
