@@ -1,4 +1,8 @@
-//! Where the user starts, where they have been, and where they go next.
+//! Moves the user between conversations and within their history.
+//!
+//! This file chooses the first room, records visits, and steps through the unread conversations.
+//! `jump` opens a linked message, `first_unread` leads to the first unread one, and `paging` loads
+//! further pages as the user scrolls.
 
 mod first_unread;
 pub(crate) mod jump;
@@ -8,7 +12,6 @@ use chatty_protocol::id::RoomId;
 
 use crate::attention::items::Items;
 use crate::conversations::Conversations;
-use crate::conversations::state::Conversation;
 use crate::follower::Follower;
 use crate::model::{ConversationId, Focus};
 use crate::navigation::first_unread::FirstUnread;
@@ -17,11 +20,12 @@ use crate::preferences::Preferences;
 use crate::rooms::Rooms;
 use crate::session::Session;
 
-/// The user's way through the conversations and their history.
+/// Where the user has been, and the jump that is under way.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Navigation {
     /// The room to join if the user is in none.
     landing: String,
+    /// How many visits there have been. A conversation stores this count when it is visited.
     visits: u64,
     /// The conversation that was active before the user started stepping through unread ones.
     back_to: Option<ConversationId>,
@@ -31,13 +35,14 @@ pub(crate) struct Navigation {
     first_unread: FirstUnread,
     /// Whether any conversation was opened with a server's knowledge of what is unread.
     has_opened: bool,
-    /// Whether an external member's notes were opened for want of a room.
+    /// Whether an external member's notes were opened because they are in no room yet.
     pub(crate) awaits_room: bool,
 }
 
 /// A step through the unread conversations.
 pub(crate) struct UnreadStep {
     pub(crate) to: ConversationId,
+    /// The value of [`Navigation::back_to`] after the step.
     back_to: Option<ConversationId>,
 }
 
@@ -82,8 +87,8 @@ impl Navigation {
         self.back_to = step.back_to;
     }
 
-    /// The step to a conversation with mentions, or else with unread messages, the longest waiting first. Once nothing
-    /// is known to be unread, it leads to where the user started.
+    /// The step to a conversation with mentions, or else with unread messages, the longest waiting
+    /// first. Once nothing is known to be unread, it leads to where the user started.
     pub(crate) fn next_unread(
         &self,
         items: &Items,
@@ -93,26 +98,31 @@ impl Navigation {
         conversations: &Conversations,
         session: &Session,
     ) -> Option<UnreadStep> {
-        let counts = |conv: &ConversationId, c: &Conversation| {
-            items.add_to_counts(*conv, (c.counts.unread, c.counts.mentions), session)
-        };
-        let with_news = conversations.iter().filter(|(conv, c)| {
-            let (unread, mentions) = counts(conv, c);
-            let has_mentions = matches!(conv, ConversationId::Room(_)) && mentions > 0;
-            unread > 0
-                && !rooms.is_archived(**conv)
-                && conversations.active_id() != Some(**conv)
-                && (has_mentions || !preferences.is_silenced(**conv, session))
+        let candidates = conversations.iter().filter_map(|(&conv, conversation)| {
+            let counts = &conversation.counts;
+            let (unread, mentions) =
+                items.add_to_counts(conv, (counts.unread, counts.mentions), session);
+            let has_room_mentions = matches!(conv, ConversationId::Room(_)) && mentions > 0;
+            let has_news = unread > 0
+                && !rooms.is_archived(conv)
+                && conversations.active_id() != Some(conv)
+                && (has_room_mentions || !preferences.is_silenced(conv, session));
+
+            // `false` sorts first, so conversations with mentions precede the others.
+            let order = (mentions == 0, counts.first);
+            has_news.then_some((conv, order))
         });
 
-        let next = with_news.min_by_key(|(conv, c)| (counts(conv, c).1 == 0, c.counts.first));
-        let next = next.map(|(conv, _)| *conv);
-        let back = self.back_to.filter(|_| follower.knows_all_unread());
-        let to = next.or(back)?;
+        if let Some((to, _)) = candidates.min_by_key(|(_, order)| *order) {
+            let back_to = self.back_to.or(conversations.active_id());
+            return Some(UnreadStep { to, back_to });
+        }
+        if !follower.knows_all_unread() {
+            return None;
+        }
 
         // Returning clears the way back.
-        let back_to = next.and(self.back_to.or(conversations.active_id()));
-        Some(UnreadStep { to, back_to })
+        Some(UnreadStep { to: self.back_to?, back_to: None })
     }
 
     pub(crate) fn landing_room(&self, conversations: &Conversations) -> ConversationId {

@@ -1,4 +1,8 @@
-//! Finds conversations by name or room, and answers questions about them.
+//! Read-only queries on [`Conversations`]: finds a conversation by name or room, finds a message in
+//! one, and answers questions such as whether the user can post there.
+//!
+//! The *active* conversation is the one that the user has selected. An *entry* is one row of a
+//! timeline, such as a message or a join.
 
 use chatty_protocol::event::{Body, Identity, Rank};
 use chatty_protocol::features::account::settings::Switch;
@@ -18,6 +22,8 @@ use crate::tr;
 
 /// A room's name until the server has opened it.
 const UNNAMED: &str = "room";
+/// How many of the newest entries are searched for nicknames to complete.
+const COMPLETION_ENTRIES_MAX: usize = 200;
 
 impl Conversations {
     /// The latest message that contains these words, if any are given. Ignored users' messages are
@@ -31,27 +37,30 @@ impl Conversations {
     ) -> Option<(AccountId, Mid)> {
         let words = words.unwrap_or_default().to_lowercase();
         let timeline = &self.listed.get(&conv)?.timeline;
-        let has = |text: &str| text.to_lowercase().contains(&words);
-        let is_message = |entry: &RawEntry| entry.mid.is_some() && entry.key.is_some();
-        let is_named = switch == Switch::Off && !words.is_empty();
+        let is_unpinning_by_text = switch == Switch::Off && !words.is_empty();
+
         let found = timeline.newest_first().find(|entry| {
-            is_message(entry)
-                && has(&entry.labelled(&entry.text))
-                && (is_named || preferences.is_wanted(entry))
-        })?;
-        Some((found.who.as_ref()?.0, found.mid?))
+            let is_stored_message = entry.mid.is_some() && entry.key.is_some();
+            is_stored_message
+                && entry.labelled(&entry.text).to_lowercase().contains(&words)
+                && (is_unpinning_by_text || preferences.is_wanted(entry))
+        });
+        let entry = found?;
+        let (author, _) = entry.who.as_ref()?;
+        Some((*author, entry.mid?))
     }
 
     /// The conversation with this name. With `@`, it is the direct conversation with that user, if
-    /// listed.
+    /// listed, and otherwise a placeholder with account 0.
     pub(crate) fn named(&self, name: &str) -> ConversationId {
         let Some(nick) = name.strip_prefix('@') else { return self.room_named(name) };
-        let is_match = |(conv, c): &(&ConversationId, &Conversation)| {
-            matches!(conv, ConversationId::Person(_))
-                && c.name.to_lowercase() == nick.to_lowercase()
-        };
-        let found = self.listed.iter().find(is_match);
-        found.map_or(ConversationId::Person(AccountId::new(0)), |(conv, _)| *conv)
+        for (conv, conversation) in &self.listed {
+            let is_direct = matches!(conv, ConversationId::Person(_));
+            if is_direct && conversation.name.to_lowercase() == nick.to_lowercase() {
+                return *conv;
+            }
+        }
+        ConversationId::Person(AccountId::new(0))
     }
 
     /// Whether a room is known to be public.
@@ -64,13 +73,13 @@ impl Conversations {
     pub(crate) fn room_named(&self, name: &str) -> ConversationId {
         let mut room = RoomId::public(name);
         let folded = fold(name);
-        let has_name = |conv: &ConversationId, c: &Conversation| {
-            matches!(conv, ConversationId::Room(_)) && fold(&c.name) == folded
-        };
+
+        // Try the ID that is derived from the name before searching the whole list.
         let likely = self.listed.get_key_value(&ConversationId::Room(room));
-        let mut all = likely.into_iter().chain(&self.listed);
-        if let Some((conv, _)) = all.find(|(conv, c)| has_name(conv, c)) {
-            return *conv;
+        for (conv, conversation) in likely.into_iter().chain(&self.listed) {
+            if matches!(conv, ConversationId::Room(_)) && fold(&conversation.name) == folded {
+                return *conv;
+            }
         }
 
         while self.listed.contains_key(&ConversationId::Room(room)) {
@@ -79,6 +88,7 @@ impl Conversations {
         ConversationId::Room(room)
     }
 
+    /// Like [`Self::thread_reply`], but only if the open thread is in this conversation.
     pub(crate) fn thread_root(&self, conv: ConversationId) -> Option<Reply> {
         self.thread_reply().filter(|(of, _)| *of == conv).map(|(_, reply)| reply)
     }
@@ -96,8 +106,9 @@ impl Conversations {
         Some((conv, Reply::to(message, entry.reply)))
     }
 
-    /// The active conversation's last loaded message that fits. While a thread is open, only its messages count.
-    /// `None` if that message is still being sent, because the user doesn't mean an earlier one.
+    /// The active conversation's last loaded message that `fits` accepts. While a thread is open,
+    /// only its messages count. `None` if that message is still being sent, because the user
+    /// doesn't mean an earlier one.
     pub(crate) fn last_message(
         &self,
         fits: impl Fn(MessageRef, &RawEntry) -> bool,
@@ -111,9 +122,12 @@ impl Conversations {
         }
 
         let thread = conversation.thread.as_ref();
-        let lines = thread.map_or(&conversation.timeline, |thread| &thread.replies);
+        let timeline = match thread {
+            Some(thread) => &thread.replies,
+            None => &conversation.timeline,
+        };
         let root = thread.and_then(|thread| conversation.message(thread.root));
-        let mut shown = lines.newest_first().chain(root).filter(|entry| match thread {
+        let mut shown = timeline.newest_first().chain(root).filter(|entry| match thread {
             Some(_) => preferences.is_unblocked(entry),
             None => preferences.is_wanted(entry),
         });
@@ -126,11 +140,14 @@ impl Conversations {
         if self.listed.contains_key(&conv) {
             return Some(conv);
         }
+
+        // A direct conversation is listed by its user, so its room ID has to be computed.
         let directs = self.listed.range(ConversationId::Person(AccountId::new(0))..);
         directs.map(|(conv, _)| *conv).find(|conv| room_of(*conv, session.me()) == room)
     }
 
-    /// The listed conversation of a message. A reply to an imported message refers to it in another room, where it
+    /// The listed conversation that shows a message. `None` if that conversation knows the message
+    /// under another room ID: a reply to an imported message refers to it in a room where it
     /// doesn't exist.
     pub(crate) fn showing(&self, message: Identity, session: &Session) -> Option<ConversationId> {
         let conv = self.in_room(message.room, session)?;
@@ -150,16 +167,17 @@ impl Conversations {
         if let Some((_, nick)) = session.imported.shown_in(ConversationId::Room(line.event.room)) {
             return nick.to_owned();
         }
-        match (self.listed.get(&conv), line.event.body()) {
-            (Some(conversation), _) => conversation.name.clone(),
-            (None, Some(Body::Direct(direct))) if line.event.actor == session.me() => {
-                direct.to_nick
-            }
-            (None, Some(Body::Direct(direct))) => direct.nick,
-            (None, _) => session
-                .client()
-                .known_room_name(line.event.room)
-                .map_or_else(|| tr!("view-unnamed-room", UNNAMED), str::to_owned),
+        if let Some(conversation) = self.listed.get(&conv) {
+            return conversation.name.clone();
+        }
+
+        match line.event.body() {
+            Some(Body::Direct(direct)) if line.event.actor == session.me() => direct.to_nick,
+            Some(Body::Direct(direct)) => direct.nick,
+            _ => match session.client().known_room_name(line.event.room) {
+                Some(name) => name.to_owned(),
+                None => tr!("view-unnamed-room", UNNAMED),
+            },
         }
     }
 
@@ -184,15 +202,25 @@ impl Conversations {
     /// The nicknames to offer for completion, most recent speaker first.
     pub(crate) fn completion_names(&self, session: &Session) -> Vec<&str> {
         let active = self.active();
-        let authors = active.into_iter().flat_map(|c| c.timeline.newest_first().take(200));
-        let authors = authors.filter_map(|entry| entry.who.as_ref());
-        let authors = authors
-            .filter(|(account, _)| *account != session.me() && author_tag(*account).is_none());
-        let authors = authors.map(|(_, nick)| nick.as_str());
-        let there = active.into_iter().flat_map(|c| &c.members.people).map(|p| p.nick.as_str());
-        let others =
-            self.listed.iter().filter(|(conv, _)| matches!(conv, ConversationId::Person(_)));
-        let people = authors.chain(there).chain(others.map(|(_, c)| c.name.as_str()));
+        let recent_entries = active.into_iter().flat_map(|conversation| {
+            conversation.timeline.newest_first().take(COMPLETION_ENTRIES_MAX)
+        });
+        let authors = recent_entries
+            .filter_map(|entry| entry.who.as_ref())
+            .filter(|(account, _)| *account != session.me() && author_tag(*account).is_none())
+            .map(|(_, nick)| nick.as_str());
+
+        let members = active
+            .into_iter()
+            .flat_map(|conversation| &conversation.members.people)
+            .map(|member| member.nick.as_str());
+        let direct_peers = self
+            .listed
+            .iter()
+            .filter(|(conv, _)| matches!(conv, ConversationId::Person(_)))
+            .map(|(_, conversation)| conversation.name.as_str());
+
+        let people = authors.chain(members).chain(direct_peers);
         let mut seen = std::collections::BTreeSet::new();
         people.filter(|name| seen.insert(*name)).collect()
     }
@@ -207,8 +235,10 @@ impl Conversations {
     /// Why the user cannot post in a conversation now, if they cannot.
     pub(crate) fn read_only_reason(&self, conv: ConversationId) -> Option<String> {
         let read_only_reason = &self.listed.get(&conv)?.read_only_reason;
-        self.removal_reason(conv)
-            .or_else(|| (!read_only_reason.is_empty()).then(|| read_only_reason.clone()))
+        if let Some(reason) = self.removal_reason(conv) {
+            return Some(reason);
+        }
+        if read_only_reason.is_empty() { None } else { Some(read_only_reason.clone()) }
     }
 
     /// Why the user is no longer in a room, if they are not.
@@ -228,11 +258,13 @@ impl Conversations {
     /// The nickname of a member or author in the active conversation.
     pub(crate) fn nick_seen(&self, account: AccountId) -> Option<String> {
         let active = self.active()?;
-        let here = active.members.people.iter().find(|person| person.account == account);
-        let authors = || {
-            let mut who = active.timeline.newest_first().filter_map(|entry| entry.who.as_ref());
-            who.find(|(other, _)| *other == account).map(|(_, nick)| nick.clone())
-        };
-        here.map(|person| person.nick.clone()).or_else(authors)
+        let members = &active.members.people;
+        if let Some(member) = members.iter().find(|member| member.account == account) {
+            return Some(member.nick.clone());
+        }
+
+        let mut authors = active.timeline.newest_first().filter_map(|entry| entry.who.as_ref());
+        let (_, nick) = authors.find(|(author, _)| *author == account)?;
+        Some(nick.clone())
     }
 }

@@ -1,4 +1,7 @@
-//! Opens conversations for live events, and closes and trims those that are idle.
+//! Opens conversations, and closes and trims those that are idle.
+//!
+//! A *listed* conversation is only in the conversation list. An *open* one has also loaded its
+//! newest entries and receives live events. The *active* one is the one that the user has selected.
 
 use chatty_protocol::client::ClientRequest;
 use chatty_protocol::session::CloseMode;
@@ -16,25 +19,31 @@ use crate::session::Session;
 const OPEN_MAX: usize = 32;
 
 impl Conversations {
-    /// Retries the active conversation with a slow server. A new server is asked once it has sent
-    /// the conversation list.
+    /// Tries again to open a conversation that a slow server has not opened, if it is still active.
+    /// Without a server this does nothing, because the next one is asked once it has sent the
+    /// conversation list.
     pub(crate) fn retry_open(&mut self, conv: ConversationId, session: &mut Session) {
         if self.active == Some(conv) && session.client().server().is_some() {
             self.open(conv, session);
         }
     }
 
-    /// Trims a conversation that is no longer active. A room that the user was removed from is dropped, because it was
-    /// listed only to show them why.
-    pub(crate) fn shrink(&mut self, conv: ConversationId, lowest: Option<EntryId>) {
+    /// Trims a conversation that is no longer active. A room that the user was removed from is
+    /// dropped, because it was listed only to show them why.
+    ///
+    /// `lowest_on_screen` is the last entry that the front end was showing.
+    pub(crate) fn shrink(&mut self, conv: ConversationId, lowest_on_screen: Option<EntryId>) {
         let is_used = self.is_used(conv);
         let Some(conversation) = self.listed.get_mut(&conv) else { return };
 
         // The entries around the scroll position stay, so that a front end can return to it.
-        let below =
-            lowest.map_or(0, |id| conversation.timeline.window(0, Some(id), |_| true).newer);
-        conversation.entries_max = (below + INACTIVE_ENTRIES_MAX).min(ACTIVE_ENTRIES_MAX);
+        let entries_below = match lowest_on_screen {
+            Some(id) => conversation.timeline.window(0, Some(id), |_| true).newer,
+            None => 0,
+        };
+        conversation.entries_max = (entries_below + INACTIVE_ENTRIES_MAX).min(ACTIVE_ENTRIES_MAX);
         conversation.timeline.trim(conversation.entries_max, KeepEnd::Newest);
+
         if let ConversationId::Room(room) = conv
             && conversation.is_empty_group()
             && self.opened_groups.len() < CONVERSATIONS_MAX
@@ -71,23 +80,22 @@ impl Conversations {
 
     /// Closes the least recently active rooms over the limit.
     pub(crate) fn close_idle(&mut self, session: &mut Session) {
-        let is_open = |(conv, c): &(&ConversationId, &Conversation)| {
-            matches!(conv, ConversationId::Room(_))
-                && c.status == ConversationStatus::Open
-                && Some(**conv) != self.active
-        };
-        let mut open: Vec<(u64, ConversationId)> =
-            self.listed.iter().filter(is_open).map(|(conv, c)| (c.visited, *conv)).collect();
-        open.sort();
+        let mut idle: Vec<(u64, ConversationId)> = Vec::new();
+        for (conv, conversation) in &self.listed {
+            let is_open_room = matches!(conv, ConversationId::Room(_))
+                && conversation.status == ConversationStatus::Open;
+            if is_open_room && Some(*conv) != self.active {
+                idle.push((conversation.visited, *conv));
+            }
+        }
+        idle.sort();
 
-        // A user may visit many rooms while offline, which then all open at once.
-        let over = (open.len() + 1).saturating_sub(OPEN_MAX);
-        for (_, conv) in open.into_iter().take(over) {
-            let (ConversationId::Room(room), Some(conversation)) =
-                (conv, self.listed.get_mut(&conv))
-            else {
-                return;
-            };
+        // The active room counts towards the limit too. The excess can be large, because a user may
+        // visit many rooms while offline, which then all open at once.
+        let excess = (idle.len() + 1).saturating_sub(OPEN_MAX);
+        for (_, conv) in idle.into_iter().take(excess) {
+            let ConversationId::Room(room) = conv else { return };
+            let Some(conversation) = self.listed.get_mut(&conv) else { return };
 
             conversation.status = ConversationStatus::Listed;
             let room = conversation.room_reference(room);

@@ -22,26 +22,31 @@ impl Conversations {
         before: Option<Key>,
         session: &mut Session,
     ) {
-        if (before.is_some() && session.has_activity()) || session.imported.has_history(conv) {
+        // `History` can't skip replies that stay in their threads, or add imported history.
+        let skips_thread_replies = before.is_some() && session.has_activity();
+        if skips_thread_replies || session.imported.has_history(conv) {
             let key = before.unwrap_or(Key::MAX);
-            let selection = match session.has_activity() {
-                true => Selection::RoomBefore { key, limit: PAGE },
-                false => Selection::Before { key, limit: PAGE },
+            let selection = if session.has_activity() {
+                Selection::RoomBefore { key, limit: PAGE }
+            } else {
+                Selection::Before { key, limit: PAGE }
             };
             return session.read(conv, RequestPurpose::Page(before), selection);
         }
 
-        let of = match (conv, self.listed.get(&conv)) {
-            (ConversationId::Person(account), _) => Target::Account(account),
-            (ConversationId::Room(room), Some(conversation)) => {
+        let of = match conv {
+            ConversationId::Person(account) => Target::Account(account),
+            ConversationId::Room(room) => {
+                let Some(conversation) = self.listed.get(&conv) else { return };
                 Target::Room(conversation.room_reference(room))
             }
-            (ConversationId::Room(_), None) => return,
         };
         let request = ClientRequest::History { of, before, limit: PAGE };
         session.request(conv, RequestPurpose::Page(before), request);
     }
 
+    /// Requests the page before the active conversation's oldest loaded entry, if there is one and
+    /// no other page is loading.
     pub(crate) fn load_older(&mut self, session: &mut Session) {
         let Some(active) = self.active else { return };
         let Some(conversation) = self.listed.get_mut(&active) else { return };
@@ -63,14 +68,14 @@ impl Conversations {
 
     /// Loads older entries if the newest page held little but replies that stay in their thread.
     pub(crate) fn fill_page(&mut self, conv: ConversationId, session: &mut Session) {
-        let is_active = self.active == Some(conv) && session.has_activity();
-        let Some(conversation) = self.active().filter(|_| is_active) else {
+        if self.active != Some(conv) || !session.has_activity() {
             return;
-        };
+        }
+        let Some(conversation) = self.active() else { return };
 
-        let entries = || conversation.timeline.newest_first();
-        let hidden = entries().filter(|entry| entry.attention.is_thread_only).count();
-        if hidden > 0 && entries().count() - hidden < PAGE as usize / 2 {
+        let timeline = &conversation.timeline;
+        let hidden = timeline.newest_first().filter(|entry| entry.attention.is_thread_only).count();
+        if hidden > 0 && timeline.newest_first().count() - hidden < PAGE as usize / 2 {
             self.load_older(session);
         }
     }

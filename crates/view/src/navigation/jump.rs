@@ -1,7 +1,8 @@
-//! Opens a message at its place in the history, however old it is.
+//! A *jump* opens a linked message at its position in the history, however old it is.
 //!
-//! The message is read first, so that a bad link changes nothing. Then its conversation opens. If the message is not
-//! among the loaded entries, the pages around it replace them, and the user pages forward or returns to the newest.
+//! The message is read first, so that a bad link changes nothing. Then its conversation opens. If
+//! the message is not among the loaded entries, the pages around it replace them, and the user
+//! pages forward or returns to the newest.
 
 use chatty_protocol::client::{Failure, Ticket};
 use chatty_protocol::event::Identity;
@@ -27,19 +28,20 @@ use crate::tr;
 pub(crate) struct Jump {
     message: Identity,
     stage: Stage,
-    /// Whether it leads to the message's thread instead.
+    /// Whether the jump opens the message's thread instead of the message itself.
     is_to_thread: bool,
 }
 
+/// What a jump is waiting for, in the order in which the stages occur.
 #[derive(Clone, Debug)]
 enum Stage {
     /// Waiting for the conversation list.
     Starting,
-    /// Reading the message, while this conversation is active.
+    /// Reading the message with this request. Leaving this conversation cancels the jump.
     Finding(Ticket, ConversationId),
-    /// Opening its conversation.
+    /// Opening the message's conversation. Holds the message as the server sent it.
     Opening(ConversationId, Line),
-    /// Loading the pages around it.
+    /// Loading the pages around the message.
     Surrounding(ConversationId),
 }
 
@@ -56,6 +58,7 @@ pub(crate) enum JumpStep {
 }
 
 impl Navigation {
+    /// Starts a jump to the message with this link, or shows an error if the link is malformed.
     pub(crate) fn open_message(
         &mut self,
         link: &str,
@@ -89,7 +92,8 @@ impl Navigation {
         }
     }
 
-    /// Whether the active conversation is about to scroll elsewhere, so that what is on screen does not count as read.
+    /// Whether the active conversation is about to scroll elsewhere, so that what is on screen does
+    /// not count as read.
     pub(crate) fn is_jumping(&self) -> bool {
         self.jump.as_ref().is_some_and(|jump| !matches!(jump.stage, Stage::Finding(..)))
     }
@@ -110,24 +114,13 @@ impl Navigation {
             return None;
         }
 
-        let reply = match &stage {
-            _ if !session.has_activity() => None,
-            Stage::Opening(conv, line) if *conv == active => {
-                entry_text::entry(conversations.next_entry_id(), line, Some(session.me()))
-            }
-            Stage::Starting | Stage::Surrounding(_)
-                if conversations.holder_of(message, session) == Some(active) =>
-            {
-                let loaded = conversations.active()?.timeline.message(message.into()).cloned();
-                loaded.map(|entry| RawEntry { id: conversations.next_entry_id(), ..entry })
-            }
-            _ => None,
-        };
-
-        if let Some(entry) = reply.filter(|entry| is_to_thread || entry.attention.is_thread_only)
+        // A reply that stays in its thread can only be shown there.
+        if let Some(entry) = target_entry(message, &stage, active, conversations, session)
+            && (is_to_thread || entry.attention.is_thread_only)
             && let Some(reply) = entry.reply
         {
-            return Some(JumpStep::OpenThread(reply.root, (!is_to_thread).then(|| entry.into())));
+            let at_reply = if is_to_thread { None } else { Some(Box::new(entry)) };
+            return Some(JumpStep::OpenThread(reply.root, at_reply));
         }
 
         let (stage, step) = match stage {
@@ -187,8 +180,12 @@ impl Navigation {
         session: &Session,
     ) -> Option<ConversationId> {
         let active = conversations.active_id();
-        let is_awaited = |jump: &mut Jump| matches!(jump.stage, Stage::Finding(of, from) if of == ticket && active == Some(from));
+        let is_awaited = |jump: &mut Jump| match jump.stage {
+            Stage::Finding(awaited, from) => awaited == ticket && active == Some(from),
+            _ => false,
+        };
         let Jump { message, is_to_thread, .. } = self.jump.take_if(is_awaited)?;
+
         let line = page.ok().and_then(|page| page.lines.first());
         if let Some(line) = line.filter(|line| line.identity() == Some(message))
             && let Some(conv) = session.conversation_of(line)
@@ -197,7 +194,7 @@ impl Navigation {
             let conversation = conversations.get_or_insert(conv, &name);
             conversation.has_its_id = true;
 
-            // The user can read it, whatever closed it before.
+            // The server sent the message, so an earlier removal no longer applies.
             if matches!(conversation.status, ConversationStatus::Removed(_)) {
                 conversation.status = ConversationStatus::Listed;
             }
@@ -258,8 +255,8 @@ impl Navigation {
         }
 
         let entry = entry.id;
-        self.focus =
-            Some(Focus { entry, serial: conversations.next_entry_id().0, is_first_unread: false });
+        let serial = conversations.next_entry_id().0;
+        self.focus = Some(Focus { entry, serial, is_first_unread: false });
         self.first_unread.on_jumped();
         Some(JumpStep::Arrived)
     }
@@ -284,6 +281,33 @@ impl Navigation {
             conversation.timeline.set_below(NewerEntries::Loading);
             conversations.load_page(conv, None, session);
         }
+    }
+}
+
+/// A copy of the jump's message with a new entry ID, for showing it in its thread. `None` until the
+/// message is known and its conversation is active, and always if Activity is off.
+fn target_entry(
+    message: Identity,
+    stage: &Stage,
+    active: ConversationId,
+    conversations: &mut Conversations,
+    session: &Session,
+) -> Option<RawEntry> {
+    if !session.has_activity() {
+        return None;
+    }
+
+    match stage {
+        Stage::Opening(conv, line) if *conv == active => {
+            entry_text::entry(conversations.next_entry_id(), line, Some(session.me()))
+        }
+        Stage::Starting | Stage::Surrounding(_)
+            if conversations.holder_of(message, session) == Some(active) =>
+        {
+            let entry = conversations.active()?.timeline.message(message.into())?.clone();
+            Some(RawEntry { id: conversations.next_entry_id(), ..entry })
+        }
+        _ => None,
     }
 }
 
