@@ -1,4 +1,10 @@
-//! Shows alerts, and sets up paging.
+//! Shows alerts, and changes the settings for paging.
+//!
+//! An *alert* is a message that a monitoring system posts through a webhook. It *pages* a user
+//! group: it notifies the members until someone acknowledges it or it is resolved. The settings are
+//! the webhooks, each group's fallback group, and the user's ntfy push notifications.
+//!
+//! For loading pages of history, see `conversations/paging.rs` instead.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::account::ntfy::{Ntfy, NtfyStatus, SetNtfy, TestPage};
@@ -60,23 +66,7 @@ impl Paging {
             }
             PagingAction::RemoveNtfy => self.request(&SetNtfy::new(None), session),
             PagingAction::Test => self.request(&TestPage::default(), session),
-            PagingAction::AcknowledgeAll => {
-                let Some(conv @ ConversationId::Room(room)) = conversations.active_id() else {
-                    return;
-                };
-                let Some(timeline) = conversations.get(&conv).map(|room| &room.timeline) else {
-                    return;
-                };
-
-                // An alert that fires after the click stays open, unless the timeline's end isn't loaded anyway.
-                let is_at_end = timeline.below() == NewerEntries::Nothing;
-                let upto = timeline.newest().filter(|_| is_at_end).unwrap_or(Key::MAX);
-                session.request_feature(
-                    conv,
-                    RequestPurpose::Quiet,
-                    &AcknowledgeAlerts::new(room, upto),
-                );
-            }
+            PagingAction::AcknowledgeAll => acknowledge_all(conversations, session),
         }
     }
 
@@ -85,9 +75,13 @@ impl Paging {
         session.request_feature(NO_CONVERSATION, RequestPurpose::Paging, request);
     }
 
+    /// Records how a change to the settings has ended, and loads them again.
     pub(crate) fn on_response(&mut self, failure: Option<&Failure>, session: &mut Session) {
-        let failed = |failure: &Failure| RequestStatus::Failed(translate(failure));
-        self.load(failure.map_or(RequestStatus::Done, failed), session);
+        let status = match failure {
+            Some(failure) => RequestStatus::Failed(translate(failure)),
+            None => RequestStatus::Done,
+        };
+        self.load(status, session);
     }
 
     fn load(&mut self, status: RequestStatus, session: &mut Session) {
@@ -96,13 +90,28 @@ impl Paging {
     }
 }
 
+/// Acknowledges the open alerts of the active room.
+fn acknowledge_all(conversations: &Conversations, session: &mut Session) {
+    let Some(conv @ ConversationId::Room(room)) = conversations.active_id() else { return };
+    let Some(conversation) = conversations.get(&conv) else { return };
+    let timeline = &conversation.timeline;
+
+    // An alert that fires after the click stays open, unless the timeline's end isn't loaded
+    // anyway.
+    let is_at_end = timeline.below() == NewerEntries::Nothing;
+    let upto = timeline.newest().filter(|_| is_at_end).unwrap_or(Key::MAX);
+    session.request_feature(conv, RequestPurpose::Quiet, &AcknowledgeAlerts::new(room, upto));
+}
+
 impl RawEntry {
+    /// Whether this entry is an alert that is neither acknowledged nor resolved.
     pub(crate) fn is_open_alert(&self) -> bool {
         self.alert.as_ref().is_some_and(|alert| alert.state(&self.reactions) == State::Firing)
     }
 }
 
-/// Adds an entry's alert. `newest_first` are the loaded entries of its conversation.
+/// Adds an entry's alert, if it has one, to `shown`. `newest_first` are the loaded entries of its
+/// conversation.
 pub(crate) fn render<'a>(
     entry: &RawEntry,
     newest_first: impl Iterator<Item = &'a RawEntry>,
@@ -112,15 +121,21 @@ pub(crate) fn render<'a>(
     let Some(alert) = &entry.alert else { return };
     let author = |(user, nick): &(AccountId, String)| Author::new(*user, nick, *user == me);
     let is_open = entry.is_open_alert();
-    let mut open = newest_first.filter(|other| other.is_open_alert());
-    let is_last = is_open && open.next().is_some_and(|last| last.id == entry.id);
-    let report = &alert.report;
-    let lasted_ms = report.resolved_ms.zip(report.started_ms);
     shown.urgency = Some(Urgency {
         acknowledged: acknowledgers(&entry.reactions).map(author).collect(),
         needs_my_acknowledgement: is_open,
         ..Urgency::default()
     });
+
+    let mut open_alerts = newest_first.filter(|other| other.is_open_alert());
+    let is_newest_open = is_open && open_alerts.next().is_some_and(|newest| newest.id == entry.id);
+    let is_last_of_several = is_newest_open && open_alerts.next().is_some();
+
+    let report = &alert.report;
+    let lasted_ms = match (report.started_ms, report.resolved_ms) {
+        (Some(start_ms), Some(end_ms)) if end_ms > start_ms => Some(end_ms - start_ms),
+        _ => None,
+    };
 
     shown.alert = Some(Box::new(AlertCard {
         state: match alert.state(&entry.reactions) {
@@ -134,9 +149,7 @@ pub(crate) fn render<'a>(
         source: report.source.clone(),
         runbook: report.runbook.clone(),
         started_ms: report.started_ms.map_or(alert.fired_ms, |ms| ms.min(alert.fired_ms)),
-        lasted_ms: lasted_ms
-            .and_then(|(end_ms, start_ms)| end_ms.checked_sub(start_ms))
-            .filter(|ms| *ms > 0),
+        lasted_ms,
         group: alert.group.clone(),
         paged: entry.attention.urgent_for.iter().map(author).collect(),
         escalation: alert.fallback.as_ref().map(|fallback| {
@@ -146,6 +159,6 @@ pub(crate) fn render<'a>(
         skipped_group: alert.fallback.as_ref().is_some_and(|fallback| fallback.after_minutes == 0),
         is_unpaged: alert.is_unpaged,
         pages_until_ms: alert.fired_ms.saturating_add(PAGES_FOR_MS),
-        is_last_of_several: is_last && open.next().is_some(),
+        is_last_of_several,
     }));
 }

@@ -1,4 +1,8 @@
-//! Reminders, scheduled messages and the list of drafts. The servers only list plans, and this decides when one is due.
+//! The user's *plans*, which are their reminders and scheduled messages, and the list of their
+//! drafts that is shown with them.
+//!
+//! The servers only list the plans. This module decides when a reminder is due and notifies the
+//! user of it. It also cancels and replaces scheduled messages.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -32,34 +36,42 @@ use crate::translation::translate;
 const NOTIFY_WITHIN_MS: u64 = 5 * 60_000;
 /// The longest wait for a reminder, because a computer that sleeps stops its timers.
 const WAIT_MAX_MS: u64 = 60_000;
-/// The first wait before an unconfirmed cancellation is repeated. It doubles, up to [`WAIT_MAX_MS`].
+/// The first wait before an unconfirmed cancellation is repeated. It doubles, up to
+/// [`WAIT_MAX_MS`].
 const CONFIRM_WAIT_MS: u64 = 100;
 /// How much of a draft is listed.
 const DRAFT_CHARS_MAX: usize = 200;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Plans {
+    /// Whether the front end shows plans. They are only loaded if it does.
     pub(crate) is_wanted: bool,
-    /// `None` until a server has listed them.
+    /// The scheduled messages, or `None` until a server has listed them.
     scheduled: Option<Vec<Scheduled>>,
+    /// When the user's access ends, for warning about messages that are scheduled after that.
     access_end: Option<plans::AccessEnd>,
-    /// It belongs to the list that follows it.
+    /// A server sends the end of access before the list, so it waits here until the list arrives.
     next_access_end: Option<plans::AccessEnd>,
     reminders: Vec<(Identity, ReminderItem)>,
-    /// The due reminders that have had their notification, also before a restart.
+    /// The message and time of each due reminder that has had its notification, even before a
+    /// restart.
     pub(crate) notified: BTreeSet<(Identity, u64)>,
+    /// When to look for due reminders next.
     check_at: Option<Time>,
+    /// Whether a request for the list is pending.
     is_loading: bool,
-    /// Whether they have changed since that request.
+    /// Whether the plans have changed since that request was sent.
     is_stale: bool,
     status: RequestStatus,
+    /// Whether the latest cancellation is unconfirmed, so that its message may still go out.
     may_still_be_sent: bool,
     cancellation: Option<PendingCancellation>,
     /// The view takes these after each input.
     notifications: Vec<Notification>,
 }
 
-/// The latest cancellation. A server answers once a majority has it, so only a repetition can confirm it.
+/// The latest cancellation. A server responds as soon as a majority has it, so it is repeated until
+/// a response confirms that every server which could send the message has it.
 #[derive(Clone, Debug)]
 struct PendingCancellation {
     request: CancelScheduled,
@@ -74,14 +86,41 @@ fn conversation_of(scheduled: &Scheduled) -> ConversationId {
         .map_or(ConversationId::Room(scheduled.message.room), ConversationId::Person)
 }
 
-/// The time that the user has given a reminder, if no server has confirmed that.
+/// The latest change to a message's reminder that no server has confirmed: its new time, or
+/// `Some(None)` if the user has ended it.
 fn queued_reminder(message: Identity, session: &Session) -> Option<Option<u64>> {
     let changes = session.changes.as_ref()?.of(message);
-    changes
-        .filter_map(
-            |change| if let Change::Remind { at_ms } = change { Some(*at_ms) } else { None },
-        )
-        .last()
+    let times = changes.filter_map(|change| match change {
+        Change::Remind { at_ms } => Some(*at_ms),
+        _ => None,
+    });
+    times.last()
+}
+
+/// Prepares a listed reminder for display, and returns it with its message.
+fn reminder_item(
+    reminder: Reminder,
+    conversations: &Conversations,
+    session: &Session,
+) -> Option<(Identity, ReminderItem)> {
+    let Reminder { at_ms, line, room_name, .. } = reminder;
+    let message = line.identity()?;
+    let conversation = session.conversation_of(&line)?;
+    let entry = entry_text::entry(EntryId::default(), &line, None)?;
+    let name = conversations.name_or(room_name, conversation, &line, session);
+    let author = session.author_of(&entry)?;
+
+    let item = ReminderItem {
+        at_ms,
+        is_due: false,
+        link: link::format(message),
+        conversation,
+        name,
+        author,
+        time_ms: entry.time_ms,
+        text: entry.preview(),
+    };
+    Some((message, item))
 }
 
 impl Plans {
@@ -95,9 +134,11 @@ impl Plans {
     }
 
     pub(crate) fn reminder_ms(&self, message: Identity, session: &Session) -> Option<u64> {
-        queued_reminder(message, session).unwrap_or_else(|| {
-            self.reminders.iter().find(|(held, _)| *held == message).map(|(_, item)| item.at_ms)
-        })
+        if let Some(queued) = queued_reminder(message, session) {
+            return queued;
+        }
+        let (_, item) = self.reminders.iter().find(|(listed, _)| *listed == message)?;
+        Some(item.at_ms)
     }
 
     pub(crate) fn take_notifications(&mut self) -> Vec<Notification> {
@@ -124,8 +165,10 @@ impl Plans {
                 self.load(session);
             }
         } else {
-            self.status = failure
-                .map_or(RequestStatus::Done, |failure| RequestStatus::Failed(translate(failure)));
+            self.status = match failure {
+                Some(failure) => RequestStatus::Failed(translate(failure)),
+                None => RequestStatus::Done,
+            };
         }
     }
 
@@ -147,6 +190,7 @@ impl Plans {
             .find(|scheduled| Some(scheduled.message) == link::parse(link))
     }
 
+    /// Requests the list. If a request is already pending, another follows its response.
     pub(crate) fn load(&mut self, session: &mut Session) {
         self.is_stale = self.is_loading;
         if self.is_wanted && !self.is_loading && session.server_minor() >= Some(PLANS_SINCE) {
@@ -206,40 +250,31 @@ impl Plans {
         conversations: &Conversations,
         session: &mut Session,
     ) {
-        let item = |Reminder { at_ms, line, room_name, .. }: Reminder| {
-            let message = line.identity()?;
-            let conversation = session.conversation_of(&line)?;
-            let entry = entry_text::entry(EntryId::default(), &line, None)?;
-            let name = conversations.name_or(room_name, conversation, &line, session);
-            let author = session.author_of(&entry)?;
-            let link = link::format(message);
-            let time_ms = entry.time_ms;
+        let reminders = list.reminders.into_iter();
+        self.reminders = reminders
+            .filter_map(|reminder| reminder_item(reminder, conversations, session))
+            .collect();
+        self.notify_of_failures(&list.scheduled, session);
 
-            let text = entry.preview();
-            Some((
-                message,
-                ReminderItem {
-                    at_ms,
-                    is_due: false,
-                    link,
-                    conversation,
-                    name,
-                    author,
-                    time_ms,
-                    text,
-                },
-            ))
-        };
-        self.reminders = list.reminders.into_iter().filter_map(item).collect();
+        self.scheduled = Some(list.scheduled);
+        self.access_end = self.next_access_end.take();
+        self.check_at = Some(session.now());
+        self.handle_timeout(preferences, session);
+    }
 
-        let waited =
-            self.scheduled.iter().flatten().filter(|scheduled| scheduled.failure.is_none());
-        let waited: BTreeSet<_> = waited.map(|scheduled| scheduled.message).collect();
-        for failed in list
-            .scheduled
-            .iter()
-            .filter(|scheduled| scheduled.failure.is_some() && waited.contains(&scheduled.message))
-        {
+    /// Notifies the user of the messages that were waiting in the previous list and have failed in
+    /// this one.
+    fn notify_of_failures(&mut self, listed: &[Scheduled], session: &Session) {
+        let previous = self.scheduled.iter().flatten();
+        let were_waiting: BTreeSet<_> = previous
+            .filter(|scheduled| scheduled.failure.is_none())
+            .map(|scheduled| scheduled.message)
+            .collect();
+        let newly_failed = listed.iter().filter(|scheduled| {
+            scheduled.failure.is_some() && were_waiting.contains(&scheduled.message)
+        });
+
+        for failed in newly_failed {
             self.notifications.push(Notification {
                 conversation: conversation_of(failed),
                 name: failed.name.clone(),
@@ -249,14 +284,10 @@ impl Plans {
                 ..Notification::default()
             });
         }
-
-        self.scheduled = Some(list.scheduled);
-        self.access_end = self.next_access_end.take();
-        self.check_at = Some(session.now());
-        self.handle_timeout(preferences, session);
     }
 
-    /// Marks the reminders that have become due, and repeats an unconfirmed cancellation. Returns whether any became due.
+    /// Marks the reminders that have become due, and repeats an unconfirmed cancellation. Returns
+    /// whether any became due.
     pub(crate) fn handle_timeout(
         &mut self,
         preferences: &Preferences,
@@ -272,44 +303,50 @@ impl Plans {
         let mut has_changed = false;
         let notified = std::mem::take(&mut self.notified);
         for (message, item) in self.reminders.iter_mut().filter(|(_, item)| item.at_ms <= now_ms) {
-            has_changed |= !std::mem::replace(&mut item.is_due, true);
-            self.notified.insert((*message, item.at_ms));
-            let is_news = !notified.contains(&(*message, item.at_ms))
-                && now_ms < item.at_ms + NOTIFY_WITHIN_MS;
+            has_changed |= !item.is_due;
+            item.is_due = true;
+
+            let reminder = (*message, item.at_ms);
+            self.notified.insert(reminder);
+            let is_news = !notified.contains(&reminder) && now_ms < item.at_ms + NOTIFY_WITHIN_MS;
             if is_news && !preferences.notifications.is_quiet(session) {
-                let text =
-                    tr!("view-reminder", "Reminder: {text}", text = shown_text(item, preferences));
-
-                // Front ends show only one notification at a time for each conversation.
-                let mut waiting =
-                    self.notifications.iter_mut().filter(|other| other.link.is_some());
-                if let Some(first) = waiting.find(|other| other.conversation == item.conversation) {
-                    first.text = format!("{} · {text}", first.text);
-                    continue;
-                }
-
-                self.notifications.push(Notification {
-                    conversation: item.conversation,
-                    name: item.name.clone(),
-                    author: item.author.label(),
-                    text,
-                    time_ms: item.at_ms,
-                    link: Some(item.link.clone()),
-                    ..Notification::default()
-                });
+                Self::notify_of_reminder(item, preferences, &mut self.notifications);
             }
         }
 
-        let next_ms = self
-            .reminders
-            .iter()
-            .filter(|(_, item)| !item.is_due)
-            .map(|(_, item)| item.at_ms)
-            .min();
+        let upcoming = self.reminders.iter().filter(|(_, item)| !item.is_due);
+        let next_ms = upcoming.map(|(_, item)| item.at_ms).min();
         self.check_at = next_ms.map(|at_ms| {
-            now + Duration::from_millis(at_ms.saturating_sub(now_ms).min(WAIT_MAX_MS))
+            let wait_ms = at_ms.saturating_sub(now_ms).min(WAIT_MAX_MS);
+            now + Duration::from_millis(wait_ms)
         });
         has_changed
+    }
+
+    fn notify_of_reminder(
+        item: &ReminderItem,
+        preferences: &Preferences,
+        notifications: &mut Vec<Notification>,
+    ) {
+        let text = tr!("view-reminder", "Reminder: {text}", text = shown_text(item, preferences));
+
+        // Front ends show only one notification at a time for each conversation, so its reminders
+        // share one. Only the notifications of reminders have a link.
+        let mut of_reminders = notifications.iter_mut().filter(|other| other.link.is_some());
+        if let Some(first) = of_reminders.find(|other| other.conversation == item.conversation) {
+            first.text = format!("{} · {text}", first.text);
+            return;
+        }
+
+        notifications.push(Notification {
+            conversation: item.conversation,
+            name: item.name.clone(),
+            author: item.author.label(),
+            text,
+            time_ms: item.at_ms,
+            link: Some(item.link.clone()),
+            ..Notification::default()
+        });
     }
 
     /// The reminders whose messages the user still has.
@@ -323,11 +360,11 @@ impl Plans {
             !messages.deleted().contains(message)
                 && conversations.removal_reason(item.conversation).is_none()
         });
-        kept.filter_map(|(message, item)| {
-            Some(match queued_reminder(*message, session) {
-                Some(at_ms) => ReminderItem { at_ms: at_ms?, is_due: false, ..item.clone() },
-                None => item.clone(),
-            })
+        kept.filter_map(|(message, item)| match queued_reminder(*message, session) {
+            Some(Some(at_ms)) => Some(ReminderItem { at_ms, is_due: false, ..item.clone() }),
+            // The user has ended the reminder.
+            Some(None) => None,
+            None => Some(item.clone()),
         })
     }
 
@@ -340,14 +377,9 @@ impl Plans {
     ) -> u32 {
         let failed =
             self.scheduled.iter().flatten().filter(|scheduled| scheduled.failure.is_some()).count();
-        u32::try_from(
-            failed
-                + self
-                    .reminders(messages, conversations, session)
-                    .filter(|item| item.is_due)
-                    .count(),
-        )
-        .unwrap_or(0)
+        let due =
+            self.reminders(messages, conversations, session).filter(|item| item.is_due).count();
+        u32::try_from(failed + due).unwrap_or(0)
     }
 
     pub(crate) fn change(
@@ -361,6 +393,8 @@ impl Plans {
         session.request_feature(conv, RequestPurpose::Plan(purpose), request);
     }
 
+    /// Cancels the scheduled message with this link. A `replacement` is the new text and its time
+    /// in Unix milliseconds, where 0 means that it is sent at once.
     pub(crate) fn cancel(
         &mut self,
         link: &str,
@@ -379,19 +413,13 @@ impl Plans {
         let conv = conversation_of(&old);
         let content = &old.content;
         let next = replacement.map(|(text, at_ms)| {
-            Box::new(marked(
-                ScheduleMessage::new(
-                    target_of(conv, conversations),
-                    text,
-                    at_ms,
-                    content.reply,
-                    content.is_thread_only,
-                ),
-                session,
-            ))
+            let to = target_of(conv, conversations);
+            let request =
+                ScheduleMessage::new(to, text, at_ms, content.reply, content.is_thread_only);
+            Box::new(marked(request, session))
         });
 
-        // Its text would have nowhere to go if the new one were refused.
+        // A refused replacement becomes its conversation's draft, so that conversation must exist.
         if next.is_some() && !conversations.contains_key(&conv) {
             self.status = RequestStatus::Failed(tr!(
                 "view-scheduled-no-conversation",
@@ -405,11 +433,14 @@ impl Plans {
             Some(next) if next.at_ms != 0 => {
                 self.change(conv, PlanRequest::Replace(link.to_owned()), &*next, session)
             }
-            next => _ = self.send_cancellation(link, PlanRequest::Cancel(next), session),
+            next => {
+                self.send_cancellation(link, PlanRequest::Cancel(next), session);
+            }
         }
     }
 
-    /// Returns whether the message is still listed.
+    /// Asks the server to cancel the message with this link. Returns `false`, and sends nothing, if
+    /// the message is no longer listed.
     pub(crate) fn send_cancellation(
         &mut self,
         link: &str,
@@ -432,49 +463,63 @@ impl Plans {
     ) -> Option<PlansState> {
         // Drafts, polls and reminders also work without a server.
         let is_offline = self.is_wanted && session.is_offline();
-        let scheduled =
-            self.scheduled.as_deref().or(is_offline.then_some(&[]))?.iter().map(|scheduled| {
-                ScheduledItem {
-                    at_ms: scheduled.message.mid.unix_ms(),
-                    link: link::format(scheduled.message),
-                    conversation: conversation_of(scheduled),
-                    name: scheduled.name.clone(),
-                    text: scheduled.content.text.clone(),
-                    failure: scheduled.failure.map(|reason| translate(&reason.text())),
-                    warning: self
-                        .access_end
-                        .and_then(|end| end.warning(scheduled.message.mid.unix_ms()))
-                        .map(|warning| translate(&warning)),
-                }
-            });
-
-        let drafts = conversations.iter().flat_map(|(conv, conversation)| {
-            let threads = conversation
-                .thread_drafts
-                .iter()
-                .map(|(root, draft)| (Some(*root), draft.text.as_str()));
-            let all = [(None, conversation.lasting_draft())].into_iter().chain(threads);
-            all.filter(|(_, text)| !text.trim().is_empty() && password_at(text).is_none()).map(
-                |(root, text)| DraftItem {
-                    conversation: *conv,
-                    name: conversation.name.clone(),
-                    thread: root.map(|root| link::format(session.identity(*conv, root))),
-                    text: text.chars().take(DRAFT_CHARS_MAX).collect(),
-                },
-            )
-        });
+        let scheduled: &[Scheduled] = match &self.scheduled {
+            Some(scheduled) => scheduled.as_slice(),
+            None if is_offline => &[],
+            None => return None,
+        };
 
         Some(PlansState {
             reminders: self.reminders(messages, conversations, session).collect(),
-            scheduled: scheduled.collect(),
-            drafts: drafts.collect(),
+            scheduled: scheduled.iter().map(|message| self.render_scheduled(message)).collect(),
+            drafts: render_drafts(conversations, session),
             status: self.status.clone(),
             may_still_be_sent: self.may_still_be_sent,
         })
     }
+
+    fn render_scheduled(&self, scheduled: &Scheduled) -> ScheduledItem {
+        let at_ms = scheduled.message.mid.unix_ms();
+        let warning = self.access_end.and_then(|end| end.warning(at_ms));
+        ScheduledItem {
+            at_ms,
+            link: link::format(scheduled.message),
+            conversation: conversation_of(scheduled),
+            name: scheduled.name.clone(),
+            text: scheduled.content.text.clone(),
+            failure: scheduled.failure.map(|reason| translate(&reason.text())),
+            warning: warning.map(|warning| translate(&warning)),
+        }
+    }
 }
 
-/// A reminder stays listed after its author was blocked, so that the user can end it.
+/// The drafts of all conversations and their threads, except those that contain a password.
+fn render_drafts(conversations: &Conversations, session: &Session) -> Vec<DraftItem> {
+    let mut drafts = Vec::new();
+    for (conv, conversation) in conversations.iter() {
+        let outside_threads = (None, conversation.lasting_draft());
+        let in_threads = conversation
+            .thread_drafts
+            .iter()
+            .map(|(root, draft)| (Some(*root), draft.text.as_str()));
+
+        for (root, text) in [outside_threads].into_iter().chain(in_threads) {
+            if text.trim().is_empty() || password_at(text).is_some() {
+                continue;
+            }
+            drafts.push(DraftItem {
+                conversation: *conv,
+                name: conversation.name.clone(),
+                thread: root.map(|root| link::format(session.identity(*conv, root))),
+                text: text.chars().take(DRAFT_CHARS_MAX).collect(),
+            });
+        }
+    }
+    drafts
+}
+
+/// A reminder's text, or a placeholder if the message's author is blocked. Such a reminder stays
+/// listed, so that the user can end it.
 pub(crate) fn shown_text(item: &ReminderItem, preferences: &Preferences) -> String {
     if preferences.is_ignored(item.author.account) {
         tr!("view-jump-blocked", "That message is from a user you blocked.")
@@ -493,7 +538,8 @@ pub(crate) fn target_of(conv: ConversationId, conversations: &Conversations) -> 
     }
 }
 
-/// Marks a message as text, if the server can read that.
+/// Marks a message as ordinary text, even if it has the form of a poll. Older servers refuse the
+/// mark, so they get the request unchanged.
 pub(crate) fn marked(request: ScheduleMessage, session: &Session) -> ScheduleMessage {
     if session.server_minor() >= Some(EXTENSIONS_SINCE) {
         request.marked_as_text()

@@ -1,4 +1,7 @@
-//! Shows polls, and votes in them.
+//! Shows polls, and sends the user's votes.
+//!
+//! A poll is a message with a question and options. A user's *choices* are a bit set, in which bit
+//! `n` stands for option `n`.
 
 use chatty_protocol::features::FeatureUpdate;
 use chatty_protocol::features::timeline::polls::{ClosePoll, ListVoters, Poll, Voters};
@@ -21,7 +24,7 @@ use crate::tr;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Polls {
-    /// The list that was requested last.
+    /// The last list of voters that a server has sent. A poll itself names only its first voters.
     voters: Option<Voters>,
 }
 
@@ -35,22 +38,32 @@ fn own_choices(conv: ConversationId, entry: &RawEntry, session: &Session) -> u16
     let votes = changes.filter_map(|change| {
         if let Change::Vote { choices } = change { Some(*choices) } else { None }
     });
-    votes.last().unwrap_or_else(|| {
-        entry
-            .notes
-            .votes
-            .iter()
-            .rev()
-            .fold(0, |all, option| all << 1 | u16::from(option.includes(session.me())))
-    })
+    if let Some(pending) = votes.last() {
+        return pending;
+    }
+
+    let mut choices: u16 = 0;
+    for option in entry.notes.votes.iter().rev() {
+        choices = (choices << 1) | u16::from(option.includes(session.me()));
+    }
+    choices
+}
+
+/// Whether a fetched list of an option's voters still agrees with the poll's current votes.
+fn is_up_to_date(fetched: &Reaction, current: &Reaction) -> bool {
+    current.count() == fetched.count()
+        && fetched.users.iter().all(|(user, _)| current.includes(*user))
 }
 
 impl Polls {
     /// Handles an update if it is about polls, and returns whether it was.
     pub(crate) fn on_update(&mut self, update: &RawUpdate) -> bool {
-        Voters::read(update).map(|voters| self.voters = Some(voters)).is_some()
+        let Some(voters) = Voters::read(update) else { return false };
+        self.voters = Some(voters);
+        true
     }
 
+    /// Adds an entry's poll, if it has one, to `shown`.
     pub(crate) fn render(
         &self,
         conv: ConversationId,
@@ -64,26 +77,21 @@ impl Polls {
         let notes = &entry.notes;
         let choices = own_choices(conv, entry, session);
         let listed = self.voters.as_ref().filter(|voters| Some(voters.message) == message);
-        let option = |(nth, text): (usize, &&str)| {
+
+        let render_option = |(nth, text): (usize, &&str)| {
             let current = notes.votes.get(nth);
-            let is_current = |list: &&Reaction| {
-                current.is_some_and(|current| {
-                    current.count() == list.count()
-                        && list.users.iter().all(|(user, _)| current.includes(*user))
-                })
+            let fetched = listed.and_then(|listed| listed.votes.get(nth));
+            let votes = match (fetched, current) {
+                (Some(fetched), Some(current)) if is_up_to_date(fetched, current) => Some(fetched),
+                _ => current,
             };
-            let users = listed
-                .and_then(|listed| listed.votes.get(nth))
-                .filter(is_current)
-                .or(current)
-                .into_iter()
-                .flat_map(|list| &list.users);
+            let users = votes.into_iter().flat_map(|votes| &votes.users);
 
             PollOption {
                 text: (*text).to_owned(),
                 spans: spans(text, names).into_iter().map(Into::into).collect(),
                 count: u32::try_from(current.map_or(0, Reaction::count)).unwrap_or(u32::MAX),
-                is_mine: choices >> nth & 1 == 1,
+                is_mine: (choices >> nth) & 1 == 1,
                 voters: users
                     .map(|(user, nick)| Author::new(*user, nick, *user == session.me()))
                     .collect(),
@@ -95,7 +103,7 @@ impl Polls {
                 Some(markup) => markup.spans(names),
                 None => spans(poll.question, names).into_iter().map(Into::into).collect(),
             },
-            options: poll.options.iter().enumerate().map(option).collect(),
+            options: poll.options.iter().enumerate().map(render_option).collect(),
             voters: notes.voters,
             is_multiple: poll.is_multiple,
             is_closed: notes.is_closed,
@@ -105,6 +113,7 @@ impl Polls {
     }
 }
 
+/// Votes in the latest open poll of the active conversation.
 pub(crate) fn vote_in_last(
     conv: ConversationId,
     choices: u16,
@@ -114,9 +123,10 @@ pub(crate) fn vote_in_last(
 ) -> Result<(), String> {
     let is_open = |_, entry: &RawEntry| poll_of(entry).is_some() && !entry.notes.is_closed;
     let found = choose("", is_open, preferences, conversations, session).ok();
-    let (_, message, _) = found
-        .and_then(|id| conversations.target(id))
-        .ok_or_else(|| tr!("view-no-open-poll", "There is no open poll here."))?;
+    let Some((_, message, _)) = found.and_then(|id| conversations.target(id)) else {
+        return Err(tr!("view-no-open-poll", "There is no open poll here."));
+    };
+
     change(conv, message, Change::Vote { choices }, conversations, session);
     Ok(())
 }
@@ -127,14 +137,15 @@ pub(crate) fn act(action: PollAction, conversations: &mut Conversations, session
         return;
     };
     let Some((conv, message, entry)) = conversations.target(id) else { return };
-    let (message, Some(poll)) = (session.identity(conv, message), poll_of(entry)) else {
-        return;
-    };
+    let message = session.identity(conv, message);
+    let Some(poll) = poll_of(entry) else { return };
 
     match action {
         PollAction::Toggle(_, nth) if usize::from(nth) < poll.options.len() => {
-            let kept = if poll.is_multiple { u16::MAX } else { 1 << nth };
-            let choices = (own_choices(conv, entry, session) ^ 1 << nth) & kept;
+            let option: u16 = 1 << nth;
+            let toggled = own_choices(conv, entry, session) ^ option;
+            // In a single-choice poll, choosing one option clears the others.
+            let choices = if poll.is_multiple { toggled } else { toggled & option };
             change(conv, message.into(), Change::Vote { choices }, conversations, session);
         }
         PollAction::Close(_) => {

@@ -1,4 +1,9 @@
-//! The user's uploads, from the check of the limits until the file is replicated.
+//! Tracks the user's uploads, from the check of the limits until the file is replicated.
+//!
+//! An upload starts as a message that describes the file. Once a server has stored that message,
+//! the view fetches a *file ticket*, with which the front end transfers the bytes and then reports
+//! its progress here. The [`Ticket`] type is something else: it identifies the request that sends
+//! the message.
 
 use std::sync::Arc;
 
@@ -50,19 +55,22 @@ struct PendingUpload {
     stage: Stage,
     sent_bytes: u64,
     error: Option<String>,
-    /// Whether to delete its message as soon as that is stored. The outbox can't withdraw one.
+    /// Whether the user has cancelled the upload. The outbox can't withdraw a message, so the
+    /// message is deleted as soon as it is stored.
     is_cancelled: bool,
 }
 
 /// How far an upload's message has got.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
-    /// It is in the outbox, or has failed.
+    /// The message is in the outbox, or has failed. Holds its request and its timeline entry.
     Unsent(Ticket, EntryId),
+    /// A server has stored the message, so the file can be transferred.
     Stored(Identity),
 }
 
 impl PendingUpload {
+    /// The upload's message, once a server has stored it.
     const fn message(&self) -> Option<Identity> {
         match self.stage {
             Stage::Stored(message) => Some(message),
@@ -70,6 +78,7 @@ impl PendingUpload {
         }
     }
 
+    /// Whether this entry shows the unsent message of the upload.
     fn is_shown_as(&self, entry: EntryId) -> bool {
         matches!(self.stage, Stage::Unsent(_, own) if own == entry)
     }
@@ -92,24 +101,22 @@ impl Uploads {
         self.pending.iter_mut().find(|upload| upload.id == id)
     }
 
+    /// The upload whose message is being sent by the request with this ticket.
     fn sent_with(&mut self, ticket: Ticket) -> Option<&mut PendingUpload> {
         self.pending
             .iter_mut()
             .find(|upload| matches!(upload.stage, Stage::Unsent(own, _) if own == ticket))
     }
 
-    fn add(&mut self, id: EntryId, conv: ConversationId, file: Arc<Attachment>, stage: Stage) {
-        let id = UploadId(id.0);
-        let error = None;
-        let is_cancelled = false;
+    fn add(&mut self, entry: EntryId, conv: ConversationId, file: Arc<Attachment>, stage: Stage) {
         self.pending.push(PendingUpload {
-            id,
+            id: UploadId(entry.0),
             file,
             conv,
             stage,
             sent_bytes: 0,
-            error,
-            is_cancelled,
+            error: None,
+            is_cancelled: false,
         });
     }
 
@@ -118,7 +125,10 @@ impl Uploads {
         let Some(file) = &entry.file else { return };
         let stage = Stage::Unsent(ticket, entry.id);
         match self.pending.iter_mut().find(|upload| Arc::ptr_eq(&upload.file, file)) {
-            Some(upload) => (upload.stage, upload.error) = (stage, None),
+            Some(upload) => {
+                upload.stage = stage;
+                upload.error = None;
+            }
             None => self.add(entry.id, conv, file.clone(), stage),
         }
     }
@@ -151,13 +161,17 @@ impl Uploads {
         }
     }
 
+    /// Moves uploads from the guessed ID of a room to the ID that a server has reported.
     pub(crate) fn correct_conversation(&mut self, from: ConversationId, to: ConversationId) {
-        self.pending
-            .iter_mut()
-            .filter(|upload| upload.conv == from)
-            .for_each(|upload| upload.conv = to);
+        for upload in &mut self.pending {
+            if upload.conv == from {
+                upload.conv = to;
+            }
+        }
     }
 
+    /// Handles the response to [`Files::check_upload`]. Only a definite refusal fails the check,
+    /// because sending checks the limits again.
     pub(crate) fn on_checked(&mut self, size: u64, failure: Option<&Failure>) {
         if let Some(check) = self.checks.iter_mut().find(|check| check.size == size) {
             check.status = match failure {
@@ -177,6 +191,7 @@ impl Files {
         listed.map(|upload| self.render_upload(upload)).collect()
     }
 
+    /// The upload of a timeline entry, if it has one. `message` is `None` while it is unsent.
     pub(super) fn upload_of(&self, entry: EntryId, message: Option<Identity>) -> Option<Upload> {
         let is_match = |upload: &&PendingUpload| {
             upload.is_shown_as(entry) || (message.is_some() && upload.message() == message)
@@ -185,18 +200,20 @@ impl Files {
     }
 
     fn render_upload(&self, upload: &PendingUpload) -> Upload {
+        let (ticket, _) = self.tickets.get(upload.message());
         Upload {
             id: upload.id,
             name: upload.file.name.clone(),
             size: upload.file.size,
             hash: hex::encode(&upload.file.hash),
             link: upload.message().map(link::format),
-            ticket: self.tickets.get(upload.message()).0,
+            ticket,
             sent_bytes: upload.sent_bytes,
             error: upload.error.clone(),
         }
     }
 
+    /// Asks the server whether it would accept a file of this size.
     pub(crate) fn check_upload(
         &mut self,
         size: u64,
@@ -227,20 +244,27 @@ impl Files {
         conversations: &Conversations,
         session: &Session,
     ) -> Option<Identity> {
-        conversations.get(&conv)?.timeline.newest_first().find_map(|entry| {
+        for entry in conversations.get(&conv)?.timeline.newest_first() {
             let is_same = entry.file.as_deref() == Some(file)
                 && (caption.is_empty() || caption == entry.text);
-            let own =
-                entry.message().filter(|message| is_same && message.author == session.me())?;
-            let shown = self.render(conv, entry, session)?;
+            let Some(message) = entry.message() else { continue };
+            if !is_same || message.author != session.me() {
+                continue;
+            }
+
+            let Some(shown) = self.render(conv, entry, session) else { continue };
             let is_interrupted = match shown.state {
                 FileStatus::Uploading => shown.upload.is_none(),
                 state => state == FileStatus::Incomplete,
             };
-            is_interrupted.then(|| session.identity(conv, own))
-        })
+            if is_interrupted {
+                return Some(session.identity(conv, message));
+            }
+        }
+        None
     }
 
+    /// Resumes the upload for the message with this link, if that is one of the user's own.
     pub(crate) fn resume_upload(
         &mut self,
         link: &str,
@@ -252,15 +276,12 @@ impl Files {
             && let Some(file) = file.to_attachment()
             && !self.uploads.is_full()
         {
-            self.resume(
-                conversations.in_room(message.room, session).unwrap_or_default(),
-                message,
-                file,
-                conversations,
-            );
+            let conv = conversations.in_room(message.room, session).unwrap_or_default();
+            self.resume(conv, message, file, conversations);
         }
     }
 
+    /// Uploads the file of a message that is already stored.
     pub(crate) fn resume(
         &mut self,
         conv: ConversationId,
@@ -276,6 +297,7 @@ impl Files {
         self.tickets.check();
     }
 
+    /// Applies what the front end reports about a transfer.
     pub(crate) fn report_upload(
         &mut self,
         id: UploadId,
@@ -295,7 +317,7 @@ impl Files {
                 );
                 upload.error = Some(reason);
 
-                // Its own conversation shows the error with the file.
+                // The upload's own conversation already shows the error with the file.
                 if conversations.active_id() != Some(upload.conv) {
                     conversations.show_in_active(EntryKind::Error, text, session);
                 }
@@ -308,7 +330,8 @@ impl Files {
         }
     }
 
-    /// Restarts an upload. If it is its message that failed, returns the entry to send again.
+    /// Restarts an upload. If the message itself has failed, returns its entry, which the caller
+    /// must send again.
     pub(crate) fn retry_upload(&mut self, id: UploadId) -> Option<EntryId> {
         let upload = self.uploads.get_mut(id)?;
         match upload.stage {
@@ -324,12 +347,14 @@ impl Files {
     pub(crate) fn cancel_upload(&mut self, id: UploadId, conversations: &mut Conversations) {
         let Some(upload) = self.uploads.get_mut(id) else { return };
         upload.is_cancelled = true;
-        if let Stage::Unsent(ticket, entry) = upload.stage
-            && let Some(conversation) = conversations.get_mut(&upload.conv)
-            && conversation.timeline.take_outgoing(ticket).is_none()
-            && conversation.timeline.get(entry).is_some_and(|entry| entry.key.is_none())
-        {
-            conversation.timeline.remove(entry);
+
+        // Hide an unsent message at once. `advance_upload` deletes one that is or gets stored.
+        let Stage::Unsent(ticket, entry) = upload.stage else { return };
+        let Some(conversation) = conversations.get_mut(&upload.conv) else { return };
+        let timeline = &mut conversation.timeline;
+        let was_outgoing = timeline.take_outgoing(ticket).is_some();
+        if !was_outgoing && timeline.get(entry).is_some_and(|entry| entry.key.is_none()) {
+            timeline.remove(entry);
         }
     }
 
@@ -347,7 +372,7 @@ impl Files {
         self.uploads.pending = pending;
     }
 
-    /// Returns whether the upload goes on.
+    /// Brings one upload up to date with its message. Returns whether the upload goes on.
     fn advance_upload(
         &mut self,
         upload: &mut PendingUpload,
@@ -356,7 +381,9 @@ impl Files {
         session: &mut Session,
     ) -> bool {
         if let Stage::Unsent(ticket, entry) = upload.stage {
-            let entry = conversations.get(&upload.conv).and_then(|c| c.timeline.get(entry));
+            let entry = conversations
+                .get(&upload.conv)
+                .and_then(|conversation| conversation.timeline.get(entry));
             // Even a message that was given up can turn out to be stored.
             let Some(message) = entry.and_then(RawEntry::message) else {
                 return entry.is_some() || conversations.outbox.contains(ticket);
@@ -374,7 +401,7 @@ impl Files {
         }
 
         self.tickets.want(message);
-        self.tickets.get(Some(message)).1 != FileStatus::Replicated
-            && !messages.deleted().contains(&message)
+        let (_, status) = self.tickets.get(Some(message));
+        status != FileStatus::Replicated && !messages.deleted().contains(&message)
     }
 }

@@ -1,7 +1,9 @@
-//! Edits, deletes, reacts and replies to messages.
+//! Carries out the user's actions on a message: editing, deleting, pinning and reacting. Votes and
+//! reminders are also sent from here, as a [`Change`].
 //!
-//! A change is shown when the server's update arrives, so the screen never shows a state that no server has. Only a front
-//! end that works offline shows it earlier, as pending: see [`crate::offline::changes`].
+//! A change is shown when the server's update arrives, so the screen never shows a state that no
+//! server has. Only a front end that works offline shows it earlier, as pending: see
+//! [`crate::offline::changes`].
 
 use chatty_protocol::event::{Identity, Rank, TEXT_BYTES_MAX};
 use chatty_protocol::features::timeline::annotations::{DeleteMessage, EditMessage, React};
@@ -51,11 +53,14 @@ impl Messages {
         conversations: &Conversations,
         session: &Session,
     ) -> bool {
-        let is_moderator = conversations.get(&conv).is_some_and(|c| c.rank >= Some(Rank::Op));
+        let is_moderator = conversations
+            .get(&conv)
+            .is_some_and(|conversation| conversation.rank >= Some(Rank::Op));
         (self.is_own(message, session) || is_moderator)
             && conversations.removal_reason(conv).is_none()
     }
 
+    /// The message that an entry of the active conversation shows, if the user can edit it.
     pub(crate) fn editable(
         &self,
         id: EntryId,
@@ -66,8 +71,8 @@ impl Messages {
         self.can_edit(conv, message, conversations, session).then_some((conv, message))
     }
 
-    /// The entry of the user's last loaded message in the active conversation, if they can edit it. While a thread is
-    /// open, only its messages count.
+    /// The entry of the user's last loaded message in the active conversation, if they can edit it.
+    /// While a thread is open, only its messages count.
     pub(crate) fn last_editable(
         &self,
         preferences: &Preferences,
@@ -75,16 +80,16 @@ impl Messages {
         session: &Session,
     ) -> Option<EntryId> {
         let conv = conversations.active_id()?;
-        conversations
-            .last_message(
-                |message, _| self.can_edit(conv, message, conversations, session),
-                preferences,
-                session,
-            )
-            .map(|entry| entry.id)
+        let entry = conversations.last_message(
+            |message, _| self.can_edit(conv, message, conversations, session),
+            preferences,
+            session,
+        )?;
+        Some(entry.id)
     }
 
-    /// Returns whether the text was accepted. If not, it shows an error.
+    /// Edits the message of an entry. Returns whether the text was accepted, and shows an error if
+    /// not.
     pub(crate) fn edit_entry(
         &self,
         id: EntryId,
@@ -104,6 +109,8 @@ impl Messages {
     }
 }
 
+/// Replaces the text of a message. Returns whether the text was accepted, and shows an error if
+/// not.
 pub(crate) fn edit_message(
     conv: ConversationId,
     message: MessageRef,
@@ -112,9 +119,13 @@ pub(crate) fn edit_message(
     session: &mut Session,
 ) -> bool {
     let text = text.trim_end().trim_start_matches(['\r', '\n']);
-    let held = conversations.get(&conv).and_then(|c| c.message(message));
-    let problem = match held.map_or(text.len(), |held| held.labelled(text).len()) {
-        0 if !held.is_some_and(|held| held.is_kind_fixed) => Some(tr!(
+    let entry = conversations.get(&conv).and_then(|conversation| conversation.message(message));
+
+    // The label of a message's file counts towards its length.
+    let bytes = entry.map_or(text.len(), |entry| entry.labelled(text).len());
+    let can_be_empty = entry.is_some_and(|entry| entry.is_kind_fixed);
+    let problem = match bytes {
+        0 if !can_be_empty => Some(tr!(
             "view-edit-empty",
             "A message can't be empty. To remove it, delete it instead."
         )),
@@ -131,7 +142,8 @@ pub(crate) fn edit_message(
         return false;
     }
 
-    let is_same = held.is_some_and(|held| held.editable_text().as_deref() == Some(text));
+    // An unchanged text is still sent if it has to override a pending edit.
+    let is_same = entry.is_some_and(|entry| entry.editable_text().as_deref() == Some(text));
     let is_edit = |change: &Change| matches!(change, Change::Edit(_));
     if !is_same || pending_changes(conv, message, session).any(is_edit) {
         return change(conv, message, Change::Edit(text.to_owned()), conversations, session);
@@ -152,7 +164,7 @@ pub(crate) fn pin_entry(id: EntryId, conversations: &Conversations, session: &mu
     }
 }
 
-/// Adds or removes a reaction. `None` toggles it.
+/// Adds or removes a reaction. If `add` is `None`, toggles it.
 pub(crate) fn react(
     id: EntryId,
     typed: &str,
@@ -163,7 +175,8 @@ pub(crate) fn react(
     let Some((conv, message, entry)) = conversations.target(id) else { return };
     // The message may have this emoji in a form that is not fully qualified.
     let is_shown = entry.reactions.iter().any(|reaction| reaction.emoji == typed);
-    let emoji = emoji::lookup(typed).filter(|_| !is_shown).unwrap_or(typed).to_owned();
+    let emoji = if is_shown { typed } else { emoji::lookup(typed).unwrap_or(typed) };
+    let emoji = emoji.to_owned();
     if check_reaction(&emoji).is_err() {
         let text = tr!(
             "view-reaction-invalid",
@@ -172,6 +185,7 @@ pub(crate) fn react(
         return conversations.show_note(conv, EntryKind::Error, text, session);
     }
 
+    // The user's latest pending change takes precedence over what the servers have confirmed.
     let pending = pending_changes(conv, message, session).filter_map(|change| match change {
         Change::React { emoji: other, add } if *other == emoji => Some(*add),
         _ => None,
@@ -201,16 +215,21 @@ pub(crate) fn pending_changes(
     session: &Session,
 ) -> impl Iterator<Item = &Change> {
     let sent = session.pending().filter_map(move |(of, purpose)| match purpose {
-        RequestPurpose::Messages(MessageRequest::Change(changed, change)) => {
-            ((*of, *changed) == (conv, message)).then_some(change)
+        RequestPurpose::Messages(MessageRequest::Change(changed, change))
+            if *of == conv && *changed == message =>
+        {
+            Some(change)
         }
         _ => None,
     });
+
     let identity = session.identity(conv, message);
-    sent.chain(session.changes.iter().flat_map(move |queue| queue.of(identity)))
+    let queued = session.changes.iter().flat_map(move |queue| queue.of(identity));
+    sent.chain(queued)
 }
 
-/// Returns whether the change was accepted. If not, it shows an error.
+/// Like [`change_in`], but shows an error if the queue is full. Returns whether the change was
+/// accepted.
 pub(crate) fn change(
     conv: ConversationId,
     message: MessageRef,
@@ -232,6 +251,7 @@ pub(crate) fn change(
     true
 }
 
+/// Queues a change if the front end works offline, and otherwise sends it at once.
 pub(crate) fn change_in(
     conv: ConversationId,
     identity: Identity,
@@ -245,6 +265,7 @@ pub(crate) fn change_in(
     }
 }
 
+/// Sends the request that makes a change.
 pub(crate) fn send_change(
     conv: ConversationId,
     identity: Identity,

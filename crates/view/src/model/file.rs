@@ -1,6 +1,7 @@
 //! Attachments: what a message shows of its file, and the user's uploads.
 //!
-//! The view sends a file's message and fetches tickets. The front end transfers the bytes.
+//! The view sends the message that describes a file, and fetches the *ticket* that authorizes its
+//! transfer. The front end transfers the bytes.
 
 use std::sync::Arc;
 
@@ -163,12 +164,13 @@ pub struct PreparedFile {
 const _: () = assert!(SNIFF_BYTES == 64, "update the description of `head`");
 
 impl PreparedFile {
-    /// `None` if a hash is malformed.
+    /// Converts the file to the form that a message carries. `None` if a hash is malformed.
     pub(crate) fn to_attachment(&self) -> Option<Attachment> {
         let decode = |hash: &str| hex::decode(hash)?.try_into().ok();
         let mut file = Attachment::new(&self.name, self.size, &self.head, &PieceHashes::default());
         file.hash = decode(&self.hash)?;
         file.dimensions = self.dimensions.map(|(width, height)| Dimensions { width, height });
+
         if let Some((size, hash)) = &self.thumbnail {
             let thumbnail = file.thumbnail.insert(Thumbnail::of(&[])?);
             thumbnail.size = *size;
