@@ -1,4 +1,10 @@
-//! Profiles, the directory and custom emoji. Nothing is fetched unless the front end shows profiles.
+//! Users' profiles, the directory of users, and custom emoji. Nothing is fetched unless the front
+//! end shows profiles.
+//!
+//! [`People`] routes actions and updates to its parts: `profiles` loads the profiles on screen,
+//! `directory` searches for users, `images` fetches the emoji, and `changes` sends the user's
+//! changes. A *status* is the emoji and text that a user has set, and a *pause* is a period in
+//! which they have paused their notifications.
 
 mod changes;
 mod directory;
@@ -30,7 +36,7 @@ use crate::session::Session;
 
 /// The delay before a read that timed out is sent again.
 const RETRY_DELAY: Duration = Duration::from_secs(2);
-/// The longest timer, because a status can end at any time.
+/// The longest delay of a timer. A status may end arbitrarily far in the future.
 const TIMER_MAX: Duration = Duration::from_secs(6 * 3600);
 
 #[derive(Clone, Debug, Default)]
@@ -39,10 +45,11 @@ pub(crate) struct People {
     searches: Searches,
     pub(crate) images: Images,
     change: LatestChange,
+    /// Whether the front end shows profiles.
     is_enabled: bool,
     /// Whether the current or last server has no profiles.
     is_server_too_old: bool,
-    /// When the next status ends.
+    /// When the next status ends, or the next pause starts or ends.
     expiry: Option<Time>,
     /// Grows whenever the rendered state may have changed.
     version: u64,
@@ -86,8 +93,8 @@ impl People {
         self.version += 1;
         match action {
             PeopleAction::Show { accounts, nicks } => {
-                self.profiles
-                    .show(accounts.iter().filter_map(|account| account.parse().ok()), &nicks);
+                let accounts = accounts.iter().filter_map(|account| account.parse().ok());
+                self.profiles.show(accounts, &nicks);
                 self.images.want();
             }
             PeopleAction::Search(queries) => self.searches.set_queries(queries),
@@ -130,11 +137,13 @@ impl People {
             self.profiles.on_profiles(list.profiles);
         } else if let Some(page) = PeoplePage::read(update) {
             self.searches.on_page(page);
-        } else if !self.images.on_update(update, session)
+        } else {
+            let is_about_images = self.images.on_update(update, session);
             // These say who is blocked, and who can remove any emoji.
-            && ![Settings::NUMBER, ChatInfo::NUMBER].contains(&update.number)
-        {
-            return;
+            let affects_rendering = [Settings::NUMBER, ChatInfo::NUMBER].contains(&update.number);
+            if !is_about_images && !affects_rendering {
+                return;
+            }
         }
         self.on_changed(session);
     }
@@ -152,12 +161,14 @@ impl People {
         match purpose {
             PeopleRequest::Profiles => self.profiles.on_response(retry_at),
             PeopleRequest::Images => {
-                retry_at.into_iter().for_each(|at| self.images.fetch_again(at))
+                if let Some(at) = retry_at {
+                    self.images.fetch_again(at);
+                }
             }
             PeopleRequest::Search => self.searches.on_response(),
             PeopleRequest::Change => {
                 self.change.on_response(ticket, response, session);
-                // Servers announce it only a second later.
+                // Servers announce the change only a second later.
                 self.profiles.invalidate(session.me());
             }
             PeopleRequest::Whois(account) => {
@@ -170,23 +181,12 @@ impl People {
         self.version += 1;
     }
 
-    /// Sends the requests that are due. Returns whether a status has ended.
+    /// Sends the requests that are due. Returns whether the timer for statuses and pauses has
+    /// fired.
     pub(crate) fn advance(&mut self, conversations: &Conversations, session: &mut Session) -> bool {
         let has_expired = self.expiry.is_some_and(|at| at <= session.now());
         if has_expired {
-            // A profile has only its user's next pause.
-            let is_over = |profile: &&UserProfile| {
-                profile.pause_ms.is_some_and(|(_, end)| end <= session.clock_ms())
-            };
-            for account in self
-                .profiles
-                .iter()
-                .filter(is_over)
-                .map(|profile| profile.account)
-                .collect::<Vec<_>>()
-            {
-                self.profiles.invalidate(account);
-            }
+            self.refetch_ended_pauses(session);
             self.on_changed(session);
         }
 
@@ -198,19 +198,44 @@ impl People {
         has_expired
     }
 
-    pub(crate) fn deadline(&self, session: &Session) -> Option<Time> {
-        let reads = [self.profiles.deadline(), self.searches.deadline(), self.images.deadline()];
-        reads.into_iter().flatten().filter(|_| self.can_fetch(session)).chain(self.expiry).min()
+    /// Fetches the profiles whose pause has ended again, because a profile holds only its user's
+    /// next pause.
+    fn refetch_ended_pauses(&mut self, session: &Session) {
+        let mut ended = Vec::new();
+        for profile in self.profiles.iter() {
+            if profile.pause_ms.is_some_and(|(_, end_ms)| end_ms <= session.clock_ms()) {
+                ended.push(profile.account);
+            }
+        }
+
+        for account in ended {
+            self.profiles.invalidate(account);
+        }
     }
 
+    pub(crate) fn deadline(&self, session: &Session) -> Option<Time> {
+        let reads = [self.profiles.deadline(), self.searches.deadline(), self.images.deadline()];
+        let next_read = reads.into_iter().flatten().min().filter(|_| self.can_fetch(session));
+        next_read.into_iter().chain(self.expiry).min()
+    }
+
+    /// Notes that the rendered state may have changed, and sets the timer for statuses and pauses.
     fn on_changed(&mut self, session: &Session) {
         self.version += 1;
         let now_ms = session.clock_ms();
-        let ends = self.known().filter_map(|profile| profile.status.as_ref()?.expires_ms);
-        let pauses = self.known().filter_map(|profile| profile.pause_ms).flat_map(<[u64; 2]>::from);
-        let next = ends.chain(pauses.filter(|ms| *ms < u64::MAX)).filter(|end| *end > now_ms).min();
-        self.expiry =
-            next.map(|end| session.now() + Duration::from_millis(end - now_ms).min(TIMER_MAX));
+
+        let status_ends = self.known().filter_map(|profile| profile.status.as_ref()?.expires_ms);
+        let pause_bounds = self
+            .known()
+            .filter_map(|profile| profile.pause_ms)
+            .flat_map(<[u64; 2]>::from)
+            .filter(|ms| *ms < u64::MAX);
+        let next_ms = status_ends.chain(pause_bounds).filter(|ms| *ms > now_ms).min();
+
+        self.expiry = next_ms.map(|next_ms| {
+            let wait = Duration::from_millis(next_ms - now_ms);
+            session.now() + wait.min(TIMER_MAX)
+        });
     }
 
     /// Whether a user's profile is loaded, and is that of an external member.
@@ -240,8 +265,11 @@ impl People {
 
     /// A user's profile, if it is loaded or a search has found it.
     pub(crate) fn profile(&self, account: AccountId, session: &Session) -> Option<Profile> {
-        let found = || self.searches.found().find(|profile| profile.account == account);
-        self.profiles.get(account).or_else(found).map(|profile| render_profile(profile, session))
+        let profile = match self.profiles.get(account) {
+            Some(profile) => profile,
+            None => self.searches.found().find(|profile| profile.account == account)?,
+        };
+        Some(render_profile(profile, session))
     }
 
     /// The nickname of anyone whom a search can have listed.
@@ -283,18 +311,27 @@ impl People {
     }
 }
 
-/// The users whose names can be typed without being on screen: the active conversation's, then those of the direct ones.
+/// The users whose profiles are loaded even if they are not on screen, so that their names can be
+/// typed: the user, those in the active conversation, then those in direct conversations.
 fn pinned(conversations: &Conversations, session: &Session) -> Vec<AccountId> {
-    let peer = |conv: &ConversationId| {
-        if let ConversationId::Person(it) = conv { Some(*it) } else { None }
-    };
-    let members =
-        conversations.active().into_iter().flat_map(|conversation| &conversation.members.people);
-    let active = members
-        .map(|member| member.account)
-        .chain(conversations.active_id().as_ref().and_then(peer));
-    let peers = conversations.iter().filter_map(|(conv, _)| peer(conv));
-    [session.me()].into_iter().chain(active).chain(peers).take(profiles::PINNED_MAX).collect()
+    let members = conversations
+        .active()
+        .into_iter()
+        .flat_map(|conversation| &conversation.members.people)
+        .map(|member| member.account);
+    let active_peer = conversations.active_id().and_then(direct_peer);
+    let peers = conversations.iter().filter_map(|(conv, _)| direct_peer(*conv));
+
+    let all = [session.me()].into_iter().chain(members).chain(active_peer).chain(peers);
+    all.take(profiles::PINNED_MAX).collect()
+}
+
+/// The other user of a direct conversation.
+const fn direct_peer(conv: ConversationId) -> Option<AccountId> {
+    match conv {
+        ConversationId::Person(account) => Some(account),
+        ConversationId::Room(_) => None,
+    }
 }
 
 fn render_profile(profile: &UserProfile, session: &Session) -> Profile {

@@ -1,7 +1,10 @@
-//! Copies of the conversation list, the members, full names and the latest messages, to show while there is no server.
+//! The offline cache: copies of the conversation list, the members, full names and the latest
+//! messages, to show while there is no server. It watches the client's events and emits
+//! [`CacheWrite`]s, which the front end applies to its storage.
 //!
-//! The cache is only for display. The client never sees it, so it moves no cursor, and its entries are never marked as
-//! read. Nothing is stored before a server has sent the conversation list and the cluster's policy.
+//! The cache is only for display. The client state machine never sees it, so it moves no cursor,
+//! and its entries are never marked as read. Nothing is stored before a server has sent the
+//! conversation list and the cluster's policy.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -42,11 +45,13 @@ use crate::people::profiles::{Profiles, StoredName};
 use crate::rooms::described_by;
 use crate::session::Session;
 
-/// When a conversation from the cache counts as listed: before any server's list, which therefore replaces it.
+/// The `listed_at` of a conversation that was restored from the cache. It precedes every server's
+/// list, so the first such list replaces it.
 pub(crate) const LISTED_BY_CACHE: Ticket = Ticket(0);
 
-/// How many of the most recent conversations are listed, and how many of those have their messages stored.
+/// How many of the most recent conversations are in the stored list.
 const LISTED_MAX: usize = 2000;
+/// How many of those conversations also have their messages stored.
 const PAGES_MAX: usize = 200;
 /// The delay before changes are stored. Removals are stored at once.
 const SAVE_DELAY: Duration = Duration::from_secs(1);
@@ -60,13 +65,14 @@ const STORED_UPDATES: [u16; 6] = [
     ExternalStatus::NUMBER,
 ];
 
-/// What has happened to the cache's content.
+/// What has happened to the cache's content, from the least to the most urgent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Change {
-    /// It has more messages or other unread counts, or it is confirmed.
+    /// There are more messages or other unread counts, or a server has confirmed the content.
     Addition,
-    /// Something in it has a newer version, such as an edited message.
+    /// Something has a newer version, such as an edited message.
     Replacement,
+    /// Something may have to disappear from storage, such as a deleted message.
     Removal,
 }
 
@@ -89,8 +95,10 @@ pub(crate) struct Cache {
     names: Vec<StoredName>,
     /// See [`OfflinePolicy::days`].
     days: u32,
+    /// When the next save is due, or `None` if nothing has changed.
     save_at: Option<Time>,
-    /// The conversations of the last [`CacheWrite::Retain`], or `None` if the next save must send one in any case.
+    /// The conversations of the last [`CacheWrite::Retain`], or `None` if the next save must send
+    /// one in any case.
     retained: Option<BTreeSet<ConversationId>>,
     /// Whether the current server has sent the list and the policy.
     is_ready: bool,
@@ -148,7 +156,8 @@ impl Cache {
     }
 
     pub(crate) fn deadline(&self) -> Option<Time> {
-        self.save_at.filter(|_| self.is_ready).into_iter().chain(self.pages.deadline()).min()
+        let save_at = if self.is_ready { self.save_at } else { None };
+        save_at.into_iter().chain(self.pages.deadline()).min()
     }
 
     pub(crate) fn poll_write(&mut self) -> Option<CacheWrite> {
@@ -157,7 +166,9 @@ impl Cache {
 
     /// Forgets everything, here and in storage.
     pub(crate) fn clear(&mut self) {
-        (self.pages, self.unsaved_rooms, self.names) = Default::default();
+        self.pages = Pages::default();
+        self.unsaved_rooms = BTreeSet::new();
+        self.names = Vec::new();
         self.retained = None;
         self.writes = [CacheWrite::Retain(Vec::new())].into();
     }
@@ -173,7 +184,9 @@ impl Cache {
         self.on_change(Change::Removal, session);
     }
 
+    /// Schedules a save, unless an earlier one is already scheduled.
     fn on_change(&mut self, change: Change, session: &Session) {
+        // A `Retain` must precede every write that drops something from a record.
         if change != Change::Addition {
             self.retained = None;
         }
@@ -260,7 +273,9 @@ impl Cache {
             self.room_updates.insert((room, update.number), update.clone());
             Change::Replacement
         } else if let Some(policy) = OfflinePolicy::read(update) {
-            if std::mem::replace(&mut self.days, policy.days) != policy.days && self.is_ready {
+            let has_changed = self.days != policy.days;
+            self.days = policy.days;
+            if has_changed && self.is_ready {
                 // Everything is stored again with the new expiry.
                 self.clear();
             }
@@ -287,8 +302,12 @@ impl Cache {
                 Some(room) => conversations.in_room(room, session).into_iter().collect::<Vec<_>>(),
                 None => self.pages.all.keys().copied().collect(),
             };
-            affected.into_iter().for_each(|conv| self.pages.mark_outdated(conv));
-            erased.into_iter().for_each(|account| self.pages.erase(account));
+            for conv in affected {
+                self.pages.mark_outdated(conv);
+            }
+            for account in erased {
+                self.pages.erase(account);
+            }
             Change::Removal
         } else {
             return;
@@ -315,6 +334,7 @@ impl Cache {
         self.pages.request_next(conversations, session);
     }
 
+    /// Queues the writes for the list and for everything else that has changed.
     fn save(
         &mut self,
         items: &Items,
@@ -325,46 +345,71 @@ impl Cache {
         if self.days == 0 {
             return self.clear();
         }
-        let is_member = |conversation: &Conversation| {
-            conversation.listed_at.is_some()
-                && !matches!(conversation.status, ConversationStatus::Removed(_))
-        };
-        let mut listed: Vec<_> =
-            conversations.iter().filter(|(_, conversation)| is_member(conversation)).collect();
-        listed.sort_by_key(|(conv, conversation)| {
-            Reverse((
-                conversations.active_id() == Some(**conv),
-                conversation.last.or(conversation.counts.newest),
-            ))
-        });
-        listed.truncate(LISTED_MAX);
+
+        let listed = most_recent(conversations);
         let shown = listed.iter().filter(|(conv, _)| session.imported.shown_in(**conv).is_none());
         let cached: Vec<_> = shown.take(PAGES_MAX).map(|(conv, _)| **conv).collect();
         self.pages.track(&cached, conversations);
 
         let names = profiles.stored_names();
         let cached: BTreeSet<_> = cached.into_iter().collect();
-        if self.retained.as_ref() != Some(&cached) || names.is_empty() != self.names.is_empty() {
-            let keys = cached.iter().flat_map(|conv| [page_key(*conv), details_key(*conv)]);
-            let keys = keys.chain(names.first().map(|_| NAMES_KEY.to_owned()));
-            self.writes.push_back(CacheWrite::Retain(keys.chain([LIST_KEY.to_owned()]).collect()));
-            self.retained = Some(cached.clone());
-        }
-        let of_rooms = self.room_updates.iter().filter_map(|((room, _), update)| {
-            conversations.get(&ConversationId::Room(*room)).is_some_and(is_member).then_some(update)
-        });
-        let mut records = vec![Record::List(List {
-            account: session.me(),
-            updates: self.updates.values().chain(of_rooms).cloned().collect(),
-            conversations: listed
-                .iter()
-                .map(|(conv, conversation)| Listing::of(**conv, conversation, items, session))
-                .collect(),
-        })];
+        self.retain_records(&cached, &names);
+
+        let mut records = vec![self.list_record(&listed, items, conversations, session)];
         if names != self.names && !names.is_empty() {
             records.push(Record::Names(names.clone()));
         }
         self.names = names;
+        self.take_unsaved(&cached, conversations, &mut records);
+
+        self.writes.extend(records.iter().map(|record| CacheWrite::Put {
+            key: record.key(),
+            bytes: record.encode(),
+            days: self.days,
+        }));
+    }
+
+    /// Has the front end delete all records but the list, the names and those of the `cached`
+    /// conversations. Does nothing if the last such write still applies.
+    fn retain_records(&mut self, cached: &BTreeSet<ConversationId>, names: &[StoredName]) {
+        if self.retained.as_ref() == Some(cached) && names.is_empty() == self.names.is_empty() {
+            return;
+        }
+
+        let keys = cached.iter().flat_map(|conv| [page_key(*conv), details_key(*conv)]);
+        let names_key = if names.is_empty() { None } else { Some(NAMES_KEY.to_owned()) };
+        let keys = keys.chain(names_key).chain([LIST_KEY.to_owned()]);
+        self.writes.push_back(CacheWrite::Retain(keys.collect()));
+        self.retained = Some(cached.clone());
+    }
+
+    fn list_record(
+        &self,
+        listed: &[(&ConversationId, &Conversation)],
+        items: &Items,
+        conversations: &Conversations,
+        session: &Session,
+    ) -> Record {
+        let mut updates: Vec<RawUpdate> = self.updates.values().cloned().collect();
+        for ((room, _), update) in &self.room_updates {
+            if conversations.get(&ConversationId::Room(*room)).is_some_and(is_member) {
+                updates.push(update.clone());
+            }
+        }
+
+        let listings = listed
+            .iter()
+            .map(|(conv, conversation)| Listing::of(**conv, conversation, items, session));
+        Record::List(List { account: session.me(), updates, conversations: listings.collect() })
+    }
+
+    /// Adds the pages and room details that have changed to `records`, and marks them as saved.
+    fn take_unsaved(
+        &mut self,
+        cached: &BTreeSet<ConversationId>,
+        conversations: &Conversations,
+        records: &mut Vec<Record>,
+    ) {
         for (conv, page) in &mut self.pages.all {
             if std::mem::take(&mut page.is_unsaved) {
                 records.push(Record::Page {
@@ -375,14 +420,32 @@ impl Cache {
                 });
             }
         }
+
         for conv in std::mem::take(&mut self.unsaved_rooms) {
-            let room = conversations.get(&conv).filter(|_| cached.contains(&conv));
-            records.extend(room.map(|room| Record::Room(conv.into(), RoomDetails::of(room))));
+            if cached.contains(&conv)
+                && let Some(room) = conversations.get(&conv)
+            {
+                records.push(Record::Room(conv.into(), RoomDetails::of(room)));
+            }
         }
-        self.writes.extend(records.iter().map(|record| CacheWrite::Put {
-            key: record.key(),
-            bytes: record.encode(),
-            days: self.days,
-        }));
     }
+}
+
+/// Whether a conversation is in the account's list, and the user was not removed from it.
+fn is_member(conversation: &Conversation) -> bool {
+    conversation.listed_at.is_some()
+        && !matches!(conversation.status, ConversationStatus::Removed(_))
+}
+
+/// The conversations for the stored list: the active one, then those with the latest messages.
+fn most_recent(conversations: &Conversations) -> Vec<(&ConversationId, &Conversation)> {
+    let mut listed: Vec<_> =
+        conversations.iter().filter(|(_, conversation)| is_member(conversation)).collect();
+    listed.sort_by_key(|(conv, conversation)| {
+        let is_active = conversations.active_id() == Some(**conv);
+        let last = conversation.last.or(conversation.counts.newest);
+        Reverse((is_active, last))
+    });
+    listed.truncate(LISTED_MAX);
+    listed
 }

@@ -1,8 +1,13 @@
-//! The latest page of each conversation, and the background requests that keep them current.
+//! The messages in the offline cache, and the background requests that keep them current. A *page*
+//! is the latest messages of one conversation.
 //!
-//! Every page is checked after each connection, because nothing else reveals what was deleted or has expired in a room
-//! that isn't open. The server compares digests of the pages, and only those that differ are fetched. One request is
-//! sent at a time, and only while the user waits for nothing.
+//! Every page is checked after each connection, because nothing else reveals what was deleted or
+//! has expired in a room that isn't open. The server compares digests of the pages, and only those
+//! that differ are fetched. One request is sent at a time, and only while no other request is
+//! pending.
+//!
+//! A fetched page may consist largely of replies that stay in their threads, which the timeline
+//! hides. A *top-up* then adds as many older messages from outside threads.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -28,7 +33,8 @@ use crate::offline::records::Extent;
 use crate::requests::{RequestPurpose, is_temporary};
 use crate::session::{Session, room_of};
 
-/// The most messages of one conversation: a page of the room, and as many replies that stay in their threads.
+/// The most messages of one conversation: a page of the room, and as many replies that stay in
+/// their threads.
 const MESSAGES_MAX: usize = 2 * PAGE as usize;
 /// The most bytes of one conversation's messages.
 const PAGE_BYTES_MAX: usize = 64 * 1024;
@@ -54,11 +60,11 @@ pub(super) struct CachedPage {
     pub(super) extent: Option<Extent>,
     /// Whether the stored copy differs, or is due to be stored with a new expiry.
     pub(super) is_unsaved: bool,
-    /// When it was last requested on this connection.
+    /// When the page was last requested on this connection.
     requested_at: Option<Time>,
-    /// The last message that it is known to include.
+    /// The last message that the page is known to include.
     upto: Option<Key>,
-    /// Whether it may have missed something since it was requested.
+    /// Whether the page may have missed a change since it was requested.
     is_outdated: bool,
 }
 
@@ -71,7 +77,7 @@ impl CachedPage {
         Self::stored(Vec::new(), true, None)
     }
 
-    /// The ranges to compare: the part with every message, and any older messages of the room that were added to it.
+    /// The ranges to compare: the part with every message, and the top-up before it, if any.
     fn ranges(&self, room: RoomId) -> Vec<MessageRange> {
         let Some(Extent { whole_from, .. }) = self.extent else { return Vec::new() };
         let count = self.lines.partition_point(|line| line.key() < whole_from);
@@ -89,6 +95,7 @@ impl CachedPage {
         self.is_outdated = false;
     }
 
+    /// When to check the page next. One that was not requested on this connection is due at once.
     fn due_at(&self) -> Time {
         let wait = if self.is_outdated { REFETCH_MIN } else { REFETCH_MAX };
         self.requested_at.map_or(Time::default(), |at| at + wait)
@@ -102,34 +109,46 @@ impl CachedPage {
             self.lines.insert(at, line.clone());
         }
 
-        let mut bytes = 0;
-        let newest = self.lines.iter().rev().take(MESSAGES_MAX).take_while(|line| {
-            bytes += line.event.cost();
-            bytes <= PAGE_BYTES_MAX
-        });
-        let excess = self.lines.len() - newest.count();
+        let excess = self.lines.len() - self.count_within_limits();
         self.lines.drain(..excess);
         self.has_older |= excess > 0;
 
         if excess > 0
-            && let Some((extent, first)) = self.extent.as_mut().zip(self.lines.first())
+            && let Some(extent) = &mut self.extent
+            && let Some(first) = self.lines.first()
         {
             extent.whole_from = extent.whole_from.max(first.key());
         }
         self.is_unsaved = true;
     }
 
-    /// Replaces the messages with the response to a request for this many.
+    /// How many of the newest messages fit within [`MESSAGES_MAX`] and [`PAGE_BYTES_MAX`].
+    fn count_within_limits(&self) -> usize {
+        let mut bytes = 0;
+        let mut count = 0;
+        for line in self.lines.iter().rev().take(MESSAGES_MAX) {
+            bytes += line.event.cost();
+            if bytes > PAGE_BYTES_MAX {
+                break;
+            }
+            count += 1;
+        }
+        count
+    }
+
+    /// Replaces the messages with the response to a request for `limit` of them. Returns `None`,
+    /// and keeps the messages, after a failure that may pass.
     fn on_fetched(&mut self, response: Result<&Answer, &Failure>, limit: u32) -> Option<Change> {
         if response.is_err_and(|failure| is_temporary(failure) || !failure.is_certain()) {
             self.is_outdated = true;
             return None;
         }
+
         let before = std::mem::take(&mut self.lines);
         self.extent = None;
         self.is_unsaved = true;
 
-        // Otherwise the user can't read it any longer.
+        // After any other response the page stays empty, because the user can no longer read it.
         if let Ok(Answer::Page(fetched)) = response {
             let first = fetched.lines.first().filter(|_| fetched.more);
             self.extent = Some(Extent {
@@ -141,7 +160,8 @@ impl CachedPage {
         }
 
         let whole_from = self.extent.map_or(Key::MIN, |extent| extent.whole_from);
-        Some(match before.iter().rfind(|line| !self.lines.contains(line)) {
+        let newest_missing = before.iter().rfind(|line| !self.lines.contains(line));
+        Some(match newest_missing {
             None => Change::Addition,
             // Newer messages have displaced it.
             Some(missing) if missing.key() < whole_from => Change::Replacement,
@@ -177,13 +197,16 @@ enum RequestKind {
         limit: u32,
         is_active: bool,
     },
-    /// Adds older messages to a page that threads have taken up.
+    /// Adds older messages to a page that has replies which stay in their threads.
     TopUp(ConversationId),
 }
 
 impl Request {
     fn fetches(&self, wanted: ConversationId) -> bool {
-        matches!(self.kind, RequestKind::Fetch { conv, .. } | RequestKind::TopUp(conv) if conv == wanted)
+        match self.kind {
+            RequestKind::Fetch { conv, .. } | RequestKind::TopUp(conv) => conv == wanted,
+            RequestKind::Compare { .. } => false,
+        }
     }
 }
 
@@ -195,8 +218,10 @@ pub(super) struct Pages {
     paused_until: Time,
     /// When the next request is due, if nothing else holds it back.
     wake_at: Option<Time>,
-    /// Since when the connection has been loading what the user waits for, until it is first idle.
+    /// When the session attached, until it is first idle. The time in between gives the first
+    /// estimate for `is_slow`.
     attached_at: Option<Time>,
+    /// Whether the last response took longer than [`SLOW`].
     is_slow: bool,
 }
 
@@ -206,7 +231,9 @@ impl Pages {
     }
 
     pub(super) fn on_attached(&mut self, now: Time) {
-        self.all.values_mut().for_each(|page| page.requested_at = None);
+        for page in self.all.values_mut() {
+            page.requested_at = None;
+        }
         self.attached_at = Some(now);
         self.paused_until = now;
     }
@@ -258,7 +285,7 @@ impl Pages {
             page.remove(is_target);
         } else if let Some(line) = page.lines.iter_mut().find(|line| is_target(line)) {
             line.event = Arc::new(line.event.with_annotations(&update.annotations));
-            // It may have grown.
+            // The message may have grown, so apply the limits again.
             page.add(&[]);
         }
     }
@@ -277,8 +304,11 @@ impl Pages {
         }
     }
 
+    /// Removes an account's messages from every page.
     pub(super) fn erase(&mut self, account: AccountId) {
-        self.all.values_mut().for_each(|page| page.remove(|line| line.event.actor == account));
+        for page in self.all.values_mut() {
+            page.remove(|line| line.event.actor == account);
+        }
     }
 
     /// Holds back requests until [`Self::request_next`] is called again.
@@ -286,8 +316,9 @@ impl Pages {
         self.wake_at = None;
     }
 
-    /// Checks the most important pages that are due: the active conversation's, then those that hold text, and among
-    /// them the most recent.
+    /// Compares or fetches the most important pages that are due. Those that have waited longest
+    /// come first, then the active conversation's, then those that have messages, and among them
+    /// the most recent.
     pub(super) fn request_next(&mut self, conversations: &Conversations, session: &mut Session) {
         let now = session.now();
         self.wake_at = None;
@@ -314,8 +345,9 @@ impl Pages {
         });
 
         let can_compare = |page: &CachedPage| {
-            let is_full = |extent: Extent| self.is_slow || !extent.is_short;
-            session.server_minor() >= Some(COMPARE_SINCE) && page.extent.is_some_and(is_full)
+            // A page that was kept short is fetched in full once the connection is fast again.
+            let is_long_enough = |extent: Extent| self.is_slow || !extent.is_short;
+            session.server_minor() >= Some(COMPARE_SINCE) && page.extent.is_some_and(is_long_enough)
         };
 
         let kind = match due.first() {
@@ -330,13 +362,14 @@ impl Pages {
             }
             Some(&(&conv, _)) => {
                 let Some(conversation) = conversations.get(&conv) else { return };
-                self.fetch(conv, conversation, conversations.active_id() == Some(conv), session)
+                let is_active = conversations.active_id() == Some(conv);
+                self.fetch(conv, conversation, is_active, session)
             }
         };
         self.request = Some(Request { ticket: session.last_ticket(), sent_at: now, kind });
     }
 
-    /// Sends the digests of as many of these pages as fit into a request.
+    /// Sends the digests of as many of these pages as fit into a request. `due` must not be empty.
     fn compare(
         &mut self,
         due: &[ConversationId],
@@ -353,6 +386,7 @@ impl Pages {
             }
 
             ranges.extend(of_page);
+            // Record the conversation once for each of its ranges.
             compared.resize(ranges.len(), *conv);
             let last = conversations.get(conv).and_then(|conversation| conversation.last);
             page.on_requested(session.now(), last);
@@ -448,15 +482,17 @@ impl Pages {
         }
     }
 
-    /// Requests as many older messages of the room as the page has replies that stay in their threads. Returns whether
-    /// there are any.
+    /// Requests as many older messages of the room as the page has replies that stay in their
+    /// threads. Returns whether a request was sent.
     fn top_up(&self, conv: ConversationId, session: &mut Session) -> bool {
         let Some(page) = self.all.get(&conv).filter(|page| page.has_older) else { return false };
         let in_threads = page.lines.iter().filter(|line| is_thread_only(line)).count();
         let limit = u32::try_from(in_threads).unwrap_or(PAGE).min(self.page_size());
-        let Some(key) = page.lines.first().map(Line::key).filter(|_| limit > 0) else {
+        if limit == 0 {
             return false;
-        };
+        }
+
+        let Some(key) = page.lines.first().map(Line::key) else { return false };
         session.read(conv, RequestPurpose::Background, Selection::RoomBefore { key, limit });
         true
     }

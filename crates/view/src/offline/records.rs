@@ -1,4 +1,8 @@
-//! The stored form of the cache: one record for the conversation list, one for full names, and two for each conversation.
+//! The stored form of the offline cache, which `cache` writes and restores.
+//!
+//! There is one [`Record`] for the conversation list, one for full names, and two for each
+//! conversation: its latest messages (its *page*) and its details. The front end stores each record
+//! as bytes under its key.
 
 use chatty_protocol::event::Rank;
 use chatty_protocol::features::room::policy::Door;
@@ -15,7 +19,8 @@ use crate::people::profiles::StoredName;
 use crate::saved_state::SavedConversationId;
 use crate::session::Session;
 
-/// The first byte of a record. Records of other versions are ignored, and the next connection replaces them.
+/// The first byte of a record. Records of other versions are ignored, and the next connection
+/// replaces them.
 const VERSION: u8 = 1;
 
 /// The key of the [`List`].
@@ -23,10 +28,12 @@ pub(super) const LIST_KEY: &str = "list";
 /// The key of the full names.
 pub(super) const NAMES_KEY: &str = "names";
 
+/// One stored value. Variants are encoded by position, so the obsolete ones have to stay.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Record {
     List(List),
-    /// A page as it was stored before pages were compared. It is read, and fetched again.
+    /// A page as it was stored before pages were compared. The fields are the first three of
+    /// `Page`. Such a page is still shown, but has to be fetched again.
     EarlierPage(SavedConversationId, Vec<Line>, bool),
     Room(SavedConversationId, RoomDetails),
     /// Names as they were stored before there were external members. They are ignored.
@@ -44,9 +51,10 @@ pub(super) enum Record {
 /// Which of a conversation's messages a page holds.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) struct Extent {
-    /// From here on it has every message. Before that, it lacks the replies that stay in their threads.
+    /// From this key on, the page has every message. Before that, it lacks the replies that stay in
+    /// their threads.
     pub(super) whole_from: Key,
-    /// Whether it has fewer than usual, because the link was slow.
+    /// Whether the page has fewer messages than usual, because the connection was slow.
     pub(super) is_short: bool,
 }
 
@@ -77,6 +85,7 @@ pub(super) struct Listing {
 pub(super) struct RoomDetails {
     topic: String,
     total: u32,
+    /// Each member's account, nickname and rank.
     members: Vec<(AccountId, String, Rank)>,
 }
 

@@ -1,4 +1,8 @@
-//! Searches of the directory. They run on the server, one page at a time, so queries that are typed meanwhile are skipped.
+//! Searches the directory of users.
+//!
+//! The front end says which queries are open, and the server answers each a page at a time. Only
+//! one request is pending at once, so a query that is typed and replaced meanwhile is never sent.
+//! Until a search has results, it shows the matching users that this session already knows.
 
 use std::time::Duration;
 
@@ -15,8 +19,9 @@ use crate::requests::PeopleRequest;
 use crate::session::Session;
 use crate::tr;
 
-/// The most searches that are open at once, and the most results of each.
+/// The most searches that are open at once.
 const SEARCHES_MAX: usize = 4;
+/// The most results of one search.
 const RESULTS_MAX: usize = 1000;
 /// The rest of a longer query is ignored.
 const QUERY_CHARS_MAX: usize = 64;
@@ -37,6 +42,7 @@ enum PageState {
 struct Search {
     query: String,
     results: Vec<UserProfile>,
+    /// Where the next page starts, if the server has more.
     next: Option<DirectoryPosition>,
     state: PageState,
 }
@@ -44,7 +50,8 @@ struct Search {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Searches {
     open: Vec<Search>,
-    /// The results of closed searches, newest first, up to [`RESULTS_MAX`]. The user may have chosen one of them.
+    /// The results of closed searches, newest first, up to [`RESULTS_MAX`]. The user may have
+    /// chosen one of them.
     earlier: Vec<UserProfile>,
     paused_until: Time,
     is_requesting: bool,
@@ -57,6 +64,7 @@ impl Searches {
         self.set_queries(queries);
     }
 
+    /// Opens a search for each new query, and closes the searches whose query is gone.
     pub(super) fn set_queries(&mut self, mut queries: Vec<String>) {
         queries.truncate(SEARCHES_MAX);
         for mut closed in self.open.extract_if(.., |search| !queries.contains(&search.query)) {
@@ -64,8 +72,8 @@ impl Searches {
             closed.results.append(&mut self.earlier);
             self.earlier = closed.results;
         }
-
         self.earlier.truncate(RESULTS_MAX);
+
         for query in queries {
             if self.open.iter().all(|search| search.query != query) {
                 self.open.push(Search { query, ..Search::default() });
@@ -79,15 +87,18 @@ impl Searches {
 
     pub(super) fn load_more(&mut self, query: &str) {
         let search = self.open.iter_mut().find(|search| search.query == query);
-        if let Some(search) =
-            search.filter(|search| search.has_more() && search.state != PageState::Requested)
+        if let Some(search) = search
+            && search.has_more()
+            && search.state != PageState::Requested
         {
             search.state = PageState::Wanted;
         }
     }
 
     pub(super) fn retry_failed(&mut self) {
-        self.in_state(PageState::Failed).for_each(|search| search.state = PageState::Wanted);
+        for search in self.in_state(PageState::Failed) {
+            search.state = PageState::Wanted;
+        }
     }
 
     /// Everyone whom recent searches have found.
@@ -123,25 +134,21 @@ impl Searches {
         }
     }
 
-    /// Handles the end of a request. If it has succeeded, its page came first.
+    /// Handles the end of a request. A page arrives before that, so a search that is still waiting
+    /// has failed.
     pub(super) fn on_response(&mut self) {
         self.is_requesting = false;
-        self.in_state(PageState::Requested).for_each(|search| search.state = PageState::Failed);
+        for search in self.in_state(PageState::Requested) {
+            search.state = PageState::Failed;
+        }
     }
 
+    /// Updates the results with changed profiles, and drops deleted users.
     pub(super) fn on_profiles(&mut self, changed: &[UserProfile]) {
-        for results in
-            self.open.iter_mut().map(|search| &mut search.results).chain([&mut self.earlier])
-        {
-            results.retain_mut(|result| {
-                if let Some(profile) =
-                    changed.iter().find(|profile| profile.account == result.account)
-                {
-                    result.clone_from(profile);
-                }
-                !result.is_deleted
-            });
+        for search in &mut self.open {
+            update_results(&mut search.results, changed);
         }
+        update_results(&mut self.earlier, changed);
     }
 
     pub(super) fn render(
@@ -179,6 +186,7 @@ impl Search {
         SearchPeople::new(query, self.next.clone(), PAGE)
     }
 
+    /// Whether the user can ask for another page, or retry one that has failed.
     fn has_more(&self) -> bool {
         self.state == PageState::Failed || (self.next.is_some() && self.results.len() < RESULTS_MAX)
     }
@@ -201,6 +209,16 @@ impl Search {
     }
 }
 
+fn update_results(results: &mut Vec<UserProfile>, changed: &[UserProfile]) {
+    results.retain_mut(|result| {
+        if let Some(profile) = changed.iter().find(|profile| profile.account == result.account) {
+            result.clone_from(profile);
+        }
+        !result.is_deleted
+    });
+}
+
+/// Whether any of `profiles` belongs to the same account as `profile`.
 fn contains(profiles: &[UserProfile], profile: &UserProfile) -> bool {
     profiles.iter().any(|other| other.account == profile.account)
 }
@@ -218,18 +236,19 @@ pub(super) fn acquaintances(conversations: &Conversations) -> impl Iterator<Item
     users.map(|(account, nick)| UserProfile::new(account, nick.clone()))
 }
 
-/// One page of the profiles in which each word of the query starts a word. As on a server, an exact nickname is first.
+/// One page of the profiles in which each word of the query starts a word. As on a server, an exact
+/// nickname is first.
 fn matches(query: &str, profiles: impl Iterator<Item = UserProfile>) -> Vec<UserProfile> {
     let query = query.to_lowercase();
+    // The leading space makes each word match only at the start of a word.
     let words: Vec<_> = query.split_whitespace().map(|word| format!(" {word}")).collect();
     let mut found = Vec::new();
     for profile in profiles {
         let text = format!(" {} {} {}", profile.name, profile.nick, profile.title).to_lowercase();
         if words.iter().all(|word| text.contains(word)) && !contains(&found, &profile) {
-            found.insert(
-                if profile.nick.to_lowercase() == query { 0 } else { found.len() },
-                profile,
-            );
+            let is_exact = profile.nick.to_lowercase() == query;
+            let position = if is_exact { 0 } else { found.len() };
+            found.insert(position, profile);
         }
 
         if found.len() == PAGE as usize {

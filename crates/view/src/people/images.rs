@@ -1,4 +1,5 @@
-//! The custom emoji, and the ticket with which a front end loads them and profile photos.
+//! Fetches the list of custom emoji, and the *image ticket*: the expiring token with which a front
+//! end loads the images of emoji and profile photos.
 
 use std::time::Duration;
 
@@ -22,6 +23,7 @@ pub(crate) struct Images {
     /// Whether the current server was asked for the emoji.
     is_watching: bool,
     ticket: Option<String>,
+    /// When to request the next ticket.
     renew_at: Time,
 }
 
@@ -34,11 +36,13 @@ impl Images {
         *self = Self { is_wanted: self.is_wanted, ..Self::default() };
     }
 
-    /// Fetches the ticket again, because it ends with the login that it was issued to.
+    /// Fetches the ticket again, because a ticket is only valid for the login that it was issued
+    /// to.
     pub(crate) fn renew(&mut self) {
         self.renew_at = Time::default();
     }
 
+    /// Requests both the ticket and the emoji again at this time.
     pub(super) const fn fetch_again(&mut self, at: Time) {
         self.is_watching = false;
         self.renew_at = at;
@@ -48,13 +52,17 @@ impl Images {
         self.is_wanted.then_some(self.renew_at)
     }
 
+    /// Requests a ticket if one is due, and subscribes to the emoji once per server.
     pub(super) fn advance(&mut self, session: &mut Session) {
-        if self.deadline().is_some_and(|at| at <= session.now()) {
-            self.renew_at = session.now() + TIMER_MAX;
-            send(PeopleRequest::Images, &GetImageTicket, session);
-            if !std::mem::replace(&mut self.is_watching, true) {
-                send(PeopleRequest::Images, &WatchEmoji, session);
-            }
+        if self.deadline().is_none_or(|at| session.now() < at) {
+            return;
+        }
+
+        self.renew_at = session.now() + TIMER_MAX;
+        send(PeopleRequest::Images, &GetImageTicket, session);
+        if !self.is_watching {
+            self.is_watching = true;
+            send(PeopleRequest::Images, &WatchEmoji, session);
         }
     }
 
@@ -63,9 +71,9 @@ impl Images {
         if let Some(list) = EmojiList::read(update) {
             self.emoji = list.emoji;
         } else if let Some(ImageTicket { ticket, expires_ms, .. }) = ImageTicket::read(update) {
-            let life = Duration::from_millis(expires_ms.saturating_sub(session.clock_ms()));
-            self.renew_at =
-                self.renew_at.min(session.now() + (life / 2).clamp(RETRY_DELAY, TIMER_MAX));
+            let lifetime = Duration::from_millis(expires_ms.saturating_sub(session.clock_ms()));
+            let renew_after = (lifetime / 2).clamp(RETRY_DELAY, TIMER_MAX);
+            self.renew_at = self.renew_at.min(session.now() + renew_after);
             self.ticket = Some(ticket);
         } else {
             return false;

@@ -1,7 +1,11 @@
-//! The profiles that are on screen, and some that were.
+//! Loads the profiles that the front end shows, and keeps them current.
 //!
-//! A server sends changes to the last [`WATCHED_MAX`] profiles that a session has requested. Every profile here is kept
-//! among those, so that none stays outdated or outlives its account. One request is pending at a time.
+//! Besides the *shown* profiles, it holds *pinned* ones, whose names the user may type, and *spare*
+//! ones, which were shown earlier.
+//!
+//! A server sends changes only for the last [`WATCHED_MAX`] profiles that a session has requested.
+//! A profile that drops out of those is requested again, so that none stays outdated or outlives
+//! its account. One request is pending at a time.
 
 use std::time::Duration;
 
@@ -19,10 +23,11 @@ const ACCOUNTS_MAX: usize = 520;
 const NICKS_MAX: usize = 100;
 /// The most profiles that are loaded so that their names can be typed.
 pub(super) const PINNED_MAX: usize = 200;
-/// How many profiles are retained besides those, so that switching conversations shows names at once.
+/// How many profiles are retained besides those, so that switching conversations shows names at
+/// once.
 pub(crate) const SPARE_MAX: usize = 170;
 const _: () = assert!(ACCOUNTS_MAX + NICKS_MAX + SPARE_MAX + PINNED_MAX < WATCHED_MAX);
-/// Longer texts are no nicknames, and a server would refuse their whole batch.
+/// A longer text can't be a nickname, and a server would refuse the whole request because of it.
 const NICK_BYTES_MAX: usize = 128;
 /// The pause after a request, which leaves most of the rate limit to the user.
 const PAUSE: Duration = Duration::from_millis(200);
@@ -39,16 +44,17 @@ pub(crate) struct StoredName {
     is_external: bool,
 }
 
+/// One account whose profile is loaded or wanted.
 #[derive(Clone, Debug, Default)]
 struct Entry {
     account: AccountId,
-    /// `None` until it is loaded, and for an unknown account.
+    /// `None` until the profile is loaded, and for an unknown account.
     profile: Option<UserProfile>,
-    /// Its nickname in lower case.
+    /// The profile's nickname in lower case.
     nick: String,
-    /// The server sends its changes while [`Profiles::requested`] is below this.
+    /// The server sends the profile's changes while [`Profiles::requested`] is below this.
     watched_until: usize,
-    /// The last [`Profiles::round`] in which it was shown.
+    /// The last [`Profiles::round`] in which the profile was shown or pinned.
     shown_in: u64,
 }
 
@@ -56,8 +62,9 @@ struct Entry {
 pub(crate) struct Profiles {
     /// Sorted by account.
     entries: Vec<Entry>,
-    /// Whom the front end shows. The nicknames are in lower case.
+    /// The users that the front end shows and knows by account.
     accounts: Vec<AccountId>,
+    /// The users that it shows and knows only by nickname, in lower case.
     nicks: Vec<String>,
     /// Whose profiles are needed whatever the front end shows.
     pinned: Vec<AccountId>,
@@ -69,7 +76,9 @@ pub(crate) struct Profiles {
     round: u64,
     /// When to look for profiles to request.
     check_at: Option<Time>,
+    /// No request is sent before this time.
     paused_until: Time,
+    /// No spare profile is requested before this time.
     spare_at: Time,
     is_requesting: bool,
 }
@@ -86,6 +95,7 @@ impl Profiles {
         self.entries.binary_search_by_key(&account, |entry| entry.account)
     }
 
+    /// An account's entry, which is created if there is none.
     fn entry(&mut self, account: AccountId) -> &mut Entry {
         let at = self.position(account).unwrap_or_else(|at| {
             self.entries.insert(at, Entry { account, shown_in: self.round, ..Entry::default() });
@@ -104,7 +114,7 @@ impl Profiles {
         self.entries[self.position(account).ok()?].profile.as_ref()
     }
 
-    /// The profiles of users, who can be found and messaged.
+    /// The profiles of users who can be found and messaged, which excludes imported authors.
     pub(super) fn iter(&self) -> impl Iterator<Item = &UserProfile> {
         self.loaded().filter(|profile| !profile.account.is_imported())
     }
@@ -132,6 +142,7 @@ impl Profiles {
             .chain(named.filter(|account| !self.accounts.contains(account)))
     }
 
+    /// Replaces the users that the front end shows.
     pub(super) fn show(&mut self, accounts: impl Iterator<Item = AccountId>, nicks: &[String]) {
         self.accounts =
             accounts.filter(|account| !account.is_webhook()).take(ACCOUNTS_MAX).collect();
@@ -163,10 +174,12 @@ impl Profiles {
 
     pub(super) fn on_profiles(&mut self, profiles: Vec<UserProfile>) {
         for profile in profiles {
+            // A profile without an entry is only wanted if it is shown by nickname.
             if self.position(profile.account).is_err() {
                 if !self.nicks.contains(&profile.nick.to_lowercase()) {
                     continue;
                 }
+                // Its position in the request is unknown, so assume the earliest.
                 self.entry(profile.account).watched_until =
                     self.requested + WATCHED_MAX - PROFILES_MAX;
             }
@@ -186,7 +199,7 @@ impl Profiles {
         self.check_at.filter(|_| !self.is_requesting)
     }
 
-    /// Makes a request, which the caller must send.
+    /// Builds a request, which the caller must send, and counts its profiles as watched.
     pub(super) fn request(&mut self, accounts: Vec<AccountId>, nicks: Vec<String>) -> GetProfiles {
         for account in &accounts {
             self.requested += 1;
@@ -197,11 +210,10 @@ impl Profiles {
         GetProfiles::new(accounts, nicks)
     }
 
-    /// Whether a shown profile has yet to be requested, which may wait for the pause after the previous request.
+    /// Whether a shown profile has yet to be requested, which may wait for the pause after the
+    /// previous request.
     pub(crate) fn has_unrequested(&self) -> bool {
-        self.accounts.iter().any(|account| {
-            self.entries.binary_search_by_key(account, |entry| entry.account).is_err()
-        })
+        self.accounts.iter().any(|account| self.position(*account).is_err())
     }
 
     /// Sends the next batch, if one is due.
@@ -220,10 +232,11 @@ impl Profiles {
         let is_new =
             |nick: &&String| !self.requested_nicks.contains(nick) && self.named(nick).is_none();
         let nicks: Vec<_> = self.nicks.iter().filter(is_new).take(PROFILES_MAX).cloned().collect();
+
         let outdated = self.entries.iter().filter(|entry| entry.watched_until <= self.requested);
         let (shown, spare): (Vec<_>, Vec<_>) =
             outdated.partition(|entry| entry.shown_in == self.round);
-        self.check_at = spare.first().map(|_| self.spare_at);
+        self.check_at = if spare.is_empty() { None } else { Some(self.spare_at) };
 
         let due = shown.iter().chain(spare.iter().filter(|_| self.spare_at <= now));
         let accounts: Vec<_> =
@@ -238,15 +251,16 @@ impl Profiles {
     /// Makes entries for everyone who is shown, and drops those that were shown longest ago.
     fn start_round(&mut self) {
         self.round += 1;
-        for account in self.shown().chain(self.pinned.iter().copied()).collect::<Vec<_>>() {
+        let needed: Vec<_> = self.shown().chain(self.pinned.iter().copied()).collect();
+        for account in needed {
             self.entry(account).shown_in = self.round;
         }
 
         let spare = self.entries.iter().filter(|entry| entry.shown_in < self.round).count();
-        for _ in SPARE_MAX..spare {
-            if let Some(oldest) =
-                (0..self.entries.len()).min_by_key(|at| self.entries[*at].shown_in)
-            {
+        let excess = spare.saturating_sub(SPARE_MAX);
+        for _ in 0..excess {
+            let oldest = (0..self.entries.len()).min_by_key(|at| self.entries[*at].shown_in);
+            if let Some(oldest) = oldest {
                 self.entries.remove(oldest);
             }
         }
