@@ -97,12 +97,12 @@ pub trait FeatureUpdate: Numbered + Serialize + DeserializeOwned {
 #[doc(hidden)]
 pub use FeatureUpdate as Tell;
 
-/// Whether a request changes state.
+/// Whether the server has to recognize a retry of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// It is read-only.
+    /// The server executes every retry. The request only reads, or is harmless to repeat.
     Reads,
-    /// It changes state.
+    /// The request changes state, and carries an ID so that a retry takes effect only once.
     Changes,
 }
 

@@ -745,7 +745,7 @@ mod tests {
         let all =
             program.get_subcommands().map(clap::Command::get_name).filter(|name| *name != "help");
         assert_eq!(
-            names.clone().into_iter().collect::<BTreeSet<_>>(),
+            names.clone().collect::<BTreeSet<_>>(),
             all.collect(),
             "each command is in a group"
         );

@@ -7,7 +7,7 @@ use chatty_protocol::client::ClientRequest;
 use chatty_protocol::session::CloseMode;
 
 use super::PAGE;
-use crate::conversations::state::{Conversation, ConversationStatus};
+use crate::conversations::state::ConversationStatus;
 use crate::conversations::timeline::{ACTIVE_ENTRIES_MAX, INACTIVE_ENTRIES_MAX, KeepEnd};
 use crate::conversations::{CONVERSATIONS_MAX, Conversations};
 use crate::model::{ConversationId, EntryId};

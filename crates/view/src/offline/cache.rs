@@ -305,7 +305,7 @@ impl Cache {
             for conv in affected {
                 self.pages.mark_outdated(conv);
             }
-            for account in erased {
+            if let Some(account) = erased {
                 self.pages.erase(account);
             }
             Change::Removal
