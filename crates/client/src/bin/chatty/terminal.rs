@@ -274,22 +274,19 @@ impl TerminalApp {
                     due = due.max(RedrawUrgency::Soon);
                 }
                 update = self.view.next() => {
-                    let mut next = Some(update);
-                    for _ in 0..UPDATES_PER_BATCH {
-                        match next {
-                            Some(Update::Ended(reason)) => return Ok(reason),
-                            Some(Update::Notification(mut notification)) => {
+                    for update in take_batch(update, || self.view.next_ready()) {
+                        match update {
+                            Update::Ended(reason) => return Ok(reason),
+                            Update::Notification(mut notification) => {
                                 self.view.label_author(&mut notification);
                                 self.notify(&notification)?;
                             }
-                            Some(Update::Changed) => {
+                            Update::Changed => {
                                 self.view.offer_password();
                                 due = due.max(RedrawUrgency::Soon);
                             }
-                            Some(_) => {}
-                            None => break,
+                            _ => {}
                         }
-                        next = self.view.next_ready();
                     }
                 }
                 () = sleep_until(wake_at.into()) => {
@@ -493,4 +490,24 @@ fn write_raw(text: &str) -> Result<(), Trouble> {
     let mut stdout = std::io::stdout().lock();
     stdout.write_all(text.as_bytes())?;
     Ok(stdout.flush()?)
+}
+
+/// Returns `first` and the updates that are ready after it, up to [`UPDATES_PER_BATCH`] in all.
+fn take_batch<T>(first: T, next_ready: impl FnMut() -> Option<T>) -> Vec<T> {
+    let ready = std::iter::from_fn(next_ready);
+    std::iter::once(first).chain(ready).take(UPDATES_PER_BATCH).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn full_batch_leaves_the_next_update_in_the_queue() {
+        let mut ready = 1..;
+        let batch = take_batch(0, || ready.next());
+
+        assert_eq!(batch, (0..UPDATES_PER_BATCH).collect::<Vec<_>>());
+        assert_eq!(ready.next(), Some(UPDATES_PER_BATCH));
+    }
 }
