@@ -170,10 +170,10 @@ impl LineSplitter {
     fn take(&mut self) -> InputLine {
         let mut line = std::mem::take(&mut self.line);
         let length = std::mem::take(&mut self.length);
-        if length > self.max + 1 {
+        line.pop_if(|last| *last == b'\r');
+        if length > self.max + 1 || line.len() > self.max {
             return Err(format!("the text is {length} bytes long; the limit is {}", self.max));
         }
-        line.pop_if(|last| *last == b'\r');
         String::from_utf8(line).map_err(|_| NOT_UTF8.into())
     }
 }
@@ -205,6 +205,13 @@ mod tests {
         assert_lines(b"one\ntwo\r\n\n \nthree", &["one", "two", "", " ", "three"]);
         assert_lines(b"one\n", &["one"]);
         assert_lines(b"", &[]);
+    }
+
+    #[test]
+    fn only_a_carriage_return_may_exceed_the_limit() {
+        let longest = "x".repeat(MAX);
+        assert_lines(format!("{longest}\r\n").as_bytes(), &[&longest]);
+        assert!(in_pieces(format!("{longest}x\n").as_bytes(), 7)[0].is_err());
     }
 
     #[test]
