@@ -89,7 +89,11 @@ fn parse_commands(features: &Yaml, unsupported: &mut Vec<String>) -> Result<Vec<
         let name = command["command"].as_str().ok_or("a slash command lacks its `command`")?;
         let name = name.trim_start_matches('/');
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
-        if name.len() <= COMMAND_BYTES_MAX && name.bytes().all(is_allowed) {
+        if !(1..=COMMAND_BYTES_MAX).contains(&name.len()) {
+            unsupported.push(format!(
+                "the command /{name}, because a command has 1 to {COMMAND_BYTES_MAX} characters"
+            ));
+        } else if name.bytes().all(is_allowed) {
             commands.push(name.to_owned());
         } else {
             unsupported.push(format!(
@@ -172,6 +176,17 @@ mod tests {
         assert_eq!([&parse(yaml), &parse(json)], [&expected; 2]);
         for other in ["", "{", "- a", r#"{"name":"package"}"#] {
             assert!(parse(other).is_err(), "{other}");
+        }
+    }
+
+    #[test]
+    fn empty_or_long_command_is_left_out_for_its_length() {
+        for name in [String::new(), "x".repeat(COMMAND_BYTES_MAX + 1)] {
+            let features = format!("{{slash_commands: [{{command: /{name}}}]}}");
+            let text = format!("display_information: {{name: a}}\nfeatures: {features}");
+            let manifest = parse(&text).unwrap();
+            assert!(manifest.commands.is_empty());
+            assert!(manifest.unsupported[0].contains("characters"), "{:?}", manifest.unsupported);
         }
     }
 }
