@@ -43,6 +43,8 @@ use load_client::{ClientReport, LoadClient};
 use processes::Usage;
 use transport::{BenchTransport, Connector};
 
+/// The lowest `--rate`. The interval between messages at a much lower one would overflow.
+const RATE_MIN: f64 = 1e-6;
 /// Up to this many clients get a socket each. More clients share sockets.
 const OWN_SOCKETS_MAX: usize = 64;
 /// Clients per shared socket. With hundreds, packets wait for seconds in its buffer, and a
@@ -144,6 +146,9 @@ impl Plan {
         let can_send = self.rate.is_finite() && self.rate > 0.0 && self.window != Some(0);
         if !can_send {
             return usage("the rate or the window must be above 0");
+        }
+        if self.rate < RATE_MIN {
+            return usage("the rate must be at least 0.000001 messages a second");
         }
         if self.members() == 0 || self.members() > self.clients {
             return usage("a room has from 1 member to as many as there are clients");
@@ -428,6 +433,12 @@ mod tests {
             rooms.iter().for_each(|room| members[*room] += 1);
         }
         assert!(members.iter().all(|count| *count == 9), "{members:?}");
+    }
+
+    #[test]
+    fn rate_whose_interval_would_overflow_is_refused() {
+        assert!(plan("--rate 1e-300").check().is_err());
+        assert!(plan("--rate 0.01").check().is_ok());
     }
 
     #[test]
