@@ -304,6 +304,7 @@ pub fn page(text: &str) -> Result<String, String> {
         "http" => return wrong("is not encrypted"),
         _ => return wrong("does not begin with https://"),
     };
+    let port = port.map(|port| port.trim_start_matches('0'));
     match port.filter(|port| *port != default_port) {
         Some(port) => Ok(format!("{scheme}://{host}:{port}")),
         None => Ok(format!("{scheme}://{host}")),
@@ -339,6 +340,7 @@ mod tests {
         let good = [
             ("https://chat.example.org", "https://chat.example.org"),
             ("HTTPS://Chat.Example.org:443/", "https://chat.example.org"),
+            ("https://chat.example.org:0443", "https://chat.example.org"),
             ("https://[2001:db8::1]:8443", "https://[2001:db8::1]:8443"),
             ("http://127.0.0.1:7400", "http://127.0.0.1:7400"),
             ("http://localhost:80/", "http://localhost"),
