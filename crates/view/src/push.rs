@@ -110,7 +110,7 @@ impl Push {
         if ticket == self.test_ticket {
             self.test = match failure {
                 None => RequestStatus::Done,
-                Some(failure) => RequestStatus::Failed(failure.to_string()),
+                Some(failure) => RequestStatus::Failed(translate(&failure)),
             };
             return;
         }
