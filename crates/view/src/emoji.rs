@@ -49,7 +49,10 @@ pub(crate) fn replace_shortcodes(text: &str) -> String {
         result.push_str(&rest[..at]);
         rest = &rest[at..];
         let is_inside = result.ends_with(|c: char| c.is_alphanumeric() || "/=\\".contains(c));
-        if !is_inside && let Some((emoji, after)) = leading_shortcode(rest) {
+        if !is_inside
+            && let Some((emoji, after)) = leading_shortcode(rest)
+            && !ends_in_address(&result)
+        {
             result.push_str(&emoji);
             rest = after;
             continue;
@@ -64,6 +67,11 @@ pub(crate) fn replace_shortcodes(text: &str) -> String {
         rest = &rest[length..];
     }
     result + rest
+}
+
+/// Whether the last word of a text is a web address.
+fn ends_in_address(text: &str) -> bool {
+    text.rsplit(char::is_whitespace).next().is_some_and(|word| word.contains("://"))
 }
 
 /// The emoji whose shortcode starts a text, and what follows it.
@@ -136,6 +144,8 @@ mod tests {
             "a:tada:",
             ":tada:b",
             "https://a.org/:x:/",
+            "https://a.org/wiki_:x:",
+            "https://a.org/#:x:",
             "1:100:2",
             ":ahoy: :",
         ] {
