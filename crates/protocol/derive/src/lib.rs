@@ -116,7 +116,11 @@ fn responses(name: &Ident, arguments: &Arguments) -> Tokens {
 /// `FeatureUpdate` itself.
 #[proc_macro_attribute]
 pub fn update(arguments: TokenStream, item: TokenStream) -> TokenStream {
-    let Arguments { number, words, .. } = parse_macro_input!(arguments);
+    let Arguments { number, words, response, also, matches } = parse_macro_input!(arguments);
+    if response.is_some() || !also.is_empty() || matches.is_some() {
+        return error(&number, "only a request has `response`, `also` or `matches`");
+    }
+
     let item: DeriveInput = parse_macro_input!(item);
     let name = &item.ident;
     let numbered = numbered(&item, &number);
