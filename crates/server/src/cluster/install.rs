@@ -235,15 +235,35 @@ pub(super) fn change_keys(
 ) -> Outcome {
     let mut file: toml::Table = config::from_toml(&config.file, &files::read(&config.file)?)?;
     for (section, key, value) in keys {
-        let section = file.entry(*section).or_insert_with(|| toml::Table::new().into());
-        let section = section.as_table_mut().ok_or("server.toml is not valid")?;
-        match value {
-            Some(value) => drop(section.insert((*key).into(), value.as_str().into())),
-            // The other keys of `[irc]` are refused without `listen`.
-            None if *key == "listen" => section.clear(),
-            None => drop(section.remove(*key)),
-        }
+        change_key(&mut file, section, key, *value)?;
     }
     check_config(home, &config.name, address, &file.to_string())?;
     as_owner_of(&home.dir, || write_config(home, &Settings::default(), &file.to_string()))
+}
+
+/// Sets one key of a parsed configuration, or removes it if `value` is `None`.
+fn change_key(file: &mut toml::Table, section: &str, key: &str, value: Option<&String>) -> Outcome {
+    let table = file.entry(section).or_insert_with(|| toml::Table::new().into());
+    let table = table.as_table_mut().ok_or("server.toml is not valid")?;
+    match value {
+        Some(value) => drop(table.insert(key.into(), value.as_str().into())),
+        // The other keys of `[irc]` are refused without `listen`.
+        None if (section, key) == ("irc", "listen") => table.clear(),
+        None => drop(table.remove(key)),
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn removing_the_monitoring_address_keeps_the_allowed_networks() {
+        let text = "[monitoring]\nlisten = '0.0.0.0:9740'\nallow = ['10.0.0.9']";
+        let mut file: toml::Table = text.parse().unwrap();
+
+        assert!(change_key(&mut file, "monitoring", "listen", None).is_ok());
+        assert_eq!(file, "[monitoring]\nallow = ['10.0.0.9']".parse().unwrap());
+    }
 }
