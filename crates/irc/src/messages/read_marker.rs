@@ -6,6 +6,7 @@ use chatty_protocol::features::Mark;
 use chatty_protocol::features::account::positions::{ReadTime, ReadTimeChanged};
 use chatty_protocol::id::RoomId;
 
+use super::Conversation;
 use super::history::{parse_timestamp, position_at};
 use crate::capabilities::Cap;
 use crate::client::{Client, timestamp};
@@ -39,6 +40,17 @@ impl ReadMarkers {
         }
         times.insert(room, ms);
         true
+    }
+
+    /// Returns a room's read time from `ms` to `previous_ms`, unless another device has moved it on.
+    fn undo_advance(&mut self, room: RoomId, ms: u64, previous_ms: Option<u64>) {
+        let Some(times) = &mut self.0 else { return };
+        if times.get(&room) == Some(&ms) {
+            match previous_ms {
+                Some(previous_ms) => times.insert(room, previous_ms),
+                None => times.remove(&room),
+            };
+        }
     }
 }
 
@@ -77,21 +89,30 @@ impl<H: Host> Connection<H> {
         };
 
         let time = time.map(|ms| ms.min(self.client.now_ms + CLOCK_SLACK_MS));
+        let previous_ms = self.client.read_markers.get(of.room);
         if let Some(ms) = time
             && self.client.read_markers.advance(of.room, ms)
+            && let Err(error) = self.store_read_time(&of, ms).await
         {
-            self.change(&ReadTime::Advance(of.room, ms)).await?;
-            if self.client.login.is_some() {
-                // Unread counts and push notifications go by messages, not by time.
-                let page = self.page_before(&of, position_at(ms + 1), MARKED_MESSAGES).await?;
-                let shown =
-                    page.posts().iter().filter_map(|post| Some((of.room, post.key?))).collect();
-                self.call_change(|request| Mark { request, shown }).await?;
-            }
+            // Otherwise a retry would be confirmed without being stored.
+            self.client.read_markers.undo_advance(of.room, ms, previous_ms);
+            return Err(error);
         }
 
         let time = self.client.read_markers.get(of.room);
         self.client.out.reply(&self.client.read_marker_line(name, time));
+        Ok(())
+    }
+
+    /// Has the server store that the user has read a conversation up to a time.
+    async fn store_read_time(&mut self, of: &Conversation, ms: u64) -> Outcome {
+        self.change(&ReadTime::Advance(of.room, ms)).await?;
+        if self.client.login.is_some() {
+            // Unread counts and push notifications go by messages, not by time.
+            let page = self.page_before(of, position_at(ms + 1), MARKED_MESSAGES).await?;
+            let shown = page.posts().iter().filter_map(|post| Some((of.room, post.key?))).collect();
+            self.call_change(|request| Mark { request, shown }).await?;
+        }
         Ok(())
     }
 }
@@ -123,5 +144,24 @@ impl Client {
         {
             self.out.send(&self.read_marker_line(target, Some(changed.time_ms)));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn refused_read_time_can_be_retried_and_hides_no_later_one() {
+        let room = RoomId::public("tea");
+        let mut markers = ReadMarkers(Some(BTreeMap::new()));
+
+        assert!(markers.advance(room, 5));
+        markers.undo_advance(room, 5, None);
+        assert!(markers.advance(room, 5), "the retry is sent to the server");
+
+        assert!(markers.advance(room, 9));
+        markers.undo_advance(room, 5, None);
+        assert_eq!(markers.get(room), Some(9));
     }
 }
