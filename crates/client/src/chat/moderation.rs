@@ -1,4 +1,11 @@
-//! Room moderation: who can join and post, the topic, and message retention.
+//! The methods of [`Chat`] that manage a room: its bans, kicks and roles, who can join and post,
+//! its topic and section, and how long its messages are retained. Creating a private room is here
+//! too.
+//!
+//! A `room` argument is a room's name, or its ID as formatted by
+//! [`by_id`](chatty_protocol::session::by_id). Most requests need the ID, so their methods first
+//! look it up with `room_id`. The requests of the first release ([`ClientRequest`]) take the
+//! argument as it is, so their methods only check its form with `check_room_ref`.
 
 use std::time::Duration;
 
@@ -24,7 +31,7 @@ fn by_nick(nick: &str) -> UserRef {
 }
 
 impl Chat {
-    /// Bans a user from a room, for the given time or permanently.
+    /// Bans a user from a room for the duration `time`, or permanently if that is `None`.
     ///
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
@@ -35,10 +42,11 @@ impl Chat {
         time: Option<Duration>,
         reason: &str,
     ) -> Result<(), Failure> {
+        // In the request, a duration of 0 means a permanent ban.
         let for_ms = time.map_or(0, |time| u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
-        let sentence = BanAction::Banned { for_ms, reason: reason.to_owned() };
-        let ban = Ban { room: self.room_id(room).await?, whom: by_nick(nick), sentence };
-        self.request_feature(ban).await.map(drop)
+        let action = BanAction::Banned { for_ms, reason: reason.to_owned() };
+        let room = self.room_id(room).await?;
+        self.request_feature(Ban { room, whom: by_nick(nick), sentence: action }).await.map(drop)
     }
 
     /// Lifts a ban, so that the user can join again.
@@ -51,7 +59,8 @@ impl Chat {
         self.request_feature(Ban { room, whom: user, sentence: BanAction::Lifted }).await.map(drop)
     }
 
-    /// Makes a user read-only in a room, or lets them post again.
+    /// Makes a user read-only in a room ([`Switch::On`]), or lets them post again
+    /// ([`Switch::Off`]).
     ///
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
@@ -61,8 +70,8 @@ impl Chat {
         self.request_feature(SetReadOnly { room, whom: user, to }).await.map(drop)
     }
 
-    /// Sets who can join a room, who sees it in the list, and who can post. `None` leaves a setting
-    /// unchanged.
+    /// Sets who can join a room (`join_policy`), who sees it in the room list (`listing`), and who
+    /// can post (`writers`). `None` leaves a setting unchanged.
     ///
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
@@ -77,7 +86,8 @@ impl Chat {
         self.request_feature(SetRoom { room, door: join_policy, listing, writers }).await.map(drop)
     }
 
-    /// Sets the section under which the web app lists a room. An empty name removes it.
+    /// Sets the section under which the web app lists a room. An empty `section` takes the room out
+    /// of its section.
     ///
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
@@ -106,8 +116,8 @@ impl Chat {
         self.request_feature(TransferRoom { room, to }).await.map(drop)
     }
 
-    /// Creates a private room with these users. Returns its name, which is derived from theirs if
-    /// none is given.
+    /// Creates a private room with the users whose nicknames are in `people`, and returns the
+    /// room's name. If `name` is `None`, the room is named after its members.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -128,8 +138,11 @@ impl Chat {
         Ok(response.topic)
     }
 
-    /// Who set this topic, and when, in Unix milliseconds. Returns `None` if the room no longer
-    /// retains that entry.
+    /// Looks up who set a room's topic, and when. `topic` is the current topic, as [`Self::topic`]
+    /// returns it. This method changes nothing.
+    ///
+    /// Returns the user's nickname and the time in Unix milliseconds. Returns `None` if the room
+    /// has another topic by now, or no longer retains the timeline entry that set the topic.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -139,11 +152,12 @@ impl Chat {
         topic: &str,
     ) -> Result<Option<(String, u64)>, Failure> {
         let room = self.room_id(room).await?;
+        // The response is a page of the timeline with the entry that set the topic.
         let page = self.query(TopicLine { room }).await?;
         Ok(TopicLine::read(&page.lines, topic))
     }
 
-    /// Removes a user from a room. They stay out until they join again.
+    /// Removes a user from a room. Unlike a ban, this does not forbid them to join again.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -155,7 +169,7 @@ impl Chat {
         self.request(ClientRequest::Kick { room, nick, reason }).await.map(drop)
     }
 
-    /// Grants or revokes a user's moderator role in a room.
+    /// Makes a user a moderator of a room ([`Rank::Op`]) or an ordinary member ([`Rank::Member`]).
     ///
     /// # Errors
     /// See [`Failure`].

@@ -1,4 +1,10 @@
-//! Paging: webhooks that page a group, fallbacks, and the user's ntfy subscription.
+//! The methods of [`Chat`] for paging, in the sense of alerting the people who are on call.
+//!
+//! A monitoring system posts an *alert* to a room through a *paging webhook*. The alert pages
+//! (notifies) a user group, and stays open until someone acknowledges it. A group can have a
+//! *fallback*: a second group that is also paged if nobody acknowledges an alert in time.
+//!
+//! A user can receive their pages through ntfy, a notification service with its own phone apps.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::account::ntfy::{Ntfy, SetNtfy, TestPage};
@@ -12,10 +18,12 @@ use chatty_protocol::time::Key;
 use super::Chat;
 
 impl Chat {
-    /// Like [`Self::create_webhook`], for one whose alerts page a user group.
+    /// Like [`Self::create_webhook`], but the alerts of the new webhook page the user group
+    /// `group`.
     ///
     /// # Errors
-    /// See [`Failure`]. It takes a moderator who is an administrator or an editor of the group.
+    /// See [`Failure`]. The user must be a moderator of the room, and also an administrator or an
+    /// editor of the group.
     pub async fn create_paging_webhook(
         &self,
         room: &str,
@@ -27,18 +35,18 @@ impl Chat {
         self.query(CreatePagingWebhook::new(webhook, group.to_owned())).await
     }
 
-    /// Revokes a paging webhook of any room, as an administrator.
+    /// Revokes the paging webhook with this ID, whichever room it posts in.
     ///
     /// # Errors
-    /// See [`Failure`].
+    /// See [`Failure`]. Only administrators can do this.
     pub async fn revoke_paging_webhook(&self, id: &str) -> Result<(), Failure> {
         self.request_feature(RevokePagingWebhook::new(id.to_owned())).await.map(drop)
     }
 
-    /// Sets or removes a user group's fallback, as an administrator.
+    /// Sets a user group's fallback, or removes it if `fallback` is `None`.
     ///
     /// # Errors
-    /// See [`Failure`].
+    /// See [`Failure`]. Only administrators can do this.
     pub async fn set_fallback(
         &self,
         group: &str,
@@ -47,7 +55,8 @@ impl Chat {
         self.request_feature(SetFallback::new(group.to_owned(), fallback)).await.map(drop)
     }
 
-    /// Who would be paged now.
+    /// Returns the paging webhooks that the user manages or is paged by, the groups' fallbacks, and
+    /// the status of the user's ntfy subscription.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -60,11 +69,14 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn acknowledge_alerts(&self, room: &str) -> Result<(), Failure> {
-        let request = AcknowledgeAlerts::new(self.room_id(room).await?, Key::MAX);
+        let room = self.room_id(room).await?;
+        // The request covers the alerts up to a position in the timeline. `Key::MAX` covers all.
+        let request = AcknowledgeAlerts::new(room, Key::MAX);
         self.request_feature(request).await.map(drop)
     }
 
-    /// Sets or removes the user's ntfy subscription. It ends with this device's login.
+    /// Sets the user's ntfy subscription, or removes it if `ntfy` is `None`. The subscription ends
+    /// when this device is logged out.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -72,7 +84,8 @@ impl Chat {
         self.request_feature(SetNtfy::new(ntfy)).await.map(drop)
     }
 
-    /// Sends a test page to that subscription, and waits until ntfy has accepted it.
+    /// Sends a test page to the user's ntfy subscription, and waits until ntfy has accepted the
+    /// page.
     ///
     /// # Errors
     /// See [`Failure`].

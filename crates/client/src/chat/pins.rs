@@ -1,4 +1,8 @@
-//! A room's pinned messages.
+//! The methods of [`Chat`] that list, pin and unpin a room's pinned messages.
+//!
+//! Callers name a message by its ID ([`Mid`]). Senders choose these IDs, so messages of different
+//! authors can share one. The request to pin or unpin therefore needs the message's [`Identity`]
+//! (its room, author and ID), which the methods look up first.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::event::Identity;
@@ -11,7 +15,7 @@ use crate::activity::DetailedMessage;
 use crate::events::Message;
 
 impl Chat {
-    /// The pinned messages of a room, oldest first.
+    /// Lists the pinned messages of a room, oldest first.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -24,10 +28,11 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn detailed_pins(&self, room: &str) -> Result<Vec<DetailedMessage>, Failure> {
-        let name = self.room_name(room).await?;
-        let id = self.room_id(room).await?;
-        let page = self.query(ListPins { room: id }).await?;
-        Ok(self.decode(&page.lines, Some(&name)))
+        let room_name = self.room_name(room).await?;
+        let room_id = self.room_id(room).await?;
+        // The response is a page of timeline entries, which don't contain the room's name.
+        let page = self.query(ListPins { room: room_id }).await?;
+        Ok(self.decode(&page.lines, Some(&room_name)))
     }
 
     /// Pins a message for everyone in the room.
@@ -38,7 +43,8 @@ impl Chat {
         self.pin_by(room, mid, None).await
     }
 
-    /// Like [`Self::pin`], for an ID that several authors may share: see [`Self::find_message`].
+    /// Like [`Self::pin`], but `author` selects among several messages that have this ID. See
+    /// [`Self::find_message`].
     ///
     /// # Errors
     /// As [`Self::find_message`]. Only moderators can do this.
@@ -47,21 +53,22 @@ impl Chat {
         self.set_pin(message.id(), Place::Up).await
     }
 
-    /// Unpins a message. A room has at most one pin with each ID.
+    /// Unpins a message. No author is needed, because a room has at most one pin with each ID.
     ///
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
     pub async fn unpin(&self, room: &str, mid: Mid) -> Result<(), Failure> {
         let pinned = self.pins(room).await?.into_iter().find(|message| message.mid == mid);
         let Some(pinned) = pinned else {
-            let room = id_and_name(room).1;
+            let (_id, name) = id_and_name(room);
             let reason =
-                format!("{mid} is not pinned in {room}; `pins {room} --json` lists the pins");
+                format!("{mid} is not pinned in {name}; `pins {name} --json` lists the pins");
             return Err(Failure::Refused(Code::Unknown, reason));
         };
         self.set_pin(pinned.id(), Place::Down).await
     }
 
+    /// Pins a message ([`Place::Up`]) or unpins it ([`Place::Down`]).
     async fn set_pin(&self, message: Identity, state: Place) -> Result<(), Failure> {
         let Identity { room, account: author, mid } = message;
         self.request_feature(Pin { room, author, line: mid, place: state }).await.map(drop)

@@ -1,4 +1,7 @@
-//! Scheduled messages.
+//! The methods of [`Chat`] that schedule a message for later, and list and cancel such messages.
+//!
+//! The servers store a scheduled message and send it at its time, so the client need not be running
+//! then. The protocol calls scheduled messages *plans*.
 
 use std::time::Duration;
 
@@ -15,7 +18,11 @@ use chatty_protocol::types::message::Extras;
 use super::Chat;
 
 impl Chat {
-    /// Has the servers send a message at this Unix millisecond, and returns its ID. Of the extras, only a reply counts.
+    /// Schedules a message for the time `at_ms`, in Unix milliseconds, and returns the message's
+    /// ID.
+    ///
+    /// Of the `extras`, only these are used: the message that it replies to, whether it appears
+    /// only in the thread, and whether it is meant as ordinary text.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -29,29 +36,36 @@ impl Chat {
         let request =
             ScheduleMessage::new(to, text.to_owned(), at_ms, extras.reply, extras.is_thread_only);
 
-        let answer = match extras.mark_for(text) {
-            // A server of 0.4.0 can't read the mark.
-            Some(Kind::Text) => match self.query(request.clone().marked_as_text()).await {
-                Err(Failure::Refused(Code::Invalid | Code::Unknown, _)) => {
-                    self.query(request).await
-                }
-                answer => answer,
-            },
-            _ => self.query(request).await,
+        // A text that only looks like another kind of message, such as a poll, needs a mark which
+        // says that it is ordinary text.
+        let needs_text_mark = matches!(extras.mark_for(text), Some(Kind::Text));
+        if !needs_text_mark {
+            return Ok(self.query(request).await?.message);
+        }
+
+        let response = match self.query(request.clone().marked_as_text()).await {
+            // A server of version 0.4.0 can't read the mark, so try again without it.
+            Err(Failure::Refused(Code::Invalid | Code::Unknown, _)) => self.query(request).await,
+            response => response,
         };
-        Ok(answer?.message)
+        Ok(response?.message)
     }
 
-    /// What the user has to do for a message to be sent at this time, if their access ends before it.
+    /// Returns a warning if the user's access to the chat ends before `at_ms`, so that a message
+    /// scheduled for then would not be sent. The warning says what the user has to do.
+    ///
+    /// Access ends when the user has to log in at their sign-on provider again, or when an external
+    /// member's end date is reached.
     ///
     /// # Errors
     /// See [`Failure`].
     pub async fn schedule_warning(&self, at_ms: u64) -> Result<Option<String>, Failure> {
+        // The server reports the end of access along with the list, which is not needed here.
         let end: Option<AccessEnd> = self.query_extra(ListPlans::default()).await?;
         Ok(end.and_then(|end| end.warning(at_ms)).map(String::from))
     }
 
-    /// The user's messages that wait or have failed, earliest first.
+    /// Lists the user's scheduled messages that are still waiting or have failed, earliest first.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -59,16 +73,19 @@ impl Chat {
         Ok(self.query(ListPlans::default()).await?.scheduled)
     }
 
-    /// Cancels one of them. Returns false if a server that could send it doesn't have the cancellation yet.
+    /// Cancels a scheduled message. Returns `true` once the cancellation is confirmed, and `false`
+    /// if a server that could send the message still doesn't have it after about a second.
     ///
     /// # Errors
     /// See [`Failure`].
     pub async fn cancel_scheduled(&self, scheduled: &Scheduled) -> Result<bool, Failure> {
         let request = CancelScheduled::new(scheduled.message, scheduled.content.site.clone());
+
+        // Repeating the request is how a client learns whether it has been confirmed since.
         for pause_ms in CONFIRMATION_PAUSES_MS {
             tokio::time::sleep(Duration::from_millis(pause_ms)).await;
-            let answer = self.query_all(request.clone()).await?.pop();
-            if answer.is_some_and(|answer| answer.is_confirmed) {
+            let last_response = self.query_all(request.clone()).await?.pop();
+            if last_response.is_some_and(|response| response.is_confirmed) {
                 return Ok(true);
             }
         }

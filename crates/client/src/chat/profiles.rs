@@ -8,20 +8,24 @@ use chatty_protocol::session::Code;
 use super::Chat;
 
 impl Chat {
-    /// As much of a user's profile as this account can see.
+    /// Returns as much of a user's profile as the session's own account may see.
     ///
     /// # Errors
     /// See [`Failure`].
     pub async fn profile(&self, account: AccountId) -> Result<UserProfile, Failure> {
-        let lists = self.query_all(GetProfiles::new(vec![account], Vec::new())).await?;
+        let accounts = vec![account];
+        let nicks = Vec::new();
+        let lists = self.query_all(GetProfiles::new(accounts, nicks)).await?;
 
-        // Changes since an earlier call arrive before the response, so the last match is current.
+        // Once a profile has been requested, the server also sends a list whenever it changes. So
+        // `lists` may begin with such lists from before this request, and the last match is the
+        // current profile.
         let mut profiles = lists.into_iter().flat_map(|list| list.profiles);
         let latest = profiles.rfind(|profile| profile.account == account);
         latest.ok_or_else(|| Failure::Refused(Code::Unknown, "there is no such account".into()))
     }
 
-    /// Changes this account's profile.
+    /// Changes the profile of the session's own account.
     ///
     /// # Errors
     /// See [`Failure`].

@@ -1,4 +1,8 @@
-//! Web Push subscriptions, for clients that receive pushes themselves.
+//! The methods of [`Chat`] that manage Web Push subscriptions, for a program that receives push
+//! notifications itself.
+//!
+//! The program gets the cluster's key with [`Chat::push_key`], uses it to create a subscription at
+//! a push service, and registers that subscription with [`Chat::subscribe_push`].
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::account::push::{GetPushKey, SubscribePush, UnsubscribePush};
@@ -7,7 +11,7 @@ use chatty_protocol::types::push::Subscription;
 use super::Chat;
 
 impl Chat {
-    /// The cluster's VAPID public key, which a push service needs to create a subscription.
+    /// Returns the cluster's VAPID public key, by which a push service recognizes the cluster.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -15,7 +19,8 @@ impl Chat {
         Ok(self.query(GetPushKey::default()).await?.key)
     }
 
-    /// Sends this account's notifications to a subscription until the device is logged out.
+    /// Registers a subscription. The servers send the account's notifications to it until this
+    /// device is logged out.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -23,7 +28,7 @@ impl Chat {
         self.request_feature(SubscribePush::new(subscription)).await.map(drop)
     }
 
-    /// Ends the subscription with this endpoint.
+    /// Ends a subscription. `endpoint` is the subscription's URL at the push service.
     ///
     /// # Errors
     /// See [`Failure`].

@@ -1,4 +1,8 @@
-//! Queries for the room list, a room's members and the cluster's status.
+//! The methods of [`Chat`] that list the rooms and a room's participants, look up a user by name,
+//! and read the cluster's status.
+//!
+//! All of them send a request of the protocol's first release ([`ClientRequest`]), for which
+//! `query_legacy` returns the response.
 
 use chatty_protocol::client::{ClientRequest, Failure};
 use chatty_protocol::session::{Participant, Participants, RoomInfo, RoomList, Status, check_nick};
@@ -16,7 +20,7 @@ impl Chat {
         Ok(list.rooms)
     }
 
-    /// A room's participants.
+    /// Lists a room's participants.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -27,18 +31,20 @@ impl Chat {
         Ok(found.people)
     }
 
-    /// Looks up who currently has a name, and where they are connected.
+    /// Looks up the user who currently has this nickname, and where they are connected.
     ///
     /// # Errors
     /// See [`Failure`]. A server of the first release rejects the request as invalid.
     pub async fn person(&self, nick: &str) -> Result<Participant, Failure> {
         check_nick(nick).map_err(invalid)?;
-        let found: Participants =
-            self.query_legacy(ClientRequest::Who { room: format!("@{nick}") }).await?;
+
+        // With `@NICK` in place of a room's name, the request lists only that user.
+        let request = ClientRequest::Who { room: format!("@{nick}") };
+        let found: Participants = self.query_legacy(request).await?;
         found.people.into_iter().next().ok_or_else(unexpected_answer)
     }
 
-    /// The cluster's status as the current server sees it.
+    /// Returns the cluster's status as the session's server sees it.
     ///
     /// # Errors
     /// See [`Failure`].

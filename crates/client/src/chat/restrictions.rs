@@ -1,6 +1,14 @@
-//! The methods of [`Chat`] for a room's restrictions, which follow IRC's channel modes: a key
-//! (the room's password), a member limit, a topic lock, voiced members (who can post while only
-//! moderators can), and masks (patterns that ban, exempt or invite the users who match them).
+//! The methods of [`Chat`] for a room's entry and posting rules, which follow IRC's channel modes.
+//!
+//! The API calls these rules *restrictions*, and the protocol calls them *modes*. They are not the
+//! glossary's restrictions (bans, kicks and so on). A room can have:
+//!
+//! - a *key*, which is a password for joining;
+//! - a limit on the number of members;
+//! - a topic lock, so that only moderators can set the topic;
+//! - *voiced* members, who can post even while posting is otherwise limited to moderators;
+//! - *masks*, which are patterns such as `spam*!*@*` (`nick!user@host`) that ban, exempt or invite
+//!   the users who match them.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::account::settings::Switch;
@@ -15,7 +23,8 @@ use super::Chat;
 use super::rooms_and_nicks::check_room_ref;
 
 impl Chat {
-    /// Like [`Self::join`], for a room that has a key.
+    /// Joins a room that has a key, and returns its `last` most recent entries, like
+    /// [`Self::join`].
     ///
     /// # Errors
     /// See [`Failure`].
@@ -32,13 +41,16 @@ impl Chat {
         self.query(JoinRoom { room, key, last }).await
     }
 
-    /// A room's restrictions, as far as the user can know them.
+    /// Returns a room's restrictions. A user who can't read the room gets no masks or voiced
+    /// members, and `*` for the key.
     ///
     /// # Errors
     /// See [`Failure`].
     pub async fn restrictions(&self, room: &str) -> Result<RoomRestrictions, Failure> {
-        let id = self.room_id(room).await?;
-        let is_for_room = move |modes: &RoomModes| modes.room == id;
+        // The request has the room's name, but the response has its ID. So the ID is needed to tell
+        // this response from that of a concurrent request.
+        let room_id = self.room_id(room).await?;
+        let is_for_room = move |modes: &RoomModes| modes.room == room_id;
         let modes = self.query_matching(GetRoomModes(room.to_owned()), is_for_room).await?;
         Ok(modes.into())
     }
@@ -59,7 +71,7 @@ impl Chat {
         self.set_mode(room, RoomMode::Limit(limit)).await
     }
 
-    /// Sets whether only moderators can set a room's topic.
+    /// Sets whether only moderators can set a room's topic. [`Switch::On`] locks the topic.
     ///
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
@@ -67,7 +79,8 @@ impl Chat {
         self.set_mode(room, RoomMode::TopicLocked(to == Switch::On)).await
     }
 
-    /// Sets whether a member can post while only moderators can.
+    /// Sets whether a member is voiced, so that they can post even while posting is otherwise
+    /// limited to moderators.
     ///
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
@@ -75,7 +88,8 @@ impl Chat {
         self.set_mode(room, RoomMode::Voice(nick.to_owned(), to == Switch::On)).await
     }
 
-    /// Adds or removes one of [`RoomRestrictions::ban_masks`].
+    /// Adds ([`Switch::On`]) or removes a mask that bans users. See
+    /// [`RoomRestrictions::ban_masks`].
     ///
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
@@ -83,7 +97,8 @@ impl Chat {
         self.set_mask(room, MaskList::Bans, mask, to).await
     }
 
-    /// Adds or removes one of [`RoomRestrictions::except_masks`].
+    /// Adds ([`Switch::On`]) or removes a mask that exempts users from the ban masks. See
+    /// [`RoomRestrictions::except_masks`].
     ///
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
@@ -91,7 +106,8 @@ impl Chat {
         self.set_mask(room, MaskList::BanExceptions, mask, to).await
     }
 
-    /// Adds or removes one of [`RoomRestrictions::invite_masks`].
+    /// Adds ([`Switch::On`]) or removes a mask that invites users. See
+    /// [`RoomRestrictions::invite_masks`].
     ///
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.

@@ -1,7 +1,9 @@
-//! Finding, creating, renaming and deleting rooms, and changing the user's own name.
+//! The methods of [`Chat`] that find, create, rename and delete rooms, and change the user's own
+//! nickname.
 //!
-//! Calls about an existing room also accept its ID, as formatted by
-//! [`by_id`](chatty_protocol::session::by_id).
+//! An existing room is given by a *room reference*. That is either its name (`tea`), or its ID and
+//! name (`#ID tea`) as formatted by [`by_id`](chatty_protocol::session::by_id). The second form
+//! keeps referring to the same room after a rename.
 
 use chatty_protocol::client::{ClientRequest, Failure};
 use chatty_protocol::features::room::naming::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
@@ -10,36 +12,39 @@ use chatty_protocol::session::{Code, Named, TopicIs, check_nick, check_room, id_
 
 use super::{Chat, invalid, unexpected_answer};
 
-/// Checks that the text is a valid room name, alone or with an ID.
+/// Checks that the name in a room reference is a valid room name.
 pub(super) fn check_room_ref(room: &str) -> Result<(), Failure> {
-    check_room(id_and_name(room).1).map_err(invalid)
+    let (_id, name) = id_and_name(room);
+    check_room(name).map_err(invalid)
 }
 
 impl Chat {
-    /// The ID of the room with this name, in any spelling. If there is no such room, returns an ID
-    /// that no room has.
+    /// Returns the ID of a room, given its name in any spelling or a reference that contains the
+    /// ID. A name that no room has is not an error: the result is then an ID that no room has.
     ///
     /// # Errors
     /// See [`Failure`].
     pub async fn room_id(&self, room: &str) -> Result<RoomId, Failure> {
         check_room_ref(room)?;
-        if let (Some(room), _) = id_and_name(room) {
-            return Ok(room);
+        if let (Some(id), _name) = id_and_name(room) {
+            return Ok(id);
         }
 
         match self.query(FindRoom { name: room.to_owned() }).await {
-            Ok(list) => list.rooms.first().map(|room| room.id).ok_or_else(unexpected_answer),
-            // Either the room doesn't exist, or the server is of the first release, which uses
-            // these IDs for all rooms.
+            Ok(list) => list.rooms.first().map(|found| found.id).ok_or_else(unexpected_answer),
+            // Either the room doesn't exist, or the server is of the first release and doesn't know
+            // this request. Such a server derives every room's ID from its name, as
+            // `RoomId::public` does.
             Err(Failure::Refused(Code::Unknown, _)) => Ok(RoomId::public(room)),
             Err(failure) => Err(failure),
         }
     }
 
-    /// Creates a room, even if the name still resolves to a room that used to have it.
+    /// Creates a room. The name may be one that a renamed room used to have, and that still
+    /// resolves to that room.
     ///
     /// # Errors
-    /// See [`Failure`]. The name may be taken.
+    /// See [`Failure`]. It is an error if the name is taken.
     pub async fn make_room(&self, room: &str) -> Result<(), Failure> {
         check_room(room).map_err(invalid)?;
         self.request_feature(MakeRoom { name: room.to_owned() }).await.map(drop)
@@ -58,38 +63,46 @@ impl Chat {
     /// Deletes a room and all its messages.
     ///
     /// # Errors
-    /// See [`Failure`]. Only the founder can do this, or the cluster's owner if the room is empty,
-    /// and only while all servers are connected.
+    /// See [`Failure`]. Only the room's founder can do this, or the cluster's owner if the room is
+    /// empty. In either case, all servers must be connected.
     pub async fn delete_room(&self, room: &str) -> Result<(), Failure> {
-        let room = match self.room_of_cluster(room).await {
+        // The owner and administrators look the name up in their list of all the cluster's rooms.
+        // For anyone else, `room_of_cluster` returns `None`.
+        let id = match self.room_of_cluster(room).await {
             Some(listed) => listed.room,
             None => self.room_id(room).await?,
         };
-        self.request_feature(DeleteRoom { room }).await.map(drop)
+        self.request_feature(DeleteRoom { room: id }).await.map(drop)
     }
 
-    /// A room's name as its founder spelled it, or as given here if the room doesn't exist.
+    /// Returns a room's name as its founder spelled it. If the room doesn't exist, returns the name
+    /// in `room`.
     ///
     /// # Errors
     /// See [`Failure`].
     pub async fn room_name(&self, room: &str) -> Result<String, Failure> {
-        Ok(self.find_room(room).await?.unwrap_or_else(|| id_and_name(room).1.to_owned()))
+        let (_id, given_name) = id_and_name(room);
+        Ok(self.find_room(room).await?.unwrap_or_else(|| given_name.to_owned()))
     }
 
-    /// A room's name as its founder spelled it, or `None` if the room doesn't exist.
+    /// Returns a room's name as its founder spelled it, or `None` if the room doesn't exist.
     ///
     /// # Errors
     /// See [`Failure`].
     pub async fn find_room(&self, room: &str) -> Result<Option<String>, Failure> {
         check_room_ref(room)?;
-        match self.query_legacy(ClientRequest::Topic { room: room.to_owned(), text: None }).await {
-            Ok(TopicIs { room, .. }) => Ok(Some(room)),
+
+        // The topic is requested only because the response also contains the room's name.
+        let request = ClientRequest::Topic { room: room.to_owned(), text: None };
+        match self.query_legacy(request).await {
+            Ok(TopicIs { room: name, .. }) => Ok(Some(name)),
             Err(Failure::Refused(Code::Unknown, _)) => Ok(None),
             Err(failure) => Err(failure),
         }
     }
 
-    /// Changes the account's name. The answer contains the resulting name.
+    /// Changes the account's nickname. The response has the resulting nickname, which differs from
+    /// `nick` if another user holds that.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -106,9 +119,13 @@ mod tests {
 
     #[test]
     fn room_is_given_by_name_or_by_id_and_name() {
-        for (name, is_one) in [("tea", true), ("#tea", false)] {
+        for (name, is_valid) in [("tea", true), ("#tea", false)] {
             let references = [name.to_owned(), by_id(RoomId::new(7), name)];
-            assert_eq!(references.map(|room| check_room_ref(&room).is_ok()), [is_one; 2], "{name}");
+            assert_eq!(
+                references.map(|room| check_room_ref(&room).is_ok()),
+                [is_valid; 2],
+                "{name}"
+            );
         }
     }
 }

@@ -1,4 +1,7 @@
-//! Searching the messages that the account may read.
+//! [`Chat::search`], which searches the messages that the account may read, and its result types.
+//!
+//! A server returns one page of at most [`HITS_MAX`] matches for each request, newest first. The
+//! method requests page after page until it has as many matches as the caller wants.
 
 use std::ops::Range;
 
@@ -23,11 +26,12 @@ pub struct SearchMatch {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SearchMatches {
-    /// Newest first.
+    /// The matching messages, newest first.
     pub matches: Vec<SearchMatch>,
-    /// If there may be older matches, the value of [`Search::before`] that continues with them.
+    /// The value of [`Search::before`] that continues the search with older messages. `None` if
+    /// there are no older matches.
     pub next: Option<Key>,
-    /// Whether all history was searched. It is not while the server builds its index or lacks
+    /// Whether all history was searched. This is `false` while the server builds its index or lacks
     /// messages that other servers have.
     pub is_complete: bool,
 }
@@ -39,25 +43,33 @@ impl Chat {
     /// See [`Failure`].
     pub async fn search(&self, mut search: Search) -> Result<SearchMatches, Failure> {
         let mut found = SearchMatches { matches: vec![], next: search.before, is_complete: true };
-        let mut left = search.limit;
-        while left > 0 {
+        let mut remaining = search.limit;
+        while remaining > 0 {
+            // The response repeats this ID, so it must be unique in the session, as tickets are.
             search.id = self.ticket().0;
             search.before = found.next;
-            search.limit = left.min(HITS_MAX);
-            let results = self.query(search.clone()).await?;
+            search.limit = remaining.min(HITS_MAX);
+            let page = self.query(search.clone()).await?;
 
-            let me = self.state.borrow().account.unwrap_or_default();
-            for hit in results.hits {
-                let message = DetailedMessage::of(&hit.line, false, hit.room_name.as_deref(), me);
+            let own_account = self.state.borrow().account.unwrap_or_default();
+            for hit in page.hits {
+                // Only a message that is delivered live can be late.
+                let is_late = false;
+                let room_name = hit.room_name.as_deref();
+                let message = DetailedMessage::of(&hit.line, is_late, room_name, own_account);
                 if let Some(message) = message {
                     found.matches.push(SearchMatch { message, ranges: hit.matches });
-                    left = left.saturating_sub(1);
+                    remaining = remaining.saturating_sub(1);
                 }
             }
-            // An earlier page may only have stopped early.
-            found.is_complete = results.is_complete;
-            found.next = results.next;
-            if found.next.is_none() || found.next == search.before {
+
+            // Only the last page's flag counts. An earlier page may be incomplete merely because
+            // the server stopped early, and the next page continues from there.
+            found.is_complete = page.is_complete;
+            found.next = page.next;
+
+            let made_no_progress = found.next == search.before;
+            if found.next.is_none() || made_no_progress {
                 break;
             }
         }

@@ -1,4 +1,10 @@
-//! Requests that are answered with data. A request's declaration says which type that is: see [`Query`].
+//! The helpers with which the methods of [`Chat`] send a query, which is a request that is answered
+//! with data. Each request type names the type of its response: see [`Query`].
+//!
+//! Most responses arrive as *updates*, followed by an [`Answer`] that only says that the request
+//! has completed. An update carries no request ID, so the driver queues all updates. When a request
+//! completes, `collect` takes from that queue the updates that have the expected type and belong to
+//! the request. A few response types, those of the first release, are inside the `Answer` instead.
 
 use std::sync::Arc;
 
@@ -11,7 +17,8 @@ use super::{Chat, unexpected_answer};
 use crate::driver::Driver;
 
 impl Chat {
-    /// Sends a request and returns its response. After a failover both servers may have answered, and the last counts.
+    /// Sends a request and returns its response. After a failover, both the old and the new server
+    /// may have responded. The last response is then returned.
     pub(super) async fn query<R>(&self, request: R) -> Result<R::Response, Failure>
     where
         R: Query<Response: Send> + Send + Sync + 'static,
@@ -19,7 +26,8 @@ impl Chat {
         self.query_all(request).await?.pop().ok_or_else(unexpected_answer)
     }
 
-    /// Like [`Self::query`], for a response that may come in several parts, or not at all.
+    /// Sends a request and returns all its responses. Use this if the response may come in several
+    /// parts, or not at all.
     pub(super) async fn query_all<R>(&self, request: R) -> Result<Vec<R::Response>, Failure>
     where
         R: Query<Response: Send> + Send + Sync + 'static,
@@ -27,7 +35,8 @@ impl Chat {
         self.collect(request, R::is_answered_by).await
     }
 
-    /// Sends a request, and returns one of the updates that may accompany its response.
+    /// Sends a request and returns, instead of its response, the update of type `T` that may
+    /// accompany the response. Returns `None` if the server sent no such update.
     pub(super) async fn query_extra<R, T>(&self, request: R) -> Result<Option<T>, Failure>
     where
         R: AlsoAnsweredBy<T> + Send + Sync + 'static,
@@ -36,7 +45,8 @@ impl Chat {
         Ok(self.collect(request, |_, _| true).await?.pop())
     }
 
-    /// Like [`Self::query`], for a request that doesn't contain what tells its response from others.
+    /// Like [`Self::query`], but `is_ours` recognizes the response. Use this if the request alone
+    /// is not enough to tell its response from those of concurrent requests.
     pub(super) async fn query_matching<R>(
         &self,
         request: R,
@@ -49,7 +59,8 @@ impl Chat {
         responses.pop().ok_or_else(unexpected_answer)
     }
 
-    /// Sends a request of the first release. These are variants of one type, so the caller names the response.
+    /// Sends a request of the first release and returns its response. All these requests are
+    /// variants of one enum, so the caller has to name the response's type.
     pub(super) async fn query_legacy<T: Response>(
         &self,
         request: ClientRequest,
@@ -57,7 +68,8 @@ impl Chat {
         self.request(request).await?.into_response().ok_or_else(unexpected_answer)
     }
 
-    /// Returns what has arrived for a request when it completes. Other updates are left to concurrent requests.
+    /// Sends a request, waits until it completes, and returns the responses of type `T` in their
+    /// order of arrival. Queued updates for which `is_ours` is false are left for other requests.
     async fn collect<R, T>(
         &self,
         request: R,
@@ -69,13 +81,17 @@ impl Chat {
     {
         let (reply, responses) = oneshot::channel();
         let ticket = self.ticket();
-        let sent = Arc::new(request);
-        let awaited = Arc::clone(&sent);
 
-        let request = Box::new(move |driver: &mut Driver| driver.ask(ticket, &*sent));
+        // The session's task runs both closures below, and both need the request.
+        let to_send = Arc::new(request);
+        let to_match = Arc::clone(&to_send);
+
+        let submit = Box::new(move |driver: &mut Driver| driver.ask(ticket, &*to_send));
         let done = Box::new(move |driver: &mut Driver, outcome: Result<Answer, Failure>| {
-            let mut found = driver.take_matching(|response| is_ours(&awaited, response));
+            // The updates leave the queue even if the request has failed.
+            let mut found = driver.take_matching(|response| is_ours(&to_match, response));
             let outcome = outcome.map(|answer| {
+                // A response of the first release is in the answer itself.
                 found.extend(answer.into_response());
                 found
             });
@@ -83,7 +99,8 @@ impl Chat {
             let _ = reply.send(outcome);
         });
 
-        self.calls.send(Call::Query { ticket, request, done }).await.map_err(|_| Failure::Ended)?;
+        let call = Call::Query { ticket, request: submit, done };
+        self.calls.send(call).await.map_err(|_| Failure::Ended)?;
         responses.await.unwrap_or(Err(Failure::Ended))
     }
 }

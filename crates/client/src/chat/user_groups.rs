@@ -9,7 +9,7 @@ use chatty_protocol::features::user_ref::UserRef;
 use super::Chat;
 
 impl Chat {
-    /// The user groups, by name.
+    /// Lists the user groups, sorted by name.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -17,8 +17,9 @@ impl Chat {
         Ok(self.query(ListUserGroups::default()).await?.groups)
     }
 
-    /// Creates or changes a group. `members` and `editors` are nicknames. Each replaces the
-    /// current list, unless it is `None`.
+    /// Creates or changes a group. `members` are the nicknames of its members, and `editors` those
+    /// of the users who can change its members. Each replaces the current list, unless it is
+    /// `None`.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -28,15 +29,19 @@ impl Chat {
         members: Option<&[String]>,
         editors: Option<&[String]>,
     ) -> Result<(), Failure> {
-        let users = |nicks: &[String]| nicks.iter().cloned().map(UserRef::Nick).collect();
-        let request = SetUserGroup::new(name.to_owned(), members.map(users), editors.map(users));
+        let to_user_refs = |nicks: &[String]| nicks.iter().cloned().map(UserRef::Nick).collect();
+        let request = SetUserGroup::new(
+            name.to_owned(),
+            members.map(to_user_refs),
+            editors.map(to_user_refs),
+        );
         self.request_feature(request).await.map(drop)
     }
 
-    /// Removes a group, as an administrator.
+    /// Removes a group.
     ///
     /// # Errors
-    /// See [`Failure`].
+    /// See [`Failure`]. Only administrators can do this.
     pub async fn remove_user_group(&self, name: &str) -> Result<(), Failure> {
         self.request_feature(RemoveUserGroup::new(name.to_owned())).await.map(drop)
     }

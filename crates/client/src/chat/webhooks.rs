@@ -1,4 +1,5 @@
-//! Creating, listing and revoking a room's incoming webhooks.
+//! The methods of [`Chat`] that create, list and revoke a room's incoming webhooks. A webhook has
+//! secret URLs through which another program posts messages in the room.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::room::webhooks::{
@@ -8,8 +9,8 @@ use chatty_protocol::features::room::webhooks::{
 use super::Chat;
 
 impl Chat {
-    /// Creates a webhook that posts in a room. An empty name gives it the default one. Its URLs
-    /// can't be requested again.
+    /// Creates a webhook that posts in a room. If `name` is empty, the webhook gets the default
+    /// name. The result contains the webhook's URLs, which can't be requested again later.
     ///
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
@@ -18,7 +19,7 @@ impl Chat {
         self.query(CreateWebhook::new(room, name.to_owned())).await
     }
 
-    /// A room's webhooks, oldest first.
+    /// Lists a room's webhooks, oldest first.
     ///
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
@@ -27,7 +28,8 @@ impl Chat {
         Ok(self.query(ListWebhooks::new(room)).await?.webhooks)
     }
 
-    /// Revokes a webhook permanently, by its [`WebhookInfo::id`]. Its messages stay.
+    /// Revokes a webhook permanently, by its [`WebhookInfo::id`]. The messages that it has posted
+    /// remain.
     ///
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
