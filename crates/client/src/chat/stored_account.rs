@@ -1,4 +1,17 @@
-//! A session's account and the file that stores it.
+//! Keeps a session's account stored on this computer, so that the next run uses the same account.
+//!
+//! The *account file* ([`IdentityFile`]) holds the account's ID and its *token*, the credential
+//! with which a client attaches. By default the file is `NICK.id` in the cluster's state folder,
+//! but the user can name another file, or have none. The account's outbox, drafts and caches are
+//! stored beside it. A session calls [`Account::find`] when it starts, and [`Account::save`] from
+//! time to time, because servers keep issuing newer tokens.
+//!
+//! Three things complicate this:
+//!
+//! - When the account is renamed, its file is *copied*, so that it is found under the new nickname
+//!   too. The copies need the newer tokens as well.
+//! - When the user logs in to another account, the previous one is moved to a backup file.
+//! - Other processes use the same files, and a login that they have saved must not be overwritten.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -18,24 +31,34 @@ use crate::outbox::Owner;
 /// How often a newer token is saved.
 const SAVE_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The account and its file.
+/// A session's account, and the files in which it is stored.
 pub(crate) struct Account {
+    /// The account file. `None` if the account is not stored, or no longer is.
     file: Option<IdentityFile>,
-    /// The cluster, used to find the file of another nick. `None` if the user named the file.
+    /// The cluster, which is needed to find the account files of other nicknames. It is set only if
+    /// the account file was looked up by nickname in the state folder.
     cluster: Option<Cluster>,
+    /// The token that this process last read from the account file or saved there. It is empty for
+    /// a new account.
     pub(crate) token: Vec<u8>,
-    /// The account's ID. `None` before the first attach.
+    /// The ID of the account that `token` is for. `None` until a new account is first saved.
     pub(crate) id: Option<AccountId>,
-    /// The name to request.
+    /// The nickname to request from the server on attaching, if any.
     pub(crate) requested_nick: Option<String>,
-    minting: Option<Minting>,
+    /// The lock that keeps other processes from creating this account too. It is held from finding
+    /// no account file until the new account is saved.
+    creation_lock: Option<Minting>,
+    /// The unreplicated restrictions, such as bans, that the account's programs share through a
+    /// file. `None` until the account is stored.
     restrictions: Option<SharedRestrictions>,
-    /// The cluster's state folder, wherever the account's file is.
+    /// The cluster's state folder, even if the account file is elsewhere.
     state_folder: Option<PathBuf>,
+    /// When [`Self::save`] was last called, or else when the session started.
     saved_at: Instant,
-    /// See [`Owner`].
+    /// How the account was looked up: see [`lookup_key`]. This identifies the [`Owner`] of an
+    /// outbox while the account has no ID.
     found_by: String,
-    /// Copies of the account's file, under names that it has taken since.
+    /// The copies of the account file that this session has made for new nicknames.
     copies: Vec<IdentityFile>,
     /// The outbox that this session has open.
     pub(super) open_outbox: Option<PathBuf>,
@@ -44,75 +67,64 @@ pub(crate) struct Account {
 }
 
 impl Account {
+    /// Loads the account that `options` select, or prepares to create it if it is not stored yet.
+    /// Waits if another process is creating it.
     pub(crate) async fn find(cluster: &Cluster, options: &Options) -> Result<Self, ConnectError> {
-        let requested = options.nick.clone().or_else(|| {
-            let given = std::env::var("CHATTY_NICK").ok()?;
-            check_nick(&given).is_ok().then_some(given)
-        });
-        let name = requested.clone().unwrap_or_else(|| nick_in(cluster));
+        let chosen_nick = options.nick.clone().or_else(nick_from_environment);
+        let nick = chosen_nick.clone().unwrap_or_else(|| nick_in(cluster));
         let state_folder = state_folder_of(cluster);
-        let (file, cluster) = match &options.identity {
-            IdentityAt::StateFolder => {
-                (Some(IdentityFile::of(cluster, &name)?), Some(cluster.clone()))
-            }
-            IdentityAt::File(file) => (Some(IdentityFile::new(file.clone())), None),
-            IdentityAt::Nowhere => (None, None),
+        let file = match &options.identity {
+            IdentityAt::StateFolder => Some(IdentityFile::of(cluster, &nick)?),
+            IdentityAt::File(path) => Some(IdentityFile::new(path.clone())),
+            IdentityAt::Nowhere => None,
         };
+        let is_found_by_nick = options.identity == IdentityAt::StateFolder;
+        let found_by = lookup_key(&options.identity, &nick, chosen_nick.is_some());
 
-        let found_by = match (&options.identity, &requested) {
-            (IdentityAt::File(file), _) => {
-                let file = std::path::absolute(file).unwrap_or_else(|_| file.clone());
-                format!("file {}", file.display())
-            }
-            // Every run is a new guest, who is identified only by the name that they request.
-            (IdentityAt::Nowhere, None) => String::new(),
-            (IdentityAt::StateFolder | IdentityAt::Nowhere, _) => {
-                format!("nick {}", name.to_lowercase())
-            }
-        };
-
-        let saved_at = Instant::now();
         let mut account = Self {
             restrictions: None,
             state_folder,
             file,
-            cluster,
+            cluster: is_found_by_nick.then(|| cluster.clone()),
             token: Vec::new(),
             id: None,
-            requested_nick: Some(name),
-            minting: None,
-            saved_at,
+            requested_nick: Some(nick),
+            creation_lock: None,
+            saved_at: Instant::now(),
             found_by,
             copies: Vec::new(),
             open_outbox: None,
             deleted_files: Vec::new(),
         };
 
-        match &account.file {
-            // A temporary guest claims no name unless they asked for one.
-            None => account.requested_nick = requested,
-            Some(file) => match file.find(options.patience).await? {
-                Found::None(minting) => account.minting = Some(minting),
-                Found::Account(stored) => {
-                    account.token = stored.token();
-                    account.id = Some(stored.account);
-                    account.restrictions = Some(SharedRestrictions::of(
-                        stored.account,
-                        file.path(),
-                        account.state_folder.as_deref(),
-                    ));
+        let Some(file) = &account.file else {
+            // A guest who is not stored claims no nickname unless they chose one.
+            account.requested_nick = chosen_nick;
+            return Ok(account);
+        };
 
-                    // The account already has a name, which may differ from the nick that it was
-                    // found under, because `nick` changes it. A file that the user named implies no
-                    // name, so there a nick is a request to rename.
-                    account.requested_nick = requested.filter(|_| account.cluster.is_none());
-                }
-            },
+        match file.find(options.patience).await? {
+            Found::None(lock) => account.creation_lock = Some(lock),
+            Found::Account(stored) => {
+                account.token = stored.token();
+                account.id = Some(stored.account);
+                account.restrictions = Some(SharedRestrictions::of(
+                    stored.account,
+                    file.path(),
+                    account.state_folder.as_deref(),
+                ));
+
+                // A nickname that served to find the file must not be requested, because the
+                // account may have been renamed since. If the user named the file instead, a chosen
+                // nickname is a request to rename the account.
+                account.requested_nick = if is_found_by_nick { None } else { chosen_nick };
+            }
         }
         Ok(account)
     }
 
-    /// Identifies whose messages an outbox holds.
+    /// The account as the owner of an outbox, which must only be opened by the user whose messages
+    /// it holds.
     pub(crate) fn owner(&self) -> Owner {
         Owner { account: self.id, found_by: self.found_by.clone() }
     }
@@ -132,8 +144,8 @@ impl Account {
         self.file.as_ref().map(|file| file.path().with_extension("tcp"))
     }
 
-    /// The restrictions that the account's other programs have left since the last call. The client must adopt them before it
-    /// sends anything else.
+    /// Returns the restrictions that the account's other programs have saved since the last call,
+    /// if any. The client must adopt them before it sends anything else.
     pub(crate) fn take_new_restrictions(&mut self) -> Option<Journal> {
         self.restrictions.as_mut()?.take_new()
     }
@@ -143,65 +155,94 @@ impl Account {
         self.file.clone()
     }
 
-    /// Saves the newest token. If a login replaced another account in this file, returns the file
-    /// to which that account was moved.
+    /// Saves the client's newest token and its restrictions. If the client has logged in to another
+    /// account than the stored one, returns the backup file to which the stored one was moved.
     pub(crate) fn save(&mut self, client: &Client) -> Result<Option<PathBuf>, IdentityError> {
         self.saved_at = Instant::now();
         self.save_restrictions(client);
-        client.account().map_or(Ok(None), |account| self.store_token(account, client.token()))
+
+        let Some(account) = client.account() else { return Ok(None) };
+        self.store_token(account, client.token())
     }
 
-    /// Shares the client's restrictions with the account's other programs. If that fails, the next save tries again.
+    /// Shares the client's restrictions with the account's other programs. If that fails, the next
+    /// save tries again.
     pub(crate) fn save_restrictions(&mut self, client: &Client) {
-        if let Some(restrictions) = self.restrictions.as_mut().filter(|_| self.file.is_some()) {
+        if self.file.is_some()
+            && let Some(restrictions) = &mut self.restrictions
+        {
             let _ = restrictions.save(client.carried_restrictions());
         }
     }
 
-    /// A file that was deleted in the meantime stays deleted. A file in which another process has
-    /// logged in to a different account is left alone.
+    /// Writes the session's account and token to the account file and its copies, unless that would
+    /// undo a change by another process. Returns the backup file, as [`Self::save`] does.
     fn store_token(
         &mut self,
         account: AccountId,
         token: &[u8],
     ) -> Result<Option<PathBuf>, IdentityError> {
         let Some(file) = &self.file else { return Ok(None) };
-        if token == self.token || (self.minting.is_none() && !file.exists()) {
-            return Ok(None);
-        }
-        if self.id == Some(account) && file.stores_other_account(account) {
+        if token == self.token {
             return Ok(None);
         }
 
-        // Another process changed the password or logged in again, so this session's token is about to be rejected.
-        if file.load().ok().flatten().is_some_and(|saved| {
-            let stored = saved.token();
-            stored != self.token && supersedes(&stored, token) && !supersedes(token, &self.token)
-        }) {
+        // A file that was deleted during the session stays deleted.
+        let is_new_account = self.creation_lock.is_some();
+        if !is_new_account && !file.exists() {
             return Ok(None);
         }
 
-        let mut aside = None;
-        if self.id.is_some_and(|before| before != account) {
-            aside = file.back_up(account)?;
+        // Another process has logged in to a different account in this file.
+        let is_same_account = self.id == Some(account);
+        if is_same_account && file.stores_other_account(account) {
+            return Ok(None);
+        }
+
+        if self.is_superseded_in(file, token) {
+            return Ok(None);
+        }
+
+        // If this session has logged in to another account, the previous account gets a backup and
+        // keeps its copies.
+        let mut backup = None;
+        if self.id.is_some() && !is_same_account {
+            backup = file.back_up(account)?;
             self.copies.clear();
         }
 
-        let saved = Kept::new(account, token);
-        file.save(&saved)?;
-        let copies = self.copies.iter().filter(|copy| !copy.stores_other_account(account));
+        let contents = Kept::new(account, token);
+        file.save(&contents)?;
+        for copy in &self.copies {
+            if !copy.stores_other_account(account) {
+                // A copy that can't be written keeps its old token.
+                let _ = copy.save(&contents);
+            }
+        }
 
-        // A copy that can't be written keeps its old token.
-        copies.for_each(|copy| drop(copy.save(&saved)));
-        if self.id != Some(account) {
+        if !is_same_account {
             self.restrictions =
                 Some(SharedRestrictions::of(account, file.path(), self.state_folder.as_deref()));
         }
-
         self.id = Some(account);
         self.token = token.to_vec();
-        self.minting = None;
-        Ok(aside)
+        self.creation_lock = None;
+        Ok(backup)
+    }
+
+    /// Whether another process has changed the password or logged in again, and has saved its token
+    /// in `file`. The session's own token is then about to be rejected.
+    ///
+    /// One token supersedes another if it is for the same account, from a later login or password.
+    fn is_superseded_in(&self, file: &IdentityFile, session_token: &[u8]) -> bool {
+        let Ok(Some(contents)) = file.load() else { return false };
+        let file_token = contents.token();
+
+        let is_from_other_process = file_token != self.token;
+        let has_session_logged_in_again = supersedes(session_token, &self.token);
+        is_from_other_process
+            && supersedes(&file_token, session_token)
+            && !has_session_logged_in_again
     }
 
     /// Whether it is time to save a newer token.
@@ -217,41 +258,75 @@ impl Account {
     /// Removes the account's files if this event says that it was deleted.
     pub(crate) fn forget_if_deleted(&mut self, event: &ClientEvent, client: &Client) {
         let Some(account) = deleted_account(event, client) else { return };
+
+        // In the state folder, any other account file may be a copy or a backup of this account.
+        // `files_of` picks those that are, and adds their outboxes, drafts and restrictions.
         let candidates = match self.file.take() {
             Some(file) if self.cluster.is_some() => neighbors(&file),
-            file => file.into_iter().collect(),
+            Some(file) => vec![file],
+            None => Vec::new(),
         };
         self.deleted_files = files_of(account, candidates, self.state_folder.as_deref());
         self.deleted_files.extend(self.open_outbox.take());
         self.remove_deleted_files();
     }
 
-    /// Call this again after the last write to the outbox and the drafts, which may recreate them.
+    /// Removes the files of a deleted account, and does nothing for any other account. Call this
+    /// again after the last write to the outbox and the drafts, which may recreate their files.
     pub(crate) fn remove_deleted_files(&self) {
         for file in &self.deleted_files {
-            // Most of them don't exist. A token that remains is refused again.
+            // Most of these files don't exist. If the account file can't be removed, its token is
+            // just refused again on the next run.
             let _ = std::fs::remove_file(file);
         }
     }
 
-    /// Makes the account findable under its new name as well.
+    /// Copies the account file, so that the account is also found under its new nickname. An
+    /// existing file for that nickname is never overwritten.
     pub(crate) fn renamed(&mut self, nick: &str) {
-        if let (Some(file), Some(cluster)) = (&self.file, &self.cluster)
-            && !self.id.is_some_and(|id| file.stores_other_account(id))
-            && let Ok(other) = IdentityFile::of(cluster, nick)
-            && other != *file
-            && !other.exists()
+        let (Some(file), Some(cluster)) = (&self.file, &self.cluster) else { return };
+
+        // Another process may have logged in to a different account in this file.
+        if self.id.is_some_and(|id| file.stores_other_account(id)) {
+            return;
+        }
+
+        if let Ok(copy) = IdentityFile::of(cluster, nick)
+            && copy != *file
+            && !copy.exists()
         {
-            file.copy_to(&other);
-            self.copies.push(other);
+            file.copy_to(&copy);
+            self.copies.push(copy);
         }
     }
 
-    /// Writes the newest token to all files that store the account under other names.
+    /// Writes the account file's token to all its copies in the state folder, including those that
+    /// other sessions have made. Call this after a new login or password has been saved.
     pub(crate) fn renew_copies(&self) {
-        if let (Some(file), Some(_)) = (&self.file, &self.cluster) {
+        let is_found_by_nick = self.cluster.is_some();
+        if is_found_by_nick && let Some(file) = &self.file {
             file.renew_copies();
         }
+    }
+}
+
+/// The value of `$CHATTY_NICK`, if that is a valid nickname.
+fn nick_from_environment() -> Option<String> {
+    let nick = std::env::var("CHATTY_NICK").ok()?;
+    check_nick(&nick).is_ok().then_some(nick)
+}
+
+/// Describes how an account is looked up, such as `nick ann` or `file /home/ann/bot.id`.
+/// `is_nick_chosen` is false if `nick` is merely the default nickname.
+fn lookup_key(identity: &IdentityAt, nick: &str, is_nick_chosen: bool) -> String {
+    match identity {
+        IdentityAt::File(path) => {
+            let path = std::path::absolute(path).unwrap_or_else(|_| path.clone());
+            format!("file {}", path.display())
+        }
+        // Every run is a new guest, who is identified only by the nickname that they choose.
+        IdentityAt::Nowhere if !is_nick_chosen => String::new(),
+        IdentityAt::StateFolder | IdentityAt::Nowhere => format!("nick {}", nick.to_lowercase()),
     }
 }
 
@@ -271,7 +346,7 @@ mod tests {
             token: b"guest".to_vec(),
             id: Some(id),
             requested_nick: None,
-            minting: None,
+            creation_lock: None,
             saved_at: Instant::now(),
             found_by: String::new(),
             copies: vec![copy],
@@ -286,15 +361,18 @@ mod tests {
         std::fs::create_dir_all(&folder).unwrap();
         let files = ["me.id", "other.id"].map(|name| IdentityFile::new(folder.join(name)));
         let stored = || files.each_ref().map(|file| file.load().unwrap().unwrap());
-        let [id, ann] = [1, 2].map(AccountId::new);
-        let mut account = guest(id, files.clone());
-        account.store_token(id, b"newer").unwrap();
-        let newer = stored();
+        let [guest_id, ann] = [1, 2].map(AccountId::new);
+        let mut account = guest(guest_id, files.clone());
+        account.store_token(guest_id, b"newer").unwrap();
+        let after_own_save = stored();
+
+        // Another process logs in as Ann, in both files.
         files.iter().for_each(|file| file.save(&Kept::new(ann, b"ann")).unwrap());
-        account.store_token(id, b"newest").unwrap();
+        account.store_token(guest_id, b"newest").unwrap();
         let after_login = stored();
         std::fs::remove_dir_all(&folder).unwrap();
-        assert_eq!(newer, [&b"newer"[..]; 2].map(|token| Kept::new(id, token)));
+
+        assert_eq!(after_own_save, [&b"newer"[..]; 2].map(|token| Kept::new(guest_id, token)));
         assert_eq!(after_login, [&b"ann"[..]; 2].map(|token| Kept::new(ann, token)));
     }
 
@@ -303,15 +381,16 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("chatty-login-{}", std::process::id()));
         std::fs::create_dir_all(&folder).unwrap();
         let file = |name: &str| IdentityFile::new(folder.join(name));
-        let [id, ann] = [1, 2].map(AccountId::new);
-        let mut account = guest(id, ["me.id", "other.id"].map(file));
-        let results = [&b"ann"[..], b"later"].map(|token| account.store_token(ann, token).unwrap());
+        let [guest_id, ann] = [1, 2].map(AccountId::new);
+        let mut account = guest(guest_id, ["me.id", "other.id"].map(file));
+        let backups = [&b"ann"[..], b"later"].map(|token| account.store_token(ann, token).unwrap());
         let stored = ["me.id", "other.id", "me.id.before"].map(|name| file(name).load().unwrap());
         std::fs::remove_dir_all(&folder).unwrap();
-        assert_eq!(results, [Some(folder.join("me.id.before")), None]);
-        let now = Kept::new(ann, b"later");
-        let before = Kept::new(id, b"guest");
-        assert_eq!(stored, [Some(now), Some(before.clone()), Some(before)]);
+
+        assert_eq!(backups, [Some(folder.join("me.id.before")), None]);
+        let as_ann = Kept::new(ann, b"later");
+        let as_guest = Kept::new(guest_id, b"guest");
+        assert_eq!(stored, [Some(as_ann), Some(as_guest.clone()), Some(as_guest)]);
     }
 
     #[test]
@@ -319,16 +398,18 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("chatty-again-{}", std::process::id()));
         std::fs::create_dir_all(&folder).unwrap();
         let file = |name: &str| IdentityFile::new(folder.join(name));
-        let [id, ann, bob] = [1, 2, 3].map(AccountId::new);
-        let mut account = guest(id, ["me.id", "other.id"].map(file));
+        let [guest_id, ann, bob] = [1, 2, 3].map(AccountId::new);
+        let mut account = guest(guest_id, ["me.id", "other.id"].map(file));
         let logins = [(ann, b"1"), (bob, b"2"), (ann, b"3"), (bob, b"4")];
-        let results =
+        let backups =
             logins.map(|(next, token)| account.store_token(next, token).unwrap().unwrap());
         let stored = ["before", "before2", "before3"]
             .map(|name| file(&format!("me.id.{name}")).load().unwrap().unwrap().account);
         std::fs::remove_dir_all(&folder).unwrap();
+
+        // The last login replaces Ann again, whose backup file is reused.
         let suffixes = ["before", "before2", "before3", "before2"];
-        assert_eq!(results, suffixes.map(|name| folder.join(format!("me.id.{name}"))));
-        assert_eq!(stored, [id, ann, bob]);
+        assert_eq!(backups, suffixes.map(|name| folder.join(format!("me.id.{name}"))));
+        assert_eq!(stored, [guest_id, ann, bob]);
     }
 }

@@ -1,8 +1,14 @@
-//! The task that owns a session's driver. It receives calls and produces answers and events.
+//! The background task of a session. It owns the [`Driver`], which connects the client state
+//! machine to the network.
 //!
-//! Each request or message has a ticket. The task remembers which caller waits for which ticket, and replies when the
-//! client reports a result for it. Other events are queued for the program. The task also publishes the session's
-//! [`State`], and keeps the account's file up to date.
+//! The *program* is the code that uses this library. Its `Chat` handles send a [`Call`] to the task
+//! for whatever needs the session, and its `Events` receive the task's events. Each request or
+//! message has a ticket. The task remembers which caller waits for which ticket, and replies when
+//! the client reports a result for it. Other events are queued for the program, as [`Activity`]
+//! values.
+//!
+//! The task also publishes the session's [`State`] and a few other values on watch channels, which
+//! `Chat` reads without a call, and it keeps the account's file up to date.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -26,8 +32,8 @@ use crate::events::Event;
 use crate::identity::supersedes;
 use crate::transfer::FileServers;
 
-/// The maximum number of events queued for the program. At this limit the client stops reading,
-/// unless a call awaits its answer, and the server later reports the gap.
+/// The number of queued events at which the task stops reading from the server, unless a call
+/// awaits its answer. The server later reports what the session has missed.
 const EVENTS_MAX: usize = 8192;
 
 /// How long to wait for the connection to close.
@@ -36,9 +42,10 @@ const CLOSE_TIMEOUT: Duration = Duration::from_millis(200);
 /// The ticket under which the refusal of the whole session is recorded. No request has it.
 pub(super) const SESSION: Ticket = Ticket(0);
 
-/// Submits a request to the driver.
+/// A closure that submits a request to the driver. It hides the type of the request.
 type RequestFn = Box<dyn FnOnce(&mut Driver) + Send>;
-/// Handles the request's success or failure.
+/// A closure that runs when a query has completed or failed. It takes the query's updates from the
+/// driver and replies to the caller.
 type CompletionFn = Box<dyn FnOnce(&mut Driver, Result<Answer, Failure>) + Send>;
 
 /// A call from the program to its session.
@@ -52,21 +59,23 @@ pub(super) enum Call {
         extras: Extras,
         reply: Option<oneshot::Sender<Result<MessageState, Failure>>>,
     },
-    /// One of the client's built-in requests, as opposed to a feature's.
+    /// Sends one of the client's built-in requests, as opposed to a feature's.
     Request {
         ticket: Ticket,
         request: ClientRequest,
         reply: oneshot::Sender<Result<Answer, Failure>>,
     },
-    /// A feature request with this ticket.
+    /// Sends a feature request. `request` must submit it under `ticket`.
     Feature { ticket: Ticket, request: RequestFn, reply: oneshot::Sender<Result<Answer, Failure>> },
-    /// A feature request whose result is the updates that the server sends for it.
+    /// Like `Feature`, for a request whose result is the updates that the server sends for it.
     Query { ticket: Ticket, request: RequestFn, done: CompletionFn },
-    /// The password has changed, so older tokens are invalid.
+    /// Reports that the password has changed. Older tokens are then invalid, so the new token is
+    /// saved in all of the account's files.
     Renewed,
-    /// Asks for the servers' current time.
+    /// Asks for the cluster time, in Unix milliseconds.
     Clock(oneshot::Sender<u64>),
-    /// Waits until the durability of the session's changes is known.
+    /// Waits until the session's changes, such as bans, are all replicated or one is overdue. The
+    /// reply is [`Level::Replicated`] or [`Level::Stored`], respectively.
     ChangeLevel(oneshot::Sender<Level>),
     /// Asks for the servers to transfer files with.
     FileServers(oneshot::Sender<FileServers>),
@@ -74,29 +83,37 @@ pub(super) enum Call {
     Detach(oneshot::Sender<()>),
 }
 
-/// The task that owns the driver.
+/// The state of a session's task.
 pub(super) struct Task {
     driver: Driver,
     account: Account,
     state: watch::Sender<State>,
     /// The reasons for the refusals that were reported to the program.
     refusals: watch::Sender<Refusals>,
+    /// The details of kicks and bans, which the program can look up after their events.
     removals: watch::Sender<Removals>,
+    /// Whether the session's server is cut off, and the client has found no better one.
     is_cut_off: watch::Sender<bool>,
+    /// Whether a message that is only stored can be expected to be replicated soon.
     may_reach_majority: watch::Sender<bool>,
-    /// The send window, which limits the number of unanswered messages.
+    /// The send window, which limits the number of unanswered messages. `Chat` takes a permit for
+    /// each message, and the task returns it.
     window: Arc<Semaphore>,
     /// Events that the program has not taken yet.
     queued_events: VecDeque<Activity>,
+    /// Turns the client's events and updates into the program's events.
     decoder: ActivityDecoder,
+    /// The waiting callers of [`Call::Request`] and [`Call::Feature`].
     requests: BTreeMap<Ticket, oneshot::Sender<Result<Answer, Failure>>>,
+    /// The completions of the pending [`Call::Query`] calls.
     queries: BTreeMap<Ticket, CompletionFn>,
+    /// The waiting callers of [`Call::Send`].
     sends: BTreeMap<Ticket, oneshot::Sender<Result<MessageState, Failure>>>,
-    /// Messages that hold a permit of the send window.
+    /// The unanswered messages, each of which holds a permit of the send window.
     unanswered: BTreeSet<Ticket>,
-    /// The callers of [`Call::Detach`].
+    /// The waiting callers of [`Call::Detach`].
     detach_waiters: Vec<oneshot::Sender<()>>,
-    /// The callers of [`Call::ChangeLevel`].
+    /// The waiting callers of [`Call::ChangeLevel`].
     level_waiters: Vec<oneshot::Sender<Level>>,
 }
 
@@ -108,6 +125,8 @@ enum Flow {
 }
 
 impl Task {
+    /// Creates the task. `unanswered` has the messages restored from the outbox for which permits
+    /// have already been deducted from `window`.
     pub(super) fn new(
         driver: Driver,
         account: Account,
@@ -148,25 +167,29 @@ impl Task {
         self.may_reach_majority.subscribe()
     }
 
-    /// Runs the session until it ends, then closes the connection and delivers the remaining events.
+    /// Runs the session until it ends, then closes the connection and delivers the remaining
+    /// events.
     pub(super) async fn run(
         mut self,
         mut calls: mpsc::Receiver<Call>,
         events: mpsc::Sender<Activity>,
     ) {
-        // These become false when the program drops its `Events`, and its last `Chat`, respectively.
+        // False once the program has dropped its `Events`.
         let mut is_listening = true;
+        // False once the program has dropped its last `Chat`.
         let mut has_callers = true;
+
         loop {
-            // A waiting call's answer may be behind any number of events, so the limit doesn't apply then.
+            // A waiting call's answer may be behind any number of events, so the limit doesn't
+            // apply then.
             let may_read = self.queued_events.len() < EVENTS_MAX || self.has_waiting_calls();
             let has_events = is_listening && !self.queued_events.is_empty();
 
             tokio::select! {
-                permit = events.reserve(), if has_events => match permit {
-                    Ok(permit) => {
+                reserved = events.reserve(), if has_events => match reserved {
+                    Ok(slot) => {
                         if let Some(event) = self.queued_events.pop_front() {
-                            permit.send(event);
+                            slot.send(event);
                         }
                     }
                     Err(_) => {
@@ -191,16 +214,19 @@ impl Task {
             self.may_reach_majority.send_replace(self.driver.client().may_reach_majority());
             self.answer_level_waiters();
             if self.account.is_save_due() {
-                self.save();
+                self.save_account();
             }
         }
 
-        self.save();
-        // This fails the calls that wait for a permit.
+        self.save_account();
+        // This fails the calls that wait for a permit of the send window.
         self.window.close();
+
+        // Finish writing the outbox, and close the connection.
         self.driver.settle(CLOSE_TIMEOUT).await;
         // The last write to the outbox may have recreated a deleted account's file.
         self.account.remove_deleted_files();
+
         for done in self.detach_waiters {
             // An error means that the caller has stopped waiting.
             let _ = done.send(());
@@ -221,7 +247,8 @@ impl Task {
             || !self.level_waiters.is_empty()
     }
 
-    /// Replies to [`Call::ChangeLevel`], if the durability of the session's changes is known by now.
+    /// Replies to [`Call::ChangeLevel`], if the durability of the session's changes is known by
+    /// now.
     fn answer_level_waiters(&mut self) {
         if !self.level_waiters.is_empty()
             && let Some(level) = self.driver.client().change_level()
@@ -234,7 +261,7 @@ impl Task {
     }
 
     /// Saves the account's newest token. A failure is reported to the program as a notice.
-    fn save(&mut self) {
+    fn save_account(&mut self) {
         if let Err(error) = self.account.save(self.driver.client()) {
             self.queued_events.push_back(Activity::Event(Event::Notice(error.to_string())));
             // Report the error only once.
@@ -242,8 +269,11 @@ impl Task {
         }
     }
 
+    /// Executes a call, and remembers its caller if the reply has to wait.
     fn on_call(&mut self, call: Call) {
-        // Restrictions that the account's other programs have left must be adopted before anything else is sent.
+        // The account's other programs on this computer may have left unreplicated restrictions,
+        // such as bans. The client must adopt them before it sends anything else. They come as a
+        // journal without messages, so there are no tickets to keep.
         if let Some(restrictions) = self.account.take_new_restrictions() {
             self.driver.with(|client, now| drop(client.adopt_journal(now, &restrictions)));
         }
@@ -271,7 +301,7 @@ impl Task {
                 request(&mut self.driver);
             }
             Call::Renewed => {
-                self.save();
+                self.save_account();
                 self.account.renew_copies();
             }
             Call::Clock(reply) => self.driver.with(|client, now| {
@@ -294,21 +324,26 @@ impl Task {
         }
     }
 
+    /// Handles what the driver has received. Events are queued only if the program `is_listening`.
     fn on_received(&mut self, received: Received, is_listening: bool) -> Flow {
         match received {
             Received::Event(event) => return self.on_event(event, is_listening),
             Received::Update(update) if is_listening => {
-                self.queued_events.push_back(self.decoder.update(update, self.driver.client()));
+                let activity = self.decoder.update(update, self.driver.client());
+                self.queued_events.push_back(activity);
             }
             Received::Majority(status) => {
                 self.is_cut_off.send_replace(!status.has_majority);
             }
-            // `ChangeLevel` only wakes the loop, which then calls `answer_level_waiters`.
-            Received::Update(_) | Received::ChangeLevel => {}
+            Received::Update(_) => {}
+            // This only wakes the loop in `run`, which then calls `answer_level_waiters`.
+            Received::ChangeLevel => {}
         }
         Flow::Continue
     }
 
+    /// Records an event of the client in the account's files and the published values. Then passes
+    /// it to the caller that waits for it, or queues it for the program.
     fn on_event(&mut self, event: ClientEvent, is_listening: bool) -> Flow {
         let flow = match &event {
             ClientEvent::Ended(_) => Flow::Stop,
@@ -316,11 +351,14 @@ impl Task {
         };
         self.account.forget_if_deleted(&event, self.driver.client());
 
-        // If a restriction, such as a ban, has gone missing, the client refuses one message to warn the user. Record
-        // that refusal now, because the program may exit at once.
+        // If the client has moved to a server that lacks a restriction, such as a ban, it fails one
+        // message to warn the user, and may then drop the restriction. Save that change now,
+        // because the program may exit at once.
         if matches!(event, ClientEvent::Failed { .. }) {
             self.account.save_restrictions(self.driver.client());
         }
+
+        // A server has refused the whole session.
         if let Some(reason) = self.driver.client().end_reason() {
             self.refusals.send_modify(|refusals| refusals.note(SESSION, reason));
         }
@@ -337,28 +375,31 @@ impl Task {
         flow
     }
 
-    /// Passes a result to the call that waits for it. Returns the event if it also belongs in the program's stream.
+    /// Passes a result to the call that waits for it. Returns the event if it also belongs in the
+    /// program's stream.
     fn reply_to_caller(&mut self, event: ClientEvent) -> Option<ClientEvent> {
         match event {
             ClientEvent::Answered { ticket, answer } => {
                 self.on_answer(ticket, answer);
                 None
             }
-            ClientEvent::Message(state) => {
-                self.release_permit(state.ticket);
-                if let Some(reply) = self.sends.remove(&state.ticket) {
-                    let _ = reply.send(Ok(state.clone()));
+            // One of the session's own messages has reached a durability level, such as stored.
+            ClientEvent::Message(progress) => {
+                self.release_permit(progress.ticket);
+                if let Some(reply) = self.sends.remove(&progress.ticket) {
+                    let _ = reply.send(Ok(progress.clone()));
                 }
-                Some(ClientEvent::Message(state))
+                Some(ClientEvent::Message(progress))
             }
             ClientEvent::Failed { ticket, failure } => self.on_failure(ticket, failure),
             event => Some(event),
         }
     }
 
+    /// Passes the answer to a request or query to the call that waits for it.
     fn on_answer(&mut self, ticket: Ticket, answer: Answer) {
         if let Answer::Named(named) = &answer {
-            self.set_nick(&named.nick, named.taken.is_none());
+            self.set_nick(&named.nick, named.taken.as_deref());
         }
 
         if let Some(done) = self.queries.remove(&ticket) {
@@ -369,7 +410,8 @@ impl Task {
         }
     }
 
-    /// Passes a failure to the call that waits for it. If there is none, returns it as an event for the program.
+    /// Passes a failure to the call that waits for it. If there is none, returns it as an event for
+    /// the program.
     fn on_failure(&mut self, ticket: Ticket, failure: Failure) -> Option<ClientEvent> {
         self.release_permit(ticket);
 
@@ -393,17 +435,18 @@ impl Task {
         Some(ClientEvent::Failed { ticket, failure })
     }
 
-    /// Frees an answered message's slot in the send window.
+    /// Returns a message's permit to the send window. Does nothing if the ticket holds no permit.
     fn release_permit(&mut self, ticket: Ticket) {
         if self.unanswered.remove(&ticket) {
             self.window.add_permits(1);
         }
     }
 
-    /// Publishes the account's name. `is_requested_name` is false if another user holds the name that was asked for.
-    fn set_nick(&mut self, nick: &str, is_requested_name: bool) {
+    /// Publishes the account's new nickname. If another user holds the nickname that was requested,
+    /// `taken` is that nickname and `nick` is a substitute, under which the account is not stored.
+    fn set_nick(&mut self, nick: &str, taken: Option<&str>) {
         self.state.send_modify(|state| nick.clone_into(&mut state.nick));
-        if is_requested_name {
+        if taken.is_none() {
             self.account.renamed(nick);
         }
     }
@@ -418,22 +461,27 @@ impl Task {
                     state.account = Some(*account);
                     state.nick.clone_from(nick);
                     state.servers = servers;
-                    // The client may be attached to a server that accepts no messages.
+                    // Connection errors no longer matter. But `Unable` errors remain, because the
+                    // client may now be attached to a server that accepts no messages.
                     state.troubles.retain(|(_, reason)| matches!(reason, LostWhy::Unable(..)));
                 });
 
+                // A token from a later login or password than the saved one must reach the copies
+                // of the account's file too. Compare first, because saving updates `account.token`.
                 let is_renewed = supersedes(self.driver.client().token(), &self.account.token);
-                self.save();
+                self.save_account();
                 if is_renewed {
                     self.account.renew_copies();
                 }
             }
+            // No server accepts writes, so the client holds its messages back.
             ClientEvent::Held { server, why: reason } => self.state.send_modify(|state| {
                 state.record_error(server.as_str(), reason);
             }),
             ClientEvent::Lost { server, why: reason } => self.state.send_modify(|state| {
                 state.server = None;
-                // `Looking` means that the client left to try other servers. `Held` has recorded the real error.
+                // `Looking` means that the client left to try other servers. `Held` has recorded
+                // the real error.
                 if *reason != LostWhy::Looking {
                     state.record_error(server.as_str(), reason);
                 }
@@ -443,13 +491,14 @@ impl Task {
             }),
             // A server has accepted a message, so earlier errors no longer matter.
             ClientEvent::Message(_) => {
+                // The closure returns whether it has changed the state.
                 self.state.send_if_modified(|state| {
                     let had_errors = !state.troubles.is_empty();
                     state.troubles.clear();
                     had_errors
                 });
             }
-            ClientEvent::Named { nick, taken } => self.set_nick(nick, taken.is_none()),
+            ClientEvent::Named { nick, taken } => self.set_nick(nick, taken.as_deref()),
             ClientEvent::Ended(reason) => self.state.send_modify(|state| {
                 state.server = None;
                 state.ended = Some(reason.clone());
