@@ -1,7 +1,17 @@
-//! Locating a cluster: its initial servers and its certificate authority.
+//! Finds out how to reach a cluster: the addresses of some of its servers, and the fingerprint of
+//! its certificate authority, by which a client recognizes those servers.
 //!
-//! They come from a `chatty://` URL, from the `client.toml` in a cluster's folder, or from the files of a server on
-//! this machine. [`Cluster::usual`] lists where the client looks if the user names no cluster.
+//! A [`Cluster`] holds this description. It comes from one of three sources:
+//!
+//! - A URL, `chatty://host:port,host:port/#FINGERPRINT`. Its addresses come without server names,
+//!   and are called *seeds*. A *link*, such as an invitation, is a URL with a suffix like
+//!   `/join/SECRET`.
+//! - A *cluster folder*, whose `client.toml` lists the servers with their names.
+//! - The folder of a server on this machine, in which that server stores the cluster's URL.
+//!
+//! [`Cluster::usual`] says where the client looks if the user names no cluster. The child modules
+//! ask the cluster for its current servers (`discover`), save those for later sessions (`learned`),
+//! and save the user's default cluster (`remembered`).
 
 mod discover;
 mod learned;
@@ -38,7 +48,7 @@ pub struct Cluster {
 /// Why a cluster could not be located.
 #[derive(Debug, thiserror::Error)]
 pub enum ClusterError {
-    /// The folder contains no cluster.
+    /// The folder has no readable `client.toml`, and is not a server's folder either.
     #[error("{} is not a cluster folder: {source}; {}", file.display(), advice(.file))]
     NoFolder {
         /// The expected file.
@@ -72,10 +82,12 @@ pub enum ClusterError {
     },
 }
 
-/// Advice for a user who has no cluster. In a checkout of chatty, a script can create one.
+/// Advice for a user who has no cluster. `file` is the missing `client.toml`.
 fn advice(file: &Path) -> &'static str {
     let current_dir = std::env::current_dir().unwrap_or_default();
     let file = current_dir.join(file);
+
+    // A checkout of chatty's source has a script that creates a cluster.
     let mut folders = file.ancestors().chain(current_dir.ancestors());
     let is_in_checkout = folders.any(|folder| folder.join("scripts/cluster").is_file());
 
@@ -91,14 +103,15 @@ fn advice(file: &Path) -> &'static str {
 
 const SCHEME: &str = "chatty://";
 /// The client's configuration file in a cluster's folder.
-const FILE: &str = "client.toml";
+const CLIENT_FILE: &str = "client.toml";
 /// The cluster folder within the current directory.
 const LOCAL_FOLDER: &str = ".chatty";
-/// Where a server keeps the cluster's URL, within its folder.
-const SERVER_FILE: &str = "data/cluster-url.json";
-/// Since 0.4.0, a server keeps a URL for its own machine here. It is preferred to the one in [`SERVER_FILE`].
+/// The file, within a server's folder, that holds the cluster's URL as a JSON string.
+const URL_FILE: &str = "data/cluster-url.json";
+/// The file, within a server's folder, that holds a URL for clients on the server's own machine.
+/// Servers write it since 0.4.0. Its URL is preferred to the one in [`URL_FILE`].
 const PLACEMENT_FILE: &str = "data/placement.json";
-/// Where a server leaves the reason why it isn't serving.
+/// The file, within a server's folder, in which the server records why it isn't serving.
 const PROBLEM_FILE: &str = "data/problem.json";
 /// The folder of the server that runs as a system service.
 const SERVICE_FOLDER: &str = "/var/lib/chatty";
@@ -124,12 +137,12 @@ fn server_folders() -> impl Iterator<Item = PathBuf> {
 }
 
 /// Where `chatty-server up` creates a user's own cluster.
-fn own_folder() -> Option<PathBuf> {
+fn user_cluster_folder() -> Option<PathBuf> {
     Some(private_files::data_folder()?.join("chatty"))
 }
 
-/// Cleans up a pasted URL or link. Email wraps it across lines, and users copy the surrounding
-/// punctuation.
+/// Restores a pasted URL or link to its original form. Email wraps it across lines, and users copy
+/// the surrounding punctuation.
 pub fn unbroken(pasted: &str) -> String {
     let text: String = pasted.chars().filter(|c| !is_paste_artifact(*c)).collect();
     let text = text.trim_matches(['(', ')', '.', ',', ';']);
@@ -141,17 +154,21 @@ pub fn unbroken(pasted: &str) -> String {
     }
 }
 
-/// Whether a character is one that wrapping and quoting add to a URL. The last two are zero-width spaces.
+/// Whether a character is one that wrapping and quoting add to a URL. U+200B and U+FEFF are
+/// zero-width spaces.
 fn is_paste_artifact(c: char) -> bool {
     c.is_whitespace() || matches!(c, '<' | '>' | '"' | '\'' | '\u{200b}' | '\u{feff}')
 }
 
-/// Cuts a link after the authority's fingerprint, which leaves the cluster's URL.
+/// Cuts a link at the first `/` after the `#`, which leaves the cluster's URL. For example,
+/// `chatty://host:7001/#FINGERPRINT/join/SECRET` loses `/join/SECRET`.
 fn without_link_suffix(link: &str) -> &str {
-    let suffix_start = link.find('#').and_then(|hash| Some(hash + link.get(hash..)?.find('/')?));
-    suffix_start.and_then(|end| link.get(..end)).unwrap_or(link)
+    let Some((_, fragment)) = link.split_once('#') else { return link };
+    let Some(slash) = fragment.find('/') else { return link };
+    link.strip_suffix(&fragment[slash..]).unwrap_or(link)
 }
 
+/// The error text for a `client.toml` whose encoding is not supported.
 const NOT_UTF8: &str = "it is not in UTF-8; save it in that encoding, or copy it again from where the cluster was made";
 
 /// The contents of `client.toml`, before validation.
@@ -163,6 +180,7 @@ struct RawCluster {
     servers: Vec<RawServer>,
 }
 
+/// A server in `client.toml`, before validation.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct RawServer {
@@ -184,24 +202,30 @@ impl Cluster {
         }
     }
 
-    /// The default cluster: `.chatty` in the current directory, else the user's own from
-    /// `chatty-server up`, else the one last saved by [`Self::remember`], else that of this
-    /// machine's server.
+    /// Returns the cluster to use if the user names none. That is the first of these that exists:
+    ///
+    /// 1. `.chatty` in the current directory.
+    /// 2. The user's own cluster, which `chatty-server up` creates.
+    /// 3. The cluster that [`Self::remember`] saved last.
+    /// 4. The cluster of this machine's server.
     ///
     /// # Errors
     /// See [`ClusterError`].
     pub fn usual() -> Result<Self, ClusterError> {
         let here = Path::new(LOCAL_FOLDER);
-        if here.join(FILE).exists() {
+        if here.join(CLIENT_FILE).exists() {
             return Self::load(here);
         }
-        if let Some(own) = own_folder().filter(|own| own.join(FILE).exists()) {
-            return Self::load(&own);
+        if let Some(folder) = user_cluster_folder()
+            && folder.join(CLIENT_FILE).exists()
+        {
+            return Self::load(&folder);
         }
 
         let remembered = remembered::read().and_then(|url| Self::parse_url(&url).ok());
         match (remembered, Self::of_local_server()) {
-            // Both are the same cluster, and the server's own addresses are the ones that work from here.
+            // Both are the same cluster, and the server's own addresses are the ones that work from
+            // here.
             (Some(remembered), Some(local)) if remembered.authority == local.authority => Ok(local),
             (Some(remembered), _) => Ok(remembered),
             (None, Some(local)) => Ok(local),
@@ -210,11 +234,12 @@ impl Cluster {
         }
     }
 
-    /// Like [`Self::usual`], but this machine's server comes before the cluster that was last saved.
+    /// Like [`Self::usual`], but this machine's server comes before the remembered cluster.
     #[doc(hidden)]
     pub fn of_this_machine() -> Result<Self, ClusterError> {
         let usual = Self::usual()?;
-        // Only the saved cluster has no folder.
+
+        // Of the clusters that `usual` can return, only the remembered one has no folder.
         if usual.folder.is_some() {
             return Ok(usual);
         }
@@ -226,16 +251,19 @@ impl Cluster {
         server_folders().find_map(|folder| Self::of_server(&folder))
     }
 
-    /// The cluster of the server that `new` or `join` set up in a folder.
+    /// Reads the cluster from the folder of a server that `chatty-server new` or `join` has set up.
+    /// Returns `None` if the folder holds no valid URL.
     fn of_server(folder: &Path) -> Option<Self> {
         let url = match read_json::<Placement>(&folder.join(PLACEMENT_FILE)) {
             Some(placement) => placement.url,
-            None => read_json::<String>(&folder.join(SERVER_FILE))?,
+            None => read_json::<String>(&folder.join(URL_FILE))?,
         };
-        Some(Self { folder: Some(folder.to_owned()), ..Self::parse_url(&url).ok()? })
+        let cluster = Self::parse_url(&url).ok()?;
+        Some(Self { folder: Some(folder.to_owned()), ..cluster })
     }
 
-    /// The reason that a server has left for not serving, if any. Without `folder`, it looks for this machine's server.
+    /// Reads why the server in `folder` isn't serving, if it has recorded a reason. Without
+    /// `folder`, this looks in each folder in which this machine's server may be.
     #[doc(hidden)]
     pub fn local_problem(folder: Option<&Path>) -> Option<Problem> {
         match folder {
@@ -244,13 +272,13 @@ impl Cluster {
         }
     }
 
-    /// Saves this cluster as the default for a user who names none and has none of their own.
+    /// Saves this cluster's URL, so that [`Self::usual`] can return the cluster later.
     pub fn remember(&self) {
         remembered::write(&self.url());
     }
 
     /// The servers that earlier sessions of this user learned from the cluster, and that are not in
-    /// [`Self::servers`] or [`Self::seeds`]. Sessions use them by themselves.
+    /// [`Self::servers`] or [`Self::seeds`]. A session adds them to its servers automatically.
     pub fn learned_servers(&self) -> Vec<ServerAddr> {
         LearnedServers::load(self).additional().cloned().collect()
     }
@@ -273,7 +301,7 @@ impl Cluster {
                 let folder = if parent.as_os_str().is_empty() { Path::new(".") } else { parent };
                 (folder, path.to_owned())
             }
-            _ => (path, path.join(FILE)),
+            _ => (path, path.join(CLIENT_FILE)),
         };
 
         match std::fs::read(&file) {
@@ -281,18 +309,20 @@ impl Cluster {
                 Ok(text) => Self::parse(folder, file, &text),
                 Err(_) => Err(ClusterError::BadFile { file, what: NOT_UTF8.to_owned() }),
             },
+            // Without a `client.toml`, this may still be a server's folder.
             Err(source) => Self::of_server(folder).ok_or(ClusterError::NoFolder { file, source }),
         }
     }
 
-    /// Parses the text of the `client.toml` in this folder.
+    /// Parses `text` as the `client.toml` of `folder`, without reading any file.
     ///
     /// # Errors
     /// See [`ClusterError`].
     pub fn parse_file(folder: &Path, text: &str) -> Result<Self, ClusterError> {
-        Self::parse(folder, folder.join(FILE), text)
+        Self::parse(folder, folder.join(CLIENT_FILE), text)
     }
 
+    /// Parses and validates the text of a `client.toml`. Its path, `file`, is only used in errors.
     fn parse(folder: &Path, file: PathBuf, text: &str) -> Result<Self, ClusterError> {
         let bad = |what: String| ClusterError::BadFile { file: file.clone(), what };
         let raw: RawCluster =
@@ -318,9 +348,9 @@ impl Cluster {
         Ok(Self { id: Some(raw.cluster), authority, servers, seeds: Vec::new(), folder })
     }
 
-    /// Parses `chatty://host:port,host:port/#<hash of the authority>`. A URL without the hash is
-    /// rejected, because anyone on the network path could impersonate the cluster. A link is also
-    /// accepted: it is the URL with a suffix.
+    /// Parses `chatty://host:port,host:port/#FINGERPRINT`. A URL without the authority's
+    /// fingerprint is rejected, because anyone on the network path could then impersonate the
+    /// cluster. A link is also accepted, and its suffix is ignored.
     ///
     /// # Errors
     /// See [`ClusterError`].
@@ -330,15 +360,16 @@ impl Cluster {
         let bad = |what| ClusterError::BadUrl { url: url.to_owned(), what };
 
         let rest = url.strip_prefix(SCHEME).ok_or(bad("it does not start with chatty://"))?;
-        let Some((hosts, hash)) = rest.split_once('#') else {
+        let Some((hosts, fingerprint)) = rest.split_once('#') else {
             return Err(bad(
                 "the CA fingerprint at its end (/#…) is missing, so the cluster can't \
                             be authenticated; copy the whole URL, in quotes",
             ));
         };
 
-        let authority =
-            hash.parse().map_err(|_| bad("the part after # is not 64 hexadecimal digits"))?;
+        let authority = fingerprint
+            .parse()
+            .map_err(|_| bad("the part after # is not 64 hexadecimal digits"))?;
         let hosts = hosts.strip_suffix('/').unwrap_or(hosts);
         let seeds: Vec<String> = hosts.split(',').map(str::to_owned).collect();
         if !seeds.iter().all(|seed| is_address(seed)) {
@@ -388,13 +419,13 @@ mod tests {
     fn url_mangled_by_email_is_accepted() {
         let url = format!("chatty://127.0.0.1:7001,chat.example:7003/#{HASH}");
         let (begin, end) = url.split_at(30);
-        let pasted = [
+        let variants = [
             format!(" {url}\n"),
             format!("<{url}>."),
             format!("{begin}\r\n> {end}"),
             url.replace("chatty:", "Chatty:"),
         ];
-        for pasted in pasted {
+        for pasted in variants {
             assert_eq!(Cluster::open(&pasted).unwrap(), Cluster::parse_url(&url).unwrap());
         }
     }
@@ -415,31 +446,38 @@ mod tests {
         for bad in ["chatty://127.0.0.1:7001/#12", "chatty:///#", "http://x:1/#"] {
             assert!(Cluster::parse_url(bad).is_err(), "{bad}");
         }
-        assert!(Cluster::parse_url(&format!("chatty://127.0.0.1/#{HASH}")).is_err(), "no port");
-        assert!(Cluster::parse_url(&format!("chatty://chat:+7/#{HASH}")).is_err(), "a sign");
+        assert!(
+            Cluster::parse_url(&format!("chatty://127.0.0.1/#{HASH}")).is_err(),
+            "the port is missing"
+        );
+        assert!(
+            Cluster::parse_url(&format!("chatty://chat:+7/#{HASH}")).is_err(),
+            "the port has a sign"
+        );
     }
 
-    fn text() -> String {
+    fn client_toml() -> String {
         format!(
             "cluster = \"0198c0de-0000-7000-8000-000000000001\"\nauthority = \"{HASH}\"\n\
              [[servers]]\nname = \"s1\"\naddr = \"127.0.0.1:7001\"\n"
         )
     }
 
-    /// Loads this file both by its folder and by its path.
-    fn load(name: &str, file: &[u8]) -> [Result<Cluster, String>; 2] {
+    /// Writes a `client.toml` with these contents, and loads it first by its folder and then by its
+    /// path. `name` makes the temporary folder unique.
+    fn load(name: &str, contents: &[u8]) -> [Result<Cluster, String>; 2] {
         let folder = format!("chatty-cluster-{}-{name}", std::process::id());
         let folder = std::env::temp_dir().join(folder);
         std::fs::create_dir_all(&folder).unwrap();
-        std::fs::write(folder.join(FILE), file).unwrap();
-        let read = [folder.clone(), folder.join(FILE)].map(|path| Cluster::load(&path));
+        std::fs::write(folder.join(CLIENT_FILE), contents).unwrap();
+        let loaded = [folder.clone(), folder.join(CLIENT_FILE)].map(|path| Cluster::load(&path));
         std::fs::remove_dir_all(&folder).unwrap();
-        read.map(|read| read.map_err(|error| error.to_string()))
+        loaded.map(|result| result.map_err(|error| error.to_string()))
     }
 
     #[test]
     fn a_folder_is_read_and_its_servers_are_found_by_name() {
-        let [cluster, by_file] = load("plain", text().as_bytes()).map(Result::unwrap);
+        let [cluster, by_file] = load("plain", client_toml().as_bytes()).map(Result::unwrap);
         assert_eq!(cluster, by_file);
         assert_eq!(cluster.address_of("s1").unwrap(), "127.0.0.1:7001");
         assert_eq!(cluster.address_of("10.0.0.1:9").unwrap(), "10.0.0.1:9");
@@ -449,11 +487,11 @@ mod tests {
 
     #[test]
     fn windows_encodings_are_accepted() {
-        let marked = format!("\u{feff}{}", text().replace('\n', "\r\n"));
-        let utf16 = |unit: fn(u16) -> [u8; 2]| marked.encode_utf16().flat_map(unit).collect();
-        let saved: [Vec<u8>; 3] =
-            [marked.clone().into_bytes(), utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)];
-        for saved in saved {
+        let with_bom = format!("\u{feff}{}", client_toml().replace('\n', "\r\n"));
+        let utf16 = |unit: fn(u16) -> [u8; 2]| with_bom.encode_utf16().flat_map(unit).collect();
+        let encodings: [Vec<u8>; 3] =
+            [with_bom.clone().into_bytes(), utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)];
+        for saved in encodings {
             let [cluster, _] = load("windows", &saved);
             assert_eq!(cluster.unwrap().address_of("s1").unwrap(), "127.0.0.1:7001");
         }
@@ -461,8 +499,10 @@ mod tests {
 
     #[test]
     fn unsupported_encoding_error_names_utf8() {
-        let unmarked: Vec<u8> = text().encode_utf16().flat_map(u16::to_le_bytes).collect();
-        for saved in [unmarked, b"# f\xfcr uns\n".to_vec(), vec![0xff, 0xfe, 0x20]] {
+        let utf16_without_bom: Vec<u8> =
+            client_toml().encode_utf16().flat_map(u16::to_le_bytes).collect();
+        // The second is Latin-1, and the third is UTF-16 that ends within a character.
+        for saved in [utf16_without_bom, b"# f\xfcr uns\n".to_vec(), vec![0xff, 0xfe, 0x20]] {
             for error in load("foreign", &saved).map(Result::unwrap_err) {
                 assert!(error.contains("client.toml: it is not in UTF-8; save it"), "{error}");
             }

@@ -1,5 +1,8 @@
-//! Asks a cluster for its roster, which is the list of its current servers. Every known address is
-//! asked at once, and the newest roster wins.
+//! [`Cluster::discover`], which asks a cluster for its current servers and their names.
+//!
+//! A URL has only addresses, and a `client.toml` may be out of date. So every known address is
+//! asked at once for its server's roster, and the newest roster wins. The known addresses are those
+//! in the [`Cluster`], and those that earlier sessions have saved ([`LearnedServers`]).
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -13,9 +16,9 @@ use super::{Cluster, LearnedServers, server_folders};
 use crate::query;
 
 /// How long a server has to answer.
-const ANSWER_LIMIT: Duration = Duration::from_millis(2500);
-/// How long to wait for a further answer, which may have a newer list.
-const GRACE: Duration = Duration::from_millis(200);
+const ANSWER_TIMEOUT: Duration = Duration::from_millis(2500);
+/// How long to wait after each answer for a further one, which may have a newer roster.
+const FURTHER_ANSWER_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// A server's roster, and the address at which that server answered.
 struct Answer {
@@ -24,8 +27,8 @@ struct Answer {
 }
 
 impl Cluster {
-    /// This cluster with its current servers and their names, which are also saved for later
-    /// sessions. It is unchanged if no server answers.
+    /// Returns this cluster with its current servers and their names, and saves them for later
+    /// sessions. Returns the cluster unchanged if no server answers.
     pub async fn discover(&self) -> Self {
         let mut learned = LearnedServers::load(self);
         let mut queries = start_queries(self, &learned);
@@ -37,10 +40,13 @@ impl Cluster {
             return self.clone();
         };
 
-        // A roster without a version is a fixed list, which is already in `client.toml`.
+        // A roster without a version is a fixed list. If this cluster has named servers, it was
+        // read from a `client.toml`, which already has that list.
         if newest.roster.version.is_none() && !self.servers.is_empty() {
             return self.clone();
         }
+
+        // `serving` has those of the roster's servers that clients should use.
         learned.update(&newest.roster.serving, &newest.addr);
 
         let servers = with_working_addresses(self, &newest.roster.servers, &answers);
@@ -48,7 +54,7 @@ impl Cluster {
     }
 }
 
-/// Asks every given or saved address for its roster. A query that fails yields `None`.
+/// Asks every known address for its roster. A query that fails yields `None`.
 fn start_queries(cluster: &Cluster, learned: &LearnedServers) -> JoinSet<Option<Answer>> {
     let servers = cluster.servers.iter().chain(learned.additional());
     let addresses = servers.map(|server| &server.addr).chain(&cluster.seeds);
@@ -58,7 +64,7 @@ fn start_queries(cluster: &Cluster, learned: &LearnedServers) -> JoinSet<Option<
         let cluster = cluster.clone();
         let addr = addr.clone();
         queries.spawn(async move {
-            let roster = query::roster(&cluster, &addr, ANSWER_LIMIT).await.ok()?;
+            let roster = query::roster(&cluster, &addr, ANSWER_TIMEOUT).await.ok()?;
             Some(Answer { roster, addr })
         });
     }
@@ -69,7 +75,8 @@ fn start_queries(cluster: &Cluster, learned: &LearnedServers) -> JoinSet<Option<
 async fn collect_answers(queries: &mut JoinSet<Option<Answer>>) -> Vec<Answer> {
     let mut answers = Vec::new();
     loop {
-        let limit = if answers.is_empty() { ANSWER_LIMIT } else { GRACE };
+        let limit = if answers.is_empty() { ANSWER_TIMEOUT } else { FURTHER_ANSWER_TIMEOUT };
+        // An error is the timeout, and `None` means that no query is left.
         let Ok(Some(outcome)) = timeout(limit, queries.join_next()).await else {
             return answers;
         };
@@ -79,20 +86,24 @@ async fn collect_answers(queries: &mut JoinSet<Option<Answer>>) -> Vec<Answer> {
     }
 }
 
-/// Replaces each server's announced address with the one at which it answered, because that may be
-/// the only one that works from here.
+/// Returns a roster's `servers`, each with the address at which it has answered, because that may
+/// be the only one that works from here. The other servers keep their address from the roster.
 fn with_working_addresses(
     cluster: &Cluster,
     servers: &[ServerAddr],
     answers: &[Answer],
 ) -> Vec<ServerAddr> {
+    // The addresses by which any server on this machine knows the servers of its cluster.
     let folders = server_folders().chain(cluster.folder.clone());
     let local_clusters = folders.filter_map(|folder| Cluster::of_server(&folder));
-    let peers: Vec<_> = local_clusters.flat_map(|local| local.seeds).collect();
+    let peer_addresses: Vec<_> = local_clusters.flat_map(|local| local.seeds).collect();
 
-    // A host name in a URL may lead to any server, unless this machine's server uses it for a peer.
+    // A host name from a URL may resolve to several servers, so it can't stand for the one that
+    // happened to answer. The exception is a name that this machine's server uses for a peer.
     let leads_to_one_server = |addr: &String| {
-        addr.parse::<SocketAddr>().is_ok() || !cluster.seeds.contains(addr) || peers.contains(addr)
+        let is_host_name = addr.parse::<SocketAddr>().is_err();
+        let is_host_name_from_url = is_host_name && cluster.seeds.contains(addr);
+        !is_host_name_from_url || peer_addresses.contains(addr)
     };
 
     let reachable = servers.iter().map(|server| {

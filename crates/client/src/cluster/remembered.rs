@@ -1,13 +1,14 @@
-//! The cluster that the user last reached by a link or `login`. It is the fallback when none is
-//! named.
+//! Stores the URL of the cluster in which the user last opened a link, such as an invitation, or
+//! logged in. `Cluster::usual` falls back on that cluster if the user names none.
 
 use std::path::PathBuf;
 
 use crate::private_files;
 
-/// Relative to the user's state folder.
+/// The file that holds the URL, relative to the user's state folder.
 const FILE: &str = "chatty/cluster.url";
 
+/// The full path of [`FILE`], or `None` if the user has no state folder.
 fn file() -> Option<PathBuf> {
     Some(private_files::state_folder()?.join(FILE))
 }
@@ -21,7 +22,7 @@ pub(super) fn read() -> Option<String> {
 /// Replaces the saved URL. Failure is ignored: the user just has to name the cluster next time.
 pub(super) fn write(url: &str) {
     if let Some(file) = file() {
-        let folder = file.parent().map_or(Ok(()), std::fs::create_dir_all);
-        let _ = folder.and_then(|()| private_files::write(&file, format!("{url}\n").as_bytes()));
+        let created = file.parent().map_or(Ok(()), std::fs::create_dir_all);
+        let _ = created.and_then(|()| private_files::write(&file, format!("{url}\n").as_bytes()));
     }
 }
