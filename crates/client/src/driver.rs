@@ -1,13 +1,20 @@
-//! Drives one [`Client`], or a wrapper around one, over QUIC, or over TCP where UDP is blocked. It
-//! manages the connection, deadlines and canary packets. The only decision it makes is the choice
-//! of transport.
+//! Connects the client's state machine to the network, the clock and the outbox file.
 //!
-//! The state machine does no I/O. The driver performs its outputs, such as dials and requests, then waits for a frame,
-//! a finished write or a timer, and passes that back as an input.
+//! The state machine is a [`Client`], or a wrapper around one (see [`Machine`]), and does no I/O. A
+//! [`Driver`] performs its outputs, such as dials and requests. It then waits for a frame, a
+//! finished write or a timer, and passes that back as an input. The state machine decides which
+//! server to use, and identifies each dial and the resulting connection by a number, [`Conn`].
 //!
-//! While attached over QUIC and otherwise idle, it sends a one-byte packet, the canary, every 110 ms. If the
-//! server's process has died, its kernel answers that the port is closed, and the client probes
-//! immediately.
+//! The driver itself only chooses the transport. It dials over QUIC, and also over TCP if QUIC
+//! hasn't answered within its *head start*. While connected over TCP, it keeps trying to *upgrade*
+//! to QUIC.
+//!
+//! The *link* is the connection that carries the session. *Side connections* may be open beside it
+//! while the state machine looks for a better server.
+//!
+//! While the link is over QUIC and otherwise idle, the driver sends a one-byte packet, the
+//! *canary*, every 110 ms. If the server's process has died, its kernel answers that the port is
+//! closed, and the client checks on the server immediately instead of waiting for a timeout.
 
 mod quic_upgrade;
 pub(crate) mod dial;
@@ -22,6 +29,7 @@ mod side_connections;
 
 use std::collections::VecDeque;
 use std::future::Future;
+use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -43,7 +51,7 @@ use crate::cluster::LearnedServers;
 use crate::identity::IdentityFile;
 use crate::outbox::OutboxFile;
 use crate::transfer::FileServers;
-use connection::{LinkTransport, ServerConnection, Tcp};
+use connection::{ServerConnection, Tcp, Transport};
 pub use custom_transport::{Door, Opening, Streams};
 use dial::{DialFailure, DialTarget, HEAD_START, HEAD_START_OVER_TCP};
 use listeners::Listeners;
@@ -54,8 +62,8 @@ use renewal::Renewal;
 use side_connections::SideConnections;
 pub use state_machine::{Machine, Step};
 
-/// How many items are handled from one read before the deadlines are checked again.
-const ITEMS_AT_ONCE: usize = 256;
+/// How many frames are handled in a row before the deadlines are checked again.
+const FRAMES_AT_ONCE: usize = 256;
 
 /// The maximum number of updates queued for the program. Beyond it, the oldest are dropped.
 const UPDATES_MAX: usize = 1024;
@@ -63,9 +71,9 @@ const UPDATES_MAX: usize = 1024;
 /// Which sockets a client dials with.
 #[derive(Clone)]
 pub enum Sockets {
-    /// A new socket for each dial. The kernel's error for a dead server's port fails the next send
-    /// on the same socket, whatever its destination. That could be the dial to another server, just
-    /// when it must not wait for a retransmission.
+    /// A new socket for each dial. Sharing one would slow a failover down: after a packet to a dead
+    /// server's port, the kernel fails the next send on that socket, whatever its destination. If
+    /// that send is the dial to another server, the dial has to wait for a retransmission.
     Own,
     /// One socket for many clients, which is cheaper for benchmarks. There is no TCP fallback.
     Shared(Endpoint),
@@ -75,10 +83,12 @@ pub enum Sockets {
 pub struct Driver<M = Client> {
     machine: M,
     sockets: Sockets,
+    /// The certificate authority that servers must be signed by, and the other connection settings.
     trust: Trust,
     /// A custom transport that replaces the built-in ones.
     custom_transport: Option<Door>,
-    /// The endpoint of the last connection, kept until its close frame has been sent.
+    /// The QUIC endpoint of the last link that was hung up. [`Self::settle`] waits on it until the
+    /// close frame has been sent.
     closed_endpoint: Option<Endpoint>,
     /// The zero point of the state machine's [`Time`].
     started: Instant,
@@ -86,48 +96,56 @@ pub struct Driver<M = Client> {
     timer: Option<Pin<Box<Sleep>>>,
     /// The dials in progress.
     dials: Vec<PendingDial>,
-    /// The session's connection.
+    /// The connection that carries the session, if there is one.
     link: Option<Box<ServerConnection>>,
-    /// The number of the last dial that began without a connection. While there is a connection, only later dials are
-    /// polled, which look for a better server.
+    /// The [`Conn`] number of the last dial that began while there was no link. The dials up to
+    /// this one competed to become the link, so they are paused while there is a link. Later dials
+    /// are for side connections.
     last_unconnected_dial: u64,
     side_connections: SideConnections,
     /// See [`Self::allow_background`].
     allows_background: bool,
     /// How long to wait for QUIC before also trying TCP.
     head_start: Duration,
+    /// The attempts to replace a link over TCP with one over QUIC.
     quic_upgrade: QuicUpgrade,
+    /// The additional TCP addresses that servers have announced.
     listeners: Listeners,
+    /// Saves the cluster's list of servers for later sessions.
     learned: LearnedServers,
-    /// The address of the last connection, as it was dialled.
-    reached: String,
+    /// The address of the current or last link, as it was dialled.
+    link_addr: String,
     /// A reused buffer for encoding requests.
     scratch: Vec<u8>,
+    /// `None` if there is no outbox, or once a write to it has failed.
     outbox_writer: Option<OutboxWriter>,
-    /// Holds back the rejection of a token, in case another process saves a newer one.
+    /// When a server rejects the session's token, this holds the rejection back for a moment, in
+    /// case another process saves a newer token in the account's file.
     renewal: Option<Renewal>,
-    /// Updates for a program that collects them with an answer.
+    /// The feature updates that have arrived. The program takes those that belong to a request once
+    /// the request has completed: see [`Driver::take_told`].
     updates: VecDeque<RawUpdate>,
 }
 
-type Dial = Pin<Box<dyn Future<Output = Result<Box<ServerConnection>, DialFailure>> + Send>>;
+/// The future of a dial, over any transport.
+type DialFuture = Pin<Box<dyn Future<Output = Result<Box<ServerConnection>, DialFailure>> + Send>>;
 
 /// A dial in progress.
 struct PendingDial {
     conn: Conn,
     addr: String,
-    future: Dial,
+    future: DialFuture,
 }
 
 /// What ended a wait.
 enum Wakeup {
     /// A dial has succeeded or failed.
     Dialed(Conn, Result<Box<ServerConnection>, DialFailure>),
-    /// A frame on the session's connection. Anything but `Ok(Some(_))` means that the connection has ended.
+    /// A frame on the link. Anything but `Ok(Some(_))` means that the link has ended.
     Frame(Result<Option<RawFrame>, FrameError>),
-    /// A frame on a connection beside the session's, or why that connection has ended.
+    /// A frame on a side connection, or why that connection has ended.
     SideFrame(Conn, Result<RawFrame, String>),
-    /// The queued requests were written to the session's connection, or the write failed.
+    /// The queued requests were written to the link, or the write failed.
     Flushed(Result<(), String>),
     /// The kernel reports that the server's port is closed.
     PortClosed,
@@ -142,12 +160,14 @@ enum Wakeup {
 }
 
 impl Driver {
-    /// A client that dials with these sockets. Must be called inside a tokio runtime.
+    /// Creates a driver with a new [`Client`], whose random choices come from `seed`. Must be
+    /// called inside a tokio runtime.
     pub fn new(sockets: Sockets, trust: Trust, config: Config, seed: u64) -> Self {
         Self::of(Client::new(config, seed), sockets, trust)
     }
 
-    /// Persists sent messages in this file. The configuration must hold its journal.
+    /// The same as [`Self::with_outbox`]. The file's journal must have been passed in the
+    /// [`Config`].
     #[must_use]
     pub fn keeping(self, file: OutboxFile) -> Self {
         self.with_outbox(file)
@@ -159,13 +179,14 @@ impl Driver {
         Self { machine: self.machine.unattended(), ..self }
     }
 
-    /// Presents a link's secret: see [`Client::invited`].
+    /// Sets the secret of an invitation or owner link, with which a server admits a new guest: see
+    /// [`Client::invited`].
     #[must_use]
     pub fn invited(self, secret: Secret) -> Self {
         Self { machine: self.machine.invited(secret), ..self }
     }
 
-    /// Removes and returns the queued updates of one kind.
+    /// Removes and returns the queued updates of type `T`.
     pub fn take_told<T: FeatureUpdate>(&mut self) -> Vec<T> {
         self.take_matching(|_| true)
     }
@@ -206,14 +227,14 @@ impl Driver {
         self.machine.log_in(self.now(), login)
     }
 
-    /// See [`Client::log_in_with`].
+    /// Like [`Self::log_in`], with another kind of login request: see [`Client::log_in_with`].
     pub(crate) fn log_in_with<F: Feature>(&mut self, login: &F) -> Result<(), Failure> {
         self.machine.log_in_with(self.now(), login)
     }
 }
 
 impl<M: Machine> Driver<M> {
-    /// Drives this state machine. Must be called inside a tokio runtime.
+    /// Creates a driver for an existing state machine. Must be called inside a tokio runtime.
     pub fn of(machine: M, sockets: Sockets, trust: Trust) -> Self {
         Self {
             machine,
@@ -232,7 +253,7 @@ impl<M: Machine> Driver<M> {
             quic_upgrade: QuicUpgrade::new(),
             listeners: Listeners::default(),
             learned: LearnedServers::default(),
-            reached: String::new(),
+            link_addr: String::new(),
             scratch: Vec::new(),
             outbox_writer: None,
             renewal: None,
@@ -240,7 +261,8 @@ impl<M: Machine> Driver<M> {
         }
     }
 
-    /// Persists sent messages in this file. The state machine must have started with its journal.
+    /// Saves sent messages in this outbox file. The state machine must have started with the file's
+    /// journal.
     #[must_use]
     pub fn with_outbox(mut self, file: OutboxFile) -> Self {
         self.outbox_writer = Some(OutboxWriter::new(file));
@@ -259,7 +281,8 @@ impl<M: Machine> Driver<M> {
         Self { learned, ..self }
     }
 
-    /// If the token is rejected, continues with a newer one that another process has saved in this file.
+    /// If the token is rejected, continues with a newer one that another process has saved in this
+    /// file.
     #[must_use]
     pub(crate) fn with_identity(self, file: Option<IdentityFile>) -> Self {
         Self { renewal: file.map(Renewal::new), ..self }
@@ -272,16 +295,19 @@ impl<M: Machine> Driver<M> {
         self
     }
 
-    /// Makes later connections fit for [`Client::set_background`].
+    /// Turns off frequent keep-alive packets on later connections, so that the client can rest: see
+    /// [`Self::can_rest`].
     pub fn allow_background(&mut self) {
         self.trust = self.trust.clone().quiet();
         self.allows_background = true;
     }
 
-    /// Whether the connection survives rare pings. Over TCP, the server expects frequent ones.
+    /// Whether the client can *rest*, which means pinging its server only rarely while in the
+    /// background ([`Client::set_background`]). That takes [`Self::allow_background`] and a link
+    /// over QUIC. Over TCP, the server expects frequent pings.
     pub fn can_rest(&self) -> bool {
         let Some(link) = &self.link else { return false };
-        self.allows_background && matches!(link.transport, LinkTransport::Quic(_))
+        self.allows_background && matches!(link.transport, Transport::Quic(_))
     }
 
     /// The state machine.
@@ -289,7 +315,8 @@ impl<M: Machine> Driver<M> {
         &self.machine
     }
 
-    /// Runs a closure on the state machine. Its results come from [`Self::next`].
+    /// Runs a closure on the state machine, with the current time. Any events that this causes come
+    /// from [`Self::next`].
     pub fn with(&mut self, action: impl FnOnce(&mut M, Time)) {
         let now = self.now();
         action(&mut self.machine, now);
@@ -312,7 +339,8 @@ impl<M: Machine> Driver<M> {
 
     /// Waits for one input or timer, and passes it to the state machine. Cancel-safe.
     async fn advance(&mut self) {
-        // If the rejection of a token is being held back, nothing else is read until that is resolved.
+        // If the rejection of a token is being held back, nothing else is read until that is
+        // resolved. The state machine then gets either a newer token or the rejection.
         if let Some(renewal) = &mut self.renewal
             && let Some((conn, items)) = renewal.resolve().await
         {
@@ -324,8 +352,10 @@ impl<M: Machine> Driver<M> {
         }
 
         let wakeup = self.wait().await;
-        // `wait` reports these wakeups before it checks for incoming frames. The server's answer may already be there,
-        // so timeouts wait for the next call.
+
+        // `wait` reports these wakeups before it checks for incoming frames. An answer from the
+        // server may already have arrived, and must not be timed out. So timeouts wait for the next
+        // call.
         let may_have_unread_frames =
             matches!(wakeup, Wakeup::Flushed(_) | Wakeup::OutboxWritten(_) | Wakeup::SideFrame(..));
         self.handle_wakeup(wakeup);
@@ -333,21 +363,24 @@ impl<M: Machine> Driver<M> {
 
         let now = self.now();
         if !may_have_unread_frames && self.machine.next_deadline().is_some_and(|at| at <= now) {
-            self.check_liveness();
+            // A sign of life must come first, or the state machine may give up on a slow server.
+            self.report_sign_of_life();
             self.machine.handle_timeout(now);
         }
     }
 
-    /// Reports transport-level signs of life, before the silence timeout is checked.
-    fn check_liveness(&mut self) {
+    /// Tells the state machine if the link's transport has shown that the server is alive, even
+    /// though no complete item has arrived.
+    fn report_sign_of_life(&mut self) {
         let now = self.now();
-        if let Some(sign) = self.link.as_mut().and_then(|link| link.sign_of_life()) {
+        if let Some(sign) = self.link.as_mut().and_then(|link| link.take_sign_of_life()) {
             self.machine.handle(now, sign);
         }
     }
 
-    /// Only the state machine knows when the session is idle, so the upgrade is offered on every
-    /// wakeup.
+    /// Tells the state machine if a QUIC connection is ready to replace the link. The state machine
+    /// accepts by dialling the same server again, but only while the session is idle. So the offer
+    /// is repeated on every wakeup.
     fn offer_quic_upgrade(&mut self) {
         let now = self.now();
         if let Some(link) = &self.link
@@ -367,14 +400,18 @@ impl<M: Machine> Driver<M> {
         }
     }
 
-    /// Waits at most `limit` for the close frame to be sent to the last server.
+    /// Shuts the driver down: finishes writing the outbox, closes the link, and then waits at most
+    /// `limit` for the close frame to be sent.
     pub async fn settle(mut self, limit: Duration) {
         // Record completed messages, so that they are not resent next time.
         if let Some(writer) = self.outbox_writer.take() {
             writer.finish().await;
         }
 
-        let last_endpoint = self.link.and_then(|link| link.close("")).or(self.closed_endpoint);
+        // The empty strings are the reasons in the close frames.
+        let link_endpoint = self.link.and_then(|link| link.close(""));
+        let last_endpoint = link_endpoint.or(self.closed_endpoint);
+
         // A shared endpoint stays open for the other clients.
         if let (Some(endpoint), Sockets::Own) = (last_endpoint, &self.sockets) {
             endpoint.close("");
@@ -386,8 +423,9 @@ impl<M: Machine> Driver<M> {
     /// Executes an output of the state machine.
     fn perform(&mut self, output: Output) {
         match output {
-            // Handled by the caller.
+            // Callers return these events to the program instead of passing them here.
             Output::Emit(_) => {}
+            // A feature update for the program.
             Output::Tell(update) => {
                 if self.updates.len() >= UPDATES_MAX {
                     self.updates.pop_front();
@@ -396,6 +434,7 @@ impl<M: Machine> Driver<M> {
             }
             Output::Dial(conn, addr) => self.start_dial(conn, addr),
             Output::Request(conn, request) => self.queue_request(conn, &request),
+            // A numbered batch of records for the outbox.
             Output::Keep(batch, records) => {
                 if let Some(writer) = &mut self.outbox_writer {
                     writer.enqueue(batch, records);
@@ -411,17 +450,18 @@ impl<M: Machine> Driver<M> {
         }
     }
 
-    /// Starts connecting to `addr`. If a QUIC upgrade to that server is ready, its connection is used.
+    /// Starts connecting to `addr`. If a QUIC upgrade to that server is ready, its connection is
+    /// used.
     fn start_dial(&mut self, conn: Conn, addr: String) {
         let mut upgrade = None;
         if self.link.is_none() {
             self.last_unconnected_dial = conn.0;
-            upgrade = self.quic_upgrade.take(&addr);
+            upgrade = self.quic_upgrade.stop(&addr);
         }
 
-        let future: Dial = match (&self.custom_transport, upgrade) {
+        let future: DialFuture = match (&self.custom_transport, upgrade) {
             (Some(transport), _) => Box::pin(dial::dial_custom(conn, transport(addr.clone()))),
-            (None, Some(quic)) => Box::pin(dial::open(conn, quic)),
+            (None, Some(quic)) => Box::pin(dial::open_stream(conn, quic)),
             (None, None) => {
                 Box::pin(dial::dial(self.dial_target(addr.clone()), conn, self.head_start))
             }
@@ -444,14 +484,16 @@ impl<M: Machine> Driver<M> {
         DialTarget { sockets: self.sockets.clone(), trust: self.trust.clone(), addr, listeners }
     }
 
-    /// Queues a request on a connection, for [`Self::wait`] to write. It is dropped if the connection has closed.
+    /// Queues a request on a connection, for [`Self::wait`] to write. The request is dropped if the
+    /// connection has closed.
     fn queue_request(&mut self, conn: Conn, request: &Request) {
+        // Attaching on a side connection is how the state machine moves the session there.
         if matches!(request, Request::Attach(_)) {
             self.move_session_to(conn);
         }
 
-        let current = self.link.as_deref_mut().filter(|link| link.conn == conn);
-        let Some(link) = current.or_else(|| self.side_connections.get_mut(conn)) else { return };
+        let link = self.link.as_deref_mut().filter(|link| link.conn == conn);
+        let Some(connection) = link.or_else(|| self.side_connections.get_mut(conn)) else { return };
         if let (Some(renewal), Request::Attach(attach)) = (&mut self.renewal, request) {
             renewal.note_token(&attach.token);
         }
@@ -459,7 +501,7 @@ impl<M: Machine> Driver<M> {
         self.scratch.clear();
         request.encode_body(&mut self.scratch);
         let scratch = &self.scratch;
-        let pushed = link.writer.push(request.kind(), |body| body.put_slice(scratch));
+        let pushed = connection.writer.push(request.kind(), |body| body.put_slice(scratch));
         if let Err(too_long) = pushed {
             // Texts and lists are limited to far less than a frame, so only a corrupt token can be
             // this long.
@@ -467,19 +509,20 @@ impl<M: Machine> Driver<M> {
         }
     }
 
-    /// Makes a side connection the session's. It does nothing for any other connection.
+    /// Makes a side connection the link. Does nothing if `conn` is not a side connection.
     fn move_session_to(&mut self, conn: Conn) {
         let Some((link, addr)) = self.side_connections.take(conn) else { return };
 
-        // Only the state machine hangs up, and it may still want the previous connection.
+        // The previous link becomes a side connection. Only the state machine hangs up, and it may
+        // still want that connection.
         if let Some(previous) = self.link.take() {
-            self.side_connections.add(previous, std::mem::take(&mut self.reached));
+            self.side_connections.add(previous, std::mem::take(&mut self.link_addr));
         }
 
         // Any upgrade that is under way leads to the previous server, so discard it.
-        self.quic_upgrade.take(&addr);
-        self.reached = addr;
-        self.on_connected(link);
+        self.quic_upgrade.stop(&addr);
+        self.link_addr = addr;
+        self.set_link(link);
     }
 
     /// Closes a connection that has failed, and tells the state machine why.
@@ -497,6 +540,7 @@ impl<M: Machine> Driver<M> {
         let deadline = deadline.map(|at| self.started + Duration::from_micros(at.as_micros()));
 
         let dials = &mut self.dials;
+        // See `last_unconnected_dial`. Without a link, all dials are polled.
         let first_polled = if self.link.is_some() { self.last_unconnected_dial + 1 } else { 0 };
         let dialing = std::future::poll_fn(|context| poll_dials(dials, first_polled, context));
 
@@ -513,7 +557,7 @@ impl<M: Machine> Driver<M> {
                 (conn, frame) = side_frame => Wakeup::SideFrame(conn, frame),
                 dialed = dialing => dialed,
                 result = outbox_written => Wakeup::OutboxWritten(result),
-                () = until(&mut self.timer, deadline) => Wakeup::Timer,
+                () = wait_until(&mut self.timer, deadline) => Wakeup::Timer,
             };
         };
 
@@ -537,10 +581,10 @@ impl<M: Machine> Driver<M> {
             result = outbox_written => Wakeup::OutboxWritten(result),
             (conn, frame) = side_frame => Wakeup::SideFrame(conn, frame),
             frame = reader.next() => Wakeup::Frame(frame),
-            () = transport.hint() => Wakeup::PortClosed,
+            () = transport.port_closed() => Wakeup::PortClosed,
             dialed = dialing => dialed,
             () = quic_ready => Wakeup::QuicReady,
-            () = until(&mut self.timer, wake_at) => {
+            () = wait_until(&mut self.timer, wake_at) => {
                 if is_canary_next { Wakeup::Canary } else { Wakeup::Timer }
             }
         }
@@ -580,7 +624,7 @@ impl<M: Machine> Driver<M> {
                 if let Some(link) = &mut self.link {
                     link.transport.send_canary();
                 }
-                self.check_liveness();
+                self.report_sign_of_life();
             }
             Wakeup::OutboxWritten(result) => self.on_outbox_written(result),
             // `advance` fires the timers and offers the upgrade afterwards.
@@ -588,17 +632,18 @@ impl<M: Machine> Driver<M> {
         }
     }
 
-    /// Reports the result of a dial. A new connection becomes the session's, unless the session already has one.
+    /// Reports the result of a dial. A new connection becomes the link, or a side connection if
+    /// there is a link already.
     fn on_dialed(&mut self, conn: Conn, result: Result<Box<ServerConnection>, DialFailure>) {
         let finished = self.dials.extract_if(.., |dial| dial.conn == conn).next();
         let input = match result {
-            Ok(link) => {
+            Ok(connection) => {
                 let addr = finished.map(|dial| dial.addr).unwrap_or_default();
                 if self.link.is_some() {
-                    self.side_connections.add(link, addr);
+                    self.side_connections.add(connection, addr);
                 } else {
-                    self.reached = addr;
-                    self.on_connected(link);
+                    self.link_addr = addr;
+                    self.set_link(connection);
                 }
                 Input::Connected(conn)
             }
@@ -610,8 +655,10 @@ impl<M: Machine> Driver<M> {
         self.machine.handle(self.now(), input);
     }
 
-    /// Reports the result of a write to the outbox, and starts the next. After a failure, the outbox is no longer used.
+    /// Reports the result of a write to the outbox, and starts the next. After a failure, the
+    /// outbox is no longer used.
     fn on_outbox_written(&mut self, result: Result<u64, String>) {
+        // `Kept` means written to disk, and `Unkept` that nothing will be written any more.
         let input = match result {
             Ok(last_batch) => Input::Kept(last_batch),
             Err(reason) => {
@@ -626,23 +673,26 @@ impl<M: Machine> Driver<M> {
         }
     }
 
-    /// Makes a connection the session's. If it is over TCP, attempts to return to QUIC begin.
-    fn on_connected(&mut self, link: Box<ServerConnection>) {
-        self.head_start = match &link.transport {
-            LinkTransport::Tcp(Tcp { addr: Some(addr), .. }) => {
-                let target = self.dial_target(addr.clone());
-                self.quic_upgrade.start(target);
-                HEAD_START_OVER_TCP
-            }
-            LinkTransport::Quic(_) | LinkTransport::Tcp(_) => HEAD_START,
-        };
+    /// Makes a connection the link. If it is over TCP, then UDP is probably blocked: the next dial
+    /// gives QUIC a shorter head start, and the attempts to upgrade to QUIC begin.
+    fn set_link(&mut self, link: Box<ServerConnection>) {
+        // A custom transport also counts as `Tcp`, but has no address.
+        if let Transport::Tcp(Tcp { addr: Some(addr), .. }) = &link.transport {
+            let target = self.dial_target(addr.clone());
+            self.quic_upgrade.start(target);
+            self.head_start = HEAD_START_OVER_TCP;
+        } else {
+            self.head_start = HEAD_START;
+        }
         self.link = Some(link);
     }
 
-    /// A side connection has no session, so its items are only for the state machine.
+    /// Passes a frame from a side connection to the state machine. Such a connection has no
+    /// session, so the driver has no interest in its items.
     fn on_side_frame(&mut self, conn: Conn, frame: &RawFrame) {
         let input = match Item::decode(frame.kind, &frame.body) {
             Ok(item) => Input::Item(conn, item),
+            // An item from a newer version is still a sign of life.
             Err(DecodeError::Unknown(_)) => Input::Heard(conn),
             Err(error @ DecodeError::Malformed(_)) => {
                 self.disconnect(conn, error.to_string());
@@ -652,31 +702,21 @@ impl<M: Machine> Driver<M> {
         self.machine.handle(self.now(), input);
     }
 
-    /// Handles a frame and those that arrived with it.
+    /// Handles a frame from the link and those that arrived with it, up to [`FRAMES_AT_ONCE`].
     fn on_frames(&mut self, first: RawFrame) {
         let now = self.now();
         let mut next = Some(first);
-        for count in 1..=ITEMS_AT_ONCE {
+        for count in 1..=FRAMES_AT_ONCE {
             let Some(frame) = next.take() else { return };
-            let Some(link) = &mut self.link else { return };
+            let Some(link) = &self.link else { return };
             let conn = link.conn;
 
             match Item::decode(frame.kind, &frame.body) {
-                // An announcement of TCP listeners matters only to the next dial.
-                Ok(item) if self.listeners.handle_item(&item) => {
-                    self.machine.handle(now, Input::Heard(conn));
-                }
-                // The token was rejected. `advance` resolves that before any further frame is handled.
-                Ok(item)
-                    if self.renewal.as_mut().is_some_and(|renewal| renewal.holds(conn, &item)) =>
-                {
-                    return;
-                }
                 Ok(item) => {
-                    if let Item::Welcome(welcome) = &item {
-                        self.learned.update(&welcome.servers, &self.reached);
+                    let flow = self.on_item(now, conn, item);
+                    if flow.is_break() {
+                        return;
                     }
-                    self.machine.handle(now, Input::Item(conn, item));
                 }
                 // An item from a newer version is still a sign of life.
                 Err(DecodeError::Unknown(_)) => self.machine.handle(now, Input::Heard(conn)),
@@ -687,7 +727,9 @@ impl<M: Machine> Driver<M> {
             }
 
             // The last iteration must not take a frame that it won't handle.
-            if count < ITEMS_AT_ONCE {
+            if count < FRAMES_AT_ONCE
+                && let Some(link) = &mut self.link
+            {
                 match link.reader.next_ready() {
                     Ok(frame) => next = frame,
                     Err(error) => {
@@ -698,9 +740,36 @@ impl<M: Machine> Driver<M> {
             }
         }
     }
+
+    /// Handles an item from the link. Returns `Break` if no further frame may be handled for now.
+    fn on_item(&mut self, now: Time, conn: Conn, item: Item) -> ControlFlow<()> {
+        // An announcement of TCP listeners matters only to the next dial. For the state machine, it
+        // is just a sign of life.
+        let announces_listeners = self.listeners.handle_item(&item);
+        if announces_listeners {
+            self.machine.handle(now, Input::Heard(conn));
+            return ControlFlow::Continue(());
+        }
+
+        // `renewal` follows the session's token through all items, and holds back a rejection of
+        // that token. `advance` must resolve the rejection before any further frame is handled.
+        if let Some(renewal) = &mut self.renewal {
+            let is_rejection_held = renewal.holds(conn, &item);
+            if is_rejection_held {
+                return ControlFlow::Break(());
+            }
+        }
+
+        if let Item::Welcome(welcome) = &item {
+            self.learned.update(&welcome.servers, &self.link_addr);
+        }
+        self.machine.handle(now, Input::Item(conn, item));
+        ControlFlow::Continue(())
+    }
 }
 
-/// Polls the dials whose connection numbers are at least `first_polled`, until one is found that has finished.
+/// Polls the dials whose [`Conn`] numbers are at least `first_polled`, and returns the result of
+/// the first one that has finished.
 fn poll_dials(
     dials: &mut [PendingDial],
     first_polled: u64,
@@ -717,7 +786,7 @@ fn poll_dials(
 }
 
 /// Sleeps until `deadline`, or forever if there is none. It reuses `timer`.
-async fn until(timer: &mut Option<Pin<Box<Sleep>>>, deadline: Option<Instant>) {
+async fn wait_until(timer: &mut Option<Pin<Box<Sleep>>>, deadline: Option<Instant>) {
     let Some(at) = deadline else { return std::future::pending().await };
     let timer = timer.get_or_insert_with(|| Box::pin(sleep_until(at.into())));
     timer.as_mut().reset(at.into());

@@ -1,8 +1,13 @@
-//! A QUIC or TCP connection to a server, and the liveness signals that it gives besides complete
-//! items.
+//! An open connection to a server, over QUIC, TCP or a custom transport.
 //!
-//! Over QUIC, every packet is acknowledged and a canary detects a dead process. Over TCP, killing
-//! the process closes the connection, and any data transfer shows that the server is alive.
+//! Besides frames, a connection gives the driver early evidence of whether the server is alive.
+//! That lets the client leave a dead server quickly, and stay with one that is merely slow.
+//!
+//! - Over QUIC, the server's process acknowledges every packet. An idle client also sends a
+//!   one-byte packet, the *canary*. If the process has died, its kernel answers that the port is
+//!   closed.
+//! - Over TCP, the death of the process closes the connection. Any progress in receiving, or in
+//!   sending data that was blocked, shows that the server is alive.
 
 use std::io;
 use std::net::SocketAddr;
@@ -22,8 +27,9 @@ use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::custom_transport::Streams;
 
-/// The idle time after which a canary byte is sent. With a 60 ms probe and a dial of about 10 ms,
-/// an idle client of a killed server is reconnected within 200 ms.
+/// The idle time after which a canary is sent. When it finds the port closed, the client gives the
+/// server 60 ms to answer, and then dials another in about 10 ms. So an idle client of a killed
+/// server is reconnected within 200 ms.
 const CANARY_INTERVAL: Duration = Duration::from_millis(110);
 
 /// The stream from a server.
@@ -51,15 +57,17 @@ impl FrameSink for Outgoing {
 
 /// An open connection to a server.
 pub(super) struct ServerConnection {
+    /// The number by which the state machine knows this connection.
     pub(super) conn: Conn,
     pub(super) reader: FrameReader<Incoming>,
     pub(super) writer: FrameWriter<Outgoing>,
-    pub(super) transport: LinkTransport,
+    pub(super) transport: Transport,
 }
 
-/// The transport of a connection.
-pub(super) enum LinkTransport {
+/// The part of a connection's state that depends on its transport.
+pub(super) enum Transport {
     Quic(Quic),
+    /// TCP, or a custom transport.
     Tcp(Tcp),
 }
 
@@ -67,12 +75,16 @@ pub(super) enum LinkTransport {
 pub(super) struct Quic {
     pub(super) connection: Connection,
     endpoint: Endpoint,
+    /// The addresses that the kernel reports as unreachable from `endpoint`.
     hints: Hints,
+    /// The server's address.
     addr: SocketAddr,
+    /// When the next canary is due.
     canary_at: Instant,
-    /// The round-trip estimate at the last check.
-    rtt: Duration,
-    /// The round trip of the handshake. More than one canary in that time would gain little.
+    /// The estimate of the round-trip time at the last check for a sign of life.
+    last_rtt: Duration,
+    /// The round-trip time of the handshake. Canaries are sent no more often than this, because
+    /// more than one for each round trip would gain little.
     shortest_rtt: Duration,
 }
 
@@ -81,7 +93,7 @@ impl Quic {
         Self {
             hints: endpoint.hints(),
             canary_at: Instant::now() + CANARY_INTERVAL,
-            rtt: connection.rtt(),
+            last_rtt: connection.rtt(),
             shortest_rtt: connection.min_rtt(),
             connection,
             endpoint,
@@ -89,25 +101,36 @@ impl Quic {
         }
     }
 
-    /// Whether one of our packets was acknowledged since the last check. Only an acknowledgement
-    /// changes the estimate, and it bypasses the server's queues.
-    fn was_acknowledged(&mut self) -> bool {
+    /// Returns whether the server has acknowledged a packet since the last call. That shows in the
+    /// estimate of the round-trip time, which only an acknowledgement changes. Unlike a response,
+    /// an acknowledgement doesn't wait in the server's queues.
+    fn take_acknowledgement(&mut self) -> bool {
         let rtt = self.connection.rtt();
-        std::mem::replace(&mut self.rtt, rtt) != rtt
+        let has_changed = rtt != self.last_rtt;
+        self.last_rtt = rtt;
+        has_changed
     }
 }
 
-/// A connection over TCP or a similar transport.
+/// A connection over TCP or a custom transport.
 pub(super) struct Tcp {
     /// The dialled host:port. `None` for a custom transport, which is never upgraded to QUIC.
     pub(super) addr: Option<String>,
-    /// How many bytes of a partial frame had arrived at the last check.
-    begun: usize,
-    /// How many bytes had been sent at the last check, if more were waiting.
-    stuck_at: Option<u64>,
+    /// How many bytes of an incomplete frame had arrived at the last check for a sign of life.
+    partial_frame_bytes: usize,
+    /// How many chunks the kernel had accepted for sending at that check. `None` unless more data
+    /// was waiting then.
+    chunks_when_blocked: Option<u64>,
 }
 
-impl LinkTransport {
+impl Tcp {
+    fn new(addr: Option<String>) -> Self {
+        Self { addr, partial_frame_bytes: 0, chunks_when_blocked: None }
+    }
+}
+
+impl Transport {
+    /// When the next canary is due. `None` if the transport needs no canaries.
     pub(super) fn canary_at(&self) -> Option<Instant> {
         match self {
             Self::Quic(quic) => Some(quic.canary_at),
@@ -122,19 +145,23 @@ impl LinkTransport {
         }
     }
 
+    /// Sends a canary, and schedules the next one.
     pub(super) fn send_canary(&mut self) {
         self.postpone_canary();
         if let Self::Quic(quic) = self {
-            // A full socket buffer means that other packets are in flight, and they serve as
-            // canaries.
+            // Clients that share an endpoint need only one canary between them, so none is sent if
+            // another client has just sent one. An error is ignored: a full socket buffer means
+            // that other packets are in flight, and they serve as canaries.
             let _ = quic.endpoint.probe_unless_recent(quic.addr, CANARY_INTERVAL / 2);
         }
     }
 
-    /// Waits until the kernel reports that the server's port is closed. Cancel-safe.
-    pub(super) async fn hint(&mut self) {
+    /// Waits until the kernel reports that the server's port is closed. Over TCP, this waits
+    /// forever. Cancel-safe.
+    pub(super) async fn port_closed(&mut self) {
         if let Self::Quic(quic) = self {
             while let Some(addr) = quic.hints.next().await {
+                // An IPv4 address may be in its IPv6-mapped form.
                 if canonical(addr) == canonical(quic.addr) {
                     return;
                 }
@@ -151,7 +178,7 @@ impl ServerConnection {
             conn,
             reader: FrameReader::new(Box::new(from)),
             writer: FrameWriter::new(Outgoing::Quic(to)),
-            transport: LinkTransport::Quic(quic),
+            transport: Transport::Quic(quic),
         }
     }
 
@@ -165,7 +192,7 @@ impl ServerConnection {
             conn,
             reader: FrameReader::new(Box::new(from)),
             writer: FrameWriter::new(Outgoing::Tcp(to)),
-            transport: LinkTransport::Tcp(Tcp { addr: Some(addr), begun: 0, stuck_at: None }),
+            transport: Transport::Tcp(Tcp::new(Some(addr))),
         }
     }
 
@@ -174,48 +201,57 @@ impl ServerConnection {
             conn,
             reader: FrameReader::new(from),
             writer: FrameWriter::new(Outgoing::Custom(FlushingSink::new(to))),
-            transport: LinkTransport::Tcp(Tcp { addr: None, begun: 0, stuck_at: None }),
+            transport: Transport::Tcp(Tcp::new(None)),
         }
     }
 
-    /// Any evidence since the last check that the server is alive, other than complete items.
-    pub(super) fn sign_of_life(&mut self) -> Option<Input> {
+    /// Returns any evidence since the last call that the server is alive, other than complete
+    /// items. It is `Heard` if data has arrived, and `Acknowledged` if the server has received
+    /// data.
+    pub(super) fn take_sign_of_life(&mut self) -> Option<Input> {
         let conn = self.conn;
-        match &mut self.transport {
-            LinkTransport::Quic(quic) => {
-                quic.was_acknowledged().then_some(Input::Acknowledged(conn))
+        let tcp = match &mut self.transport {
+            Transport::Quic(quic) => {
+                return quic.take_acknowledgement().then_some(Input::Acknowledged(conn));
             }
-            LinkTransport::Tcp(tcp) => {
-                let begun = self.reader.buffered();
-                let has_come = std::mem::replace(&mut tcp.begun, begun) != begun;
-                let left = match self.writer.sink() {
-                    Outgoing::Tcp(stream) => stream.chunks_flushed(),
-                    Outgoing::Custom(stream) => stream.chunks_flushed(),
-                    Outgoing::Quic(_) => 0,
-                };
+            Transport::Tcp(tcp) => tcp,
+        };
 
-                // The kernel accepts data while it has buffer space, even if the peer is dead. But
-                // if blocked data has since been sent, the peer must have received what came before
-                // it.
-                let stuck_at = (self.writer.waiting() > 0).then_some(left);
-                let before = std::mem::replace(&mut tcp.stuck_at, stuck_at);
-                let has_left = before.is_some_and(|before| before != left);
-                if has_come {
-                    Some(Input::Heard(conn))
-                } else {
-                    has_left.then_some(Input::Acknowledged(conn))
-                }
-            }
+        let partial_frame_bytes = self.reader.buffered();
+        let has_data_arrived = partial_frame_bytes != tcp.partial_frame_bytes;
+        tcp.partial_frame_bytes = partial_frame_bytes;
+
+        let chunks = match self.writer.sink() {
+            Outgoing::Tcp(stream) => stream.chunks_flushed(),
+            Outgoing::Custom(stream) => stream.chunks_flushed(),
+            // This doesn't occur with `Transport::Tcp`.
+            Outgoing::Quic(_) => 0,
+        };
+
+        // Sending alone proves nothing, because the kernel accepts data while it has buffer space,
+        // even if the server is dead. But if data that was blocked has since been accepted, the
+        // server must have received what came before it.
+        let was_blocked_data_sent = tcp.chunks_when_blocked.is_some_and(|before| before != chunks);
+        let is_blocked = self.writer.waiting() > 0;
+        tcp.chunks_when_blocked = is_blocked.then_some(chunks);
+
+        if has_data_arrived {
+            Some(Input::Heard(conn))
+        } else if was_blocked_data_sent {
+            Some(Input::Acknowledged(conn))
+        } else {
+            None
         }
     }
 
-    /// Describes why the connection ended.
-    pub(super) fn describe_close(&self, last: Result<Option<RawFrame>, FrameError>) -> String {
-        let reason = match &self.transport {
-            LinkTransport::Quic(quic) => quic.connection.close_reason(),
-            LinkTransport::Tcp(_) => None,
+    /// Describes why the connection ended. `last_read` is the result of the read that found it
+    /// ended.
+    pub(super) fn describe_close(&self, last_read: Result<Option<RawFrame>, FrameError>) -> String {
+        let quic_reason = match &self.transport {
+            Transport::Quic(quic) => quic.connection.close_reason(),
+            Transport::Tcp(_) => None,
         };
-        match (reason, last) {
+        match (quic_reason, last_read) {
             (Some(ConnectionError::TimedOut), _) => "the server stopped responding".into(),
             (Some(reason), Err(_)) => reason.to_string(),
             // The connection was not closed cleanly.
@@ -232,11 +268,12 @@ impl ServerConnection {
     pub(super) fn close(self, reason: &str) -> Option<Endpoint> {
         let Self { transport, writer, .. } = self;
         match transport {
-            LinkTransport::Quic(quic) => {
-                quic.connection.close(0u32.into(), reason.as_bytes());
+            Transport::Quic(quic) => {
+                let error_code = 0u32;
+                quic.connection.close(error_code.into(), reason.as_bytes());
                 Some(quic.endpoint)
             }
-            LinkTransport::Tcp(_) => {
+            Transport::Tcp(_) => {
                 match writer.into_stream() {
                     Outgoing::Tcp(stream) => stream.shutdown(),
                     Outgoing::Custom(stream) => stream.shutdown(),

@@ -1,8 +1,14 @@
 //! Dials a server over QUIC first, and over TCP if there is no answer.
 //!
-//! Many networks block UDP, and some allow only port 443. So TCP tries the server's own port, then
-//! the ports that it announced, then 443. The first to answer wins. A server that has given any
-//! answer over QUIC is not tried over TCP.
+//! Many networks block UDP, and some allow only port 443. So a dial makes up to three attempts:
+//!
+//! 1. QUIC.
+//! 2. TCP, to the server's own port and to the other listeners that it has announced.
+//! 3. TCP, to port 443.
+//!
+//! Each attempt has a *head start*. The next begins when that time has passed, or as soon as the
+//! attempt has failed without an answer. The attempts then run concurrently, and the first to
+//! connect wins. Any answer over QUIC, even a refusal, ends the dial.
 
 use std::time::Duration;
 
@@ -16,28 +22,30 @@ use super::Sockets;
 use super::connection::{Quic, ServerConnection};
 use super::custom_transport::Opening;
 
-/// The state machine times out dials itself. This only cleans up forgotten ones.
+/// The time limit of one attempt. The state machine times out dials itself, so this only ends those
+/// that it has forgotten.
 pub(crate) const DIAL_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long to wait for QUIC before also trying TCP.
 pub(super) const HEAD_START: Duration = Duration::from_secs(1);
 /// The head start if the last server was reached over TCP, which suggests that UDP is blocked.
 pub(super) const HEAD_START_OVER_TCP: Duration = Duration::from_millis(100);
 /// How long to wait for the server's own port before also trying port 443.
-const HTTPS_AFTER: Duration = Duration::from_secs(2);
+const HEAD_START_BEFORE_HTTPS: Duration = Duration::from_secs(2);
 
 /// A server, and everything needed to dial it.
 #[derive(Clone)]
 pub(crate) struct DialTarget {
     pub(crate) sockets: Sockets,
     pub(crate) trust: Trust,
-    /// host:port.
+    /// The server's address, as host:port.
     pub(crate) addr: String,
-    /// The other TCP listeners that it has announced, as host:port.
+    /// The other TCP listeners that the server has announced, as host:port.
     pub(crate) listeners: Vec<String>,
 }
 
 impl DialTarget {
-    /// The other addresses that are tried together with this port.
+    /// The announced listeners that the TCP attempt on `port` also tries. They all belong to the
+    /// attempt on the port that is named in the server's address.
     pub(crate) fn listeners_on(&self, port: Port) -> &[String] {
         match port {
             Port::Named => &self.listeners,
@@ -79,26 +87,32 @@ impl From<DialError> for DialFailure {
     }
 }
 
-/// Dials a server over all transports. Benchmarks with shared sockets use only QUIC.
+/// Dials a server over all transports, or only over QUIC if the sockets are shared, as in
+/// benchmarks. `conn` is the state machine's number for the connection.
 pub(super) async fn dial(
     target: DialTarget,
     conn: Conn,
     head_start: Duration,
 ) -> Result<Box<ServerConnection>, DialFailure> {
-    let quic = async { open(conn, connect_quic(&target).await?).await };
+    let over_quic = async {
+        let quic = connect_quic(&target).await?;
+        open_stream(conn, quic).await
+    };
     if matches!(target.sockets, Sockets::Shared(_)) {
-        return quic.await;
+        return over_quic.await;
     }
-    race_transports(quic, |port| over_tcp(&target, conn, port), head_start).await
+    race_transports(over_quic, |port| over_tcp(&target, conn, port), head_start).await
 }
 
-/// Tries QUIC, and after its head start the TCP ports.
+/// Runs the three attempts of a dial. `tcp` makes the attempt for a port, and `head_start` is that
+/// of the `quic` attempt.
 pub(crate) async fn race_transports<T, F: Future<Output = Result<T, DialFailure>>>(
     quic: impl Future<Output = Result<T, DialFailure>>,
     tcp: impl Fn(Port) -> F,
     head_start: Duration,
 ) -> Result<T, DialFailure> {
-    race(quic, race(tcp(Port::Named), tcp(Port::Https), HTTPS_AFTER), head_start).await
+    let tcp_attempts = race(tcp(Port::Named), tcp(Port::Https), HEAD_START_BEFORE_HTTPS);
+    race(quic, tcp_attempts, head_start).await
 }
 
 /// Waits for a custom transport to connect.
@@ -113,7 +127,7 @@ pub(super) async fn dial_custom(
 /// Performs the QUIC handshake.
 pub(super) async fn connect_quic(target: &DialTarget) -> Result<Quic, DialFailure> {
     let endpoint = match &target.sockets {
-        // A machine without UDP may have TCP.
+        // If no UDP socket can be opened, TCP may still work, so this counts as no answer.
         Sockets::Own => {
             Endpoint::client().map_err(|error| DialFailure::NoAnswer(error.to_string()))?
         }
@@ -123,14 +137,18 @@ pub(super) async fn connect_quic(target: &DialTarget) -> Result<Quic, DialFailur
     Ok(Quic::new(endpoint, addr, connection))
 }
 
-/// Opens the session's stream.
-pub(super) async fn open(conn: Conn, quic: Quic) -> Result<Box<ServerConnection>, DialFailure> {
+/// Opens the stream that carries the frames of a QUIC connection.
+pub(super) async fn open_stream(
+    conn: Conn,
+    quic: Quic,
+) -> Result<Box<ServerConnection>, DialFailure> {
     let opened = quic.connection.open_bi().await;
     let streams = opened.map_err(|error| DialFailure::Refused(error.to_string()))?;
     Ok(Box::new(ServerConnection::over_quic(conn, quic, streams)))
 }
 
-/// Anything may answer on TCP, such as a proxy, so a failure says nothing about the server.
+/// Makes one attempt over TCP. Every failure counts as no answer, because whatever has answered may
+/// be something other than the server, such as a proxy.
 async fn over_tcp(
     target: &DialTarget,
     conn: Conn,
@@ -142,37 +160,45 @@ async fn over_tcp(
     Ok(Box::new(ServerConnection::over_tcp(conn, target.addr.clone(), from, to)))
 }
 
-/// Returns whichever of two attempts connects first. The second starts when the first has failed
-/// without an answer or has had its head start. If neither connects, the first one's error is
-/// returned.
+/// Runs two attempts, and returns the connection of whichever succeeds first.
+///
+/// The `fallback` starts when `preferred` has failed without an answer, or has had its head start.
+/// Any other failure of `preferred` ends the race. If both fail, the error is that of `preferred`.
 async fn race<T>(
-    one: impl Future<Output = Result<T, DialFailure>>,
-    other: impl Future<Output = Result<T, DialFailure>>,
+    preferred: impl Future<Output = Result<T, DialFailure>>,
+    fallback: impl Future<Output = Result<T, DialFailure>>,
     head_start: Duration,
 ) -> Result<T, DialFailure> {
-    let is_over = Notify::new();
-    // `try_join!` stops at the first `Err`, so `Err` here carries any final result.
-    let one = async {
-        match one.await {
+    let preferred_failed = Notify::new();
+
+    // `try_join!` stops at the first `Err`, and otherwise waits for both futures. So each of the
+    // two blocks returns `Err(outcome)` to end the race with that outcome, even a successful one,
+    // and `Ok` to drop out while the other attempt continues.
+    let run_preferred = async {
+        match preferred.await {
             Err(DialFailure::NoAnswer(reason)) => {
-                is_over.notify_one();
+                preferred_failed.notify_one();
                 Ok(reason)
             }
-            settled => Err(settled),
+            outcome => Err(outcome),
         }
     };
-
-    let other = async {
+    let run_fallback = async {
         // Start on either the notification or the timeout.
-        let _ = timeout(head_start, is_over.notified()).await;
-        match other.await {
-            Ok(reached) => Err(Ok::<T, DialFailure>(reached)),
+        let _ = timeout(head_start, preferred_failed.notified()).await;
+        match fallback.await {
+            Ok(connection) => {
+                let outcome: Result<T, DialFailure> = Ok(connection);
+                Err(outcome)
+            }
             Err(_) => Ok(()),
         }
     };
-    match tokio::try_join!(one, other) {
+
+    match tokio::try_join!(run_preferred, run_fallback) {
+        Err(outcome) => outcome,
+        // Both attempts have dropped out.
         Ok((reason, ())) => Err(DialFailure::NoAnswer(reason)),
-        Err(settled) => settled,
     }
 }
 
@@ -199,9 +225,11 @@ mod tests {
     async fn first_error_is_reported_and_any_answer_is_final() {
         let error = race(ready(silent("one")), ready(silent("other")), HOUR).await;
         assert_eq!(error, silent("one"));
-        let answers: [fn(String) -> DialFailure; 2] =
+        let variants: [fn(String) -> DialFailure; 2] =
             [DialFailure::Refused, DialFailure::WrongCluster];
-        for answer in answers.map(|answer| move || Err::<u8, _>(answer("no".into()))) {
+        // `DialFailure` is not `Clone`, so each `answer` is a closure that makes the same error
+        // anew.
+        for answer in variants.map(|variant| move || Err::<u8, _>(variant("no".into()))) {
             assert_eq!(race(ready(answer()), pending(), HOUR).await, answer());
         }
     }

@@ -1,7 +1,9 @@
-//! The servers' additional TCP listeners, besides the ports that are always tried.
+//! Caches the servers' additional TCP listeners: the addresses at which a server accepts TCP
+//! connections, besides its own port and port 443, which a dial always tries.
 //!
-//! Servers announce them on attach. They are cached next to the account, because a new process
-//! cannot ask where UDP is blocked.
+//! A server announces the listeners when a client attaches. But where UDP is blocked, a new process
+//! may need them in order to attach at all. So they are saved in a JSON file beside the account's
+//! file.
 
 use std::path::PathBuf;
 
@@ -17,15 +19,18 @@ const SERVERS_MAX: usize = 256;
 /// The cache of announced TCP listeners.
 #[derive(Default)]
 pub(super) struct Listeners {
+    /// The listeners of each server, by the server's address.
     known: TcpAddresses,
+    /// The file in which the cache is saved. Without one, it lasts only as long as the process.
     file: Option<PathBuf>,
 }
 
 impl Listeners {
-    /// Loads the listeners that an earlier process saved in this file.
+    /// Loads the listeners that an earlier process saved in this file. A missing or damaged file
+    /// counts as empty.
     pub(super) fn load(file: PathBuf) -> Self {
-        let stored =
-            std::fs::read(&file).ok().and_then(|stored| serde_json::from_slice(&stored).ok());
+        let bytes = std::fs::read(&file).ok();
+        let stored = bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok());
         Self { known: stored.unwrap_or_default(), file: Some(file) }
     }
 
@@ -34,24 +39,32 @@ impl Listeners {
         self.known.servers.get(addr).cloned().unwrap_or_default()
     }
 
-    /// Handles an item if it announces listeners, and returns whether it did.
+    /// Caches the listeners if an item from the server announces any. Returns whether the item is
+    /// such an announcement.
     pub(super) fn handle_item(&mut self, item: &Item) -> bool {
+        // `Fact` is the item that carries a feature's update.
         let Item::Fact(update) = item else { return false };
-        let Some(output) = TcpAddresses::read(update) else { return false };
-        if output.servers.iter().any(|(addr, at)| self.known.servers.get(addr) != Some(at)) {
-            self.known.servers.extend(output.servers.clone());
+        let Some(announced) = TcpAddresses::read(update) else { return false };
+
+        let has_changes = announced
+            .servers
+            .iter()
+            .any(|(addr, listeners)| self.known.servers.get(addr) != Some(listeners));
+        if has_changes {
+            self.known.servers.extend(announced.servers.clone());
             if self.known.servers.len() > SERVERS_MAX {
-                self.known = output;
+                self.known = announced;
             }
             self.save();
         }
         true
     }
 
-    /// Failure is ignored: the next process just tries only the default ports.
+    /// Writes the cache to its file. Failure is ignored: the next process just tries only the
+    /// default ports.
     fn save(&self) {
-        if let (Some(file), Ok(known)) = (&self.file, serde_json::to_vec(&self.known)) {
-            let _ = private_files::write(file, &known);
+        if let (Some(file), Ok(json)) = (&self.file, serde_json::to_vec(&self.known)) {
+            let _ = private_files::write(file, &json);
         }
     }
 }

@@ -1,4 +1,9 @@
-//! Receives updates about messages in order with the client's events.
+//! [`Driver::receive`], with which the task of a `Chat` waits for whatever its session produces.
+//!
+//! [`Driver::next`] returns only the client's events, and queues all feature updates until a
+//! request collects them. But *live updates*, such as edits and typing, answer no request, and the
+//! program needs them in order with the events. So `receive` returns them too. It also reports two
+//! changes in the session's state that have no event.
 
 use chatty_protocol::client::{ClientEvent, Output};
 use chatty_protocol::features::FeatureUpdate as _;
@@ -12,12 +17,15 @@ use super::Driver;
 
 /// An update that answers no request.
 pub(crate) enum LiveUpdate {
+    /// A message has changed, for example by an edit, a deletion or a reaction.
     Message(MessageUpdate),
     Typing(Typing),
+    /// Updates may have been missed, so the program should read its messages again.
     Stale(MessagesStale),
 }
 
 impl LiveUpdate {
+    /// Decodes an update. Returns `None` if it is not a live update.
     fn read(update: &RawUpdate) -> Option<Self> {
         MessageUpdate::read(update)
             .map(Self::Message)
@@ -30,9 +38,10 @@ impl LiveUpdate {
 pub(crate) enum Received {
     Event(ClientEvent),
     Update(LiveUpdate),
-    /// The durability of the client's changes is not what it was.
+    /// The result of `Client::change_level` has changed. That is whether the session's changes,
+    /// such as bans, are all replicated, still pending or overdue.
     ChangeLevel,
-    /// The client is left with a server that has no majority, or no longer is.
+    /// The session's server is cut off and the client has found no better one, or that has ended.
     Majority(MajorityStatus),
 }
 
@@ -42,20 +51,22 @@ impl Driver {
         loop {
             match self.machine.poll_output() {
                 Some(Output::Emit(event)) => return Received::Event(event),
-                Some(Output::Tell(payload)) => {
-                    if let Some(update) = LiveUpdate::read(&payload) {
+                Some(Output::Tell(raw)) => {
+                    if let Some(update) = LiveUpdate::read(&raw) {
                         return Received::Update(update);
                     }
-                    if let Some(status) = MajorityStatus::read(&payload) {
+                    if let Some(status) = MajorityStatus::read(&raw) {
                         return Received::Majority(status);
                     }
-                    self.perform(Output::Tell(payload));
+                    // Queue any other update for the request that it answers.
+                    self.perform(Output::Tell(raw));
                 }
                 Some(output) => self.perform(output),
+                // The client has no more output, so wait for its next input or timer.
                 None => {
-                    let level = self.machine.change_level();
+                    let level_before = self.machine.change_level();
                     self.advance().await;
-                    if self.machine.change_level() != level {
+                    if self.machine.change_level() != level_before {
                         return Received::ChangeLevel;
                     }
                 }
