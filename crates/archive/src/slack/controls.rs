@@ -1,5 +1,11 @@
 //! Converts Slack's buttons, menus and input fields to the [`Control`]s that chatty's clients draw.
-//! `blocks.rs` converts the blocks around them.
+//!
+//! An app sends a message or a form as a JSON *payload*, in which each control is an *element*.
+//! `blocks.rs` walks the payload with a [`Drawing`], and calls the methods here for its elements.
+//! Elements occur in blocks and in the older attachments, which name some fields differently.
+//!
+//! A `path` is a JSON pointer into the payload, such as `/blocks/1/element`. Each control keeps its
+//! path, and an error names the path of the element that is invalid.
 
 use std::collections::BTreeMap;
 
@@ -10,9 +16,10 @@ use super::blocks::{Drawing, InvalidBlocks, require};
 use super::mrkdwn::{Converter, Names, unescape};
 use super::{first_text, list, text};
 
-/// The most options of one control. Slack allows 100 groups of 100, but that many wouldn't fit.
+/// The most options that a control can have. Slack allows 100 groups of 100, but that many wouldn't
+/// fit.
 const OPTIONS_MAX: usize = 1000;
-/// The keys that can have a control's initial values.
+/// The fields in which an element can have its initial values. Each type of element uses its own.
 const INITIAL_KEYS: [&str; 12] = [
     "initial_option",
     "initial_options",
@@ -34,16 +41,18 @@ const INITIAL_KEYS: [&str; 12] = [
 pub struct Directory {
     /// The name for each Slack ID.
     pub names: BTreeMap<String, String>,
-    /// chatty's ID for each Slack ID.
+    /// chatty's ID, as text, for each Slack ID of a user or a room.
     pub ids: BTreeMap<String, String>,
 }
 
-/// A string, or the text of a text object, with its emoji and without markup.
+/// Converts a label, which is a string or an object with a `text`, to plain text. Only `:name:`
+/// codes of emoji and escapes such as `&amp;` are replaced.
 pub fn plain_label(value: &Value) -> String {
     let label = value.as_str().unwrap_or_else(|| text(value, "text"));
     unescape(&Converter::new(&Names::default()).with_emoji(label))
 }
 
+/// The kind of control that an element becomes.
 fn kind_of(element: &Value) -> Kind {
     match text(element, "type") {
         "button" | "icon_button" => Kind::Button,
@@ -70,7 +79,7 @@ fn kind_of(element: &Value) -> Kind {
     }
 }
 
-/// An object's `url`, if that is a web or mail address.
+/// An object's `url`, if that is a web or mail address. Otherwise empty.
 fn safe_url(object: &Value) -> String {
     let url = text(object, "url").trim();
     let starts_with = |scheme: &str| {
@@ -80,19 +89,20 @@ fn safe_url(object: &Value) -> String {
     if is_safe { url.to_owned() } else { String::new() }
 }
 
-/// A string or a number as text.
-fn scalar(value: &Value) -> Option<String> {
+/// A string or a number as text. `None` for any other JSON value.
+fn scalar_text(value: &Value) -> Option<String> {
     value.as_str().map(str::to_owned).or_else(|| value.as_number().map(ToString::to_string))
 }
 
-/// An option's label as plain text. Slack allows markup in a checkbox's label, but clients don't
-/// format it, so the marks are removed.
-fn option_label(value: &Value) -> String {
+/// Like [`plain_label`], for a label in which Slack allows its markup, such as a checkbox's.
+/// Clients don't format labels, so the marks for bold and code are removed.
+fn label_without_marks(value: &Value) -> String {
     let label = plain_label(value);
     if value["type"] == "mrkdwn" { label.replace(['*', '`'], "") } else { label }
 }
 
-/// A control's options. An option in a group gets the group's label as its description.
+/// Converts an element's options, which chatty calls choices. An option in a group gets the group's
+/// label as its description.
 fn choices(element: &Value) -> Vec<Choice> {
     let mut choices = Vec::new();
     for option in list(element, "options") {
@@ -108,31 +118,38 @@ fn choices(element: &Value) -> Vec<Choice> {
 
 fn choice(option: &Value, description: &Value) -> Choice {
     Choice {
-        label: option_label(&option["text"]),
-        value: scalar(&option["value"]).unwrap_or_default(),
-        description: option_label(description),
+        label: label_without_marks(&option["text"]),
+        value: scalar_text(&option["value"]).unwrap_or_default(),
+        description: label_without_marks(description),
         url: safe_url(option),
     }
 }
 
-/// Blocks and the older attachments have different names for some fields.
-fn first_present<'a>(object: &'a Value, [key, older_key]: [&str; 2]) -> &'a Value {
-    object.get(key).unwrap_or(&object[older_key])
+/// The field that blocks call `key` and attachments call `attachment_key`. Null if both are
+/// missing.
+fn either_field<'a>(object: &'a Value, key: &str, attachment_key: &str) -> &'a Value {
+    object.get(key).unwrap_or(&object[attachment_key])
+}
+
+/// The first of these limits that an element has, as text. Empty if it has none.
+fn first_limit(element: &Value, keys: &[&str]) -> String {
+    keys.iter().find_map(|key| scalar_text(&element[*key])).unwrap_or_default()
 }
 
 /// The question that a user must confirm before the control acts. Empty if there is none.
 fn question(element: &Value) -> String {
     let confirm = &element["confirm"];
     let question =
-        format!("{}\n{}", plain_label(&confirm["title"]), option_label(&confirm["text"]));
+        format!("{}\n{}", plain_label(&confirm["title"]), label_without_marks(&confirm["text"]));
     match question.trim() {
+        // A confirmation without a text repeats the control's label, as in "Delete?".
         "" if confirm.is_object() => format!("{}?", plain_label(&element["text"])),
         question => question.to_owned(),
     }
 }
 
 impl Drawing<'_> {
-    /// Converts a list of elements. `path` is the list's position in the payload.
+    /// Converts the list of elements at `path`, which belong to the block with the ID `block_id`.
     pub(super) fn controls(
         &mut self,
         elements: &[Value],
@@ -167,6 +184,8 @@ impl Drawing<'_> {
         Ok(controls)
     }
 
+    /// Converts the element at `path`. Fails if the element has no type, is a button without a
+    /// label, or is a menu or a group of options with none or too many.
     pub(super) fn control(
         &mut self,
         element: &Value,
@@ -175,6 +194,8 @@ impl Drawing<'_> {
     ) -> Result<Control, InvalidBlocks> {
         require(!text(element, "type").is_empty(), "missing required field: type", &path)?;
         let kind = kind_of(element);
+
+        // The label is the placeholder if there is one. An unsupported control names its type.
         let label = match kind {
             Kind::Unsupported => text(element, "type").to_owned(),
             _ if element["placeholder"].is_null() => plain_label(&element["text"]),
@@ -191,32 +212,33 @@ impl Drawing<'_> {
             kind,
             Kind::Select | Kind::MultiSelect | Kind::Overflow | Kind::Radio | Kind::Checkboxes
         );
-        let has_choices = (1..=OPTIONS_MAX).contains(&choices.len());
+        let is_count_allowed = (1..=OPTIONS_MAX).contains(&choices.len());
         require(
-            !needs_choices || has_choices,
+            !needs_choices || is_count_allowed,
             &format!("must have 1 to {OPTIONS_MAX} options"),
             &path,
         )?;
 
-        let limit =
-            |keys: &[&str]| keys.iter().find_map(|key| scalar(&element[*key])).unwrap_or_default();
         let confirm = &element["confirm"];
         let mut control = Control {
             kind,
             path,
             block_id: block_id.to_owned(),
+            // Attachments call this ID `name`.
             action_id: first_text(element, &["name", "action_id"]).to_owned(),
             label,
             choices,
             initial: Vec::new(),
-            min: limit(&["min_length", "min_value"]),
-            max: limit(&["max_length", "max_value", "max_selected_items"]),
+            min: first_limit(element, &["min_length", "min_value"]),
+            max: first_limit(element, &["max_length", "max_value", "max_selected_items"]),
             is_primary: element["style"] == "primary",
             is_dangerous: element["style"] == "danger",
             question: question(element),
-            accept_label: plain_label(first_present(confirm, ["confirm", "ok_text"])),
-            decline_label: plain_label(first_present(confirm, ["deny", "dismiss_text"])),
+            accept_label: plain_label(either_field(confirm, "confirm", "ok_text")),
+            decline_label: plain_label(either_field(confirm, "deny", "dismiss_text")),
             url: safe_url(element),
+            // For the control of an input block, the caller overwrites these two. A control is
+            // "reported" if its app is notified of each use.
             is_required: false,
             is_reported: true,
             starts_here: element["default_to_current_conversation"] == true,
@@ -235,10 +257,14 @@ impl Drawing<'_> {
         });
 
         for value in values {
-            let mut initial = match scalar(value).or_else(|| scalar(&value["value"])) {
+            // A value is a string or a number, an option with its `value`, or else rich text.
+            let scalar = scalar_text(value).or_else(|| scalar_text(&value["value"]));
+            let mut initial = match scalar {
                 Some(initial) => initial,
                 None => self.converter.element(value),
             };
+
+            // For a user or a room, chatty's ID replaces Slack's, and a choice supplies the name.
             if matches!(control.kind, Kind::User | Kind::Users | Kind::Room | Kind::Rooms) {
                 let label = self.directory.names.get(&initial).cloned().unwrap_or_default();
                 let Some(id) = self.directory.ids.get(&initial) else { continue };
@@ -246,6 +272,7 @@ impl Drawing<'_> {
                 control.choices.push(Choice { label, value: id.clone(), ..Choice::default() });
             }
 
+            // `allows` checks the whole list, including its length, so the value is added first.
             control.initial.push(initial);
             if !control.allows(&control.initial) {
                 control.initial.pop();

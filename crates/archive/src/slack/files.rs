@@ -1,4 +1,11 @@
-//! Describes the files of a Slack message in Markdown: links, previews and captions.
+//! Describes the files of a Slack message in Markdown, for imports and for flattened blocks.
+//!
+//! A message has a JSON object for each file, whose `mode` says what kind of file it is, such as
+//! `email`, `external` or `tombstone` (deleted). Three texts can be made from that object:
+//!
+//! - The [`caption`] is what Slack shows beside the file.
+//! - The [`file_line`] links to the file, and stands in for it if its bytes are missing.
+//! - The [`preview`] follows that line, if the object has some of the file's text.
 
 use serde_json::Value;
 
@@ -6,6 +13,7 @@ use super::layout::join;
 use super::mrkdwn::{link, quote, unescape};
 use super::{first_text, is_within, list, text};
 
+/// A file's name, or else its title. Empty if it has neither.
 pub(super) fn file_name(file: &Value) -> String {
     unescape(first_text(file, &["name", "title"]))
 }
@@ -20,8 +28,9 @@ pub(super) fn download_url(url: &str) -> Option<String> {
     url.contains("://").then(|| url.to_owned())
 }
 
-/// A line that links to a file. An address on Slack's file hosts is never used, because it carries
-/// a token that opens all of the workspace's files.
+/// A line such as `📎 [plan.txt](URL)`, which links to the file's page in Slack, or to the document
+/// of another service. An address on Slack's file hosts is never used, because it carries a token
+/// that opens all of the workspace's files.
 pub(super) fn file_line(file: &Value) -> String {
     let name = file_name(file);
     let name = match (name.as_str(), text(file, "mode")) {
@@ -32,38 +41,48 @@ pub(super) fn file_line(file: &Value) -> String {
     };
 
     let url = first_text(file, &["external_url", "url_private"]);
+    // Slack's tokens start with `xox`.
     let may_have_token = url.contains("=xox") || url.contains("//files.slack");
     let is_outside_slack = is_external(file) && url.contains("://") && !may_have_token;
     let target = if is_outside_slack { url } else { text(file, "permalink") };
     format!("📎 {}", link(name, target))
 }
 
-/// What the export has of a snippet or a post, which stands in for the file.
+/// The text of a snippet or a post as a code block, as far as the file's object has it. Empty for
+/// other files, and for an email, whose text is in its [`caption`].
 pub(super) fn preview(file: &Value) -> String {
     let whole = text(file, "plain_text");
-    let start = text(file, "preview");
-    let content = if whole.is_empty() { start } else { whole }.replace("\r\n", "\n");
+    let content = if whole.is_empty() { text(file, "preview") } else { whole };
+    let content = content.replace("\r\n", "\n");
     if content.trim().is_empty() || file["mode"] == "email" {
         return String::new();
     }
 
-    let has_more = file["preview_is_truncated"] == true || file["lines_more"].as_u64() > Some(0);
-    let ellipsis = if has_more && whole.is_empty() { "\n…" } else { "" };
+    let has_more_lines = file["lines_more"].as_u64().is_some_and(|lines| lines > 0);
+    let is_truncated = whole.is_empty() && (file["preview_is_truncated"] == true || has_more_lines);
+    let ellipsis = if is_truncated { "\n…" } else { "" };
     let content = format!("{}{ellipsis}", content.trim_end());
+
+    // Three backticks would end a code block early, so such a text becomes a quote.
     if content.contains("```") { quote(&content) } else { format!("```\n{content}\n```") }
 }
 
-/// What Slack shows beside a file: its title and description, a clip's transcript, or an email.
-pub(super) fn caption(file: &Value, message: &str) -> String {
+/// What Slack shows beside a file: its title and description, and then a quote of an email or of a
+/// clip's transcript. A title or description is left out if the file's name or `message_text`
+/// already contains it.
+pub(super) fn caption(file: &Value, message_text: &str) -> String {
     let name = file_name(file);
-    let titles = [first_text(file, &["subject", "title"]), text(file, "alt_txt")].map(unescape);
-    let titles =
-        titles.into_iter().filter(|title| !is_within(title, &name) && !message.contains(title));
+    let title = unescape(first_text(file, &["subject", "title"]));
+    let description = unescape(text(file, "alt_txt"));
+    let new_lines = [title, description]
+        .into_iter()
+        .filter(|line| !is_within(line, &name) && !message_text.contains(line));
+
     let quoted = match text(file, "mode") {
         "email" => email(file),
         _ => text(&file["transcription"]["preview"], "content").to_owned(),
     };
-    join(titles.chain([quote(&quoted)]), "\n")
+    join(new_lines.chain([quote(&quoted)]), "\n")
 }
 
 /// An email as text: its headers, and then its body.
@@ -71,6 +90,7 @@ fn email(file: &Value) -> String {
     let headers = [("From", "from"), ("To", "to"), ("Cc", "cc"), ("Attachments", "attachments")];
     let mut lines = Vec::new();
     for (label, key) in headers {
+        // An item is a person, as originally written or by their address, or an attached file.
         let items = list(file, key).iter();
         let values = items.map(|item| first_text(item, &["original", "address", "filename"]));
         let values = join(values.map(str::to_owned), ", ");

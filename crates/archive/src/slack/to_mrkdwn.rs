@@ -1,15 +1,36 @@
-//! Converts chatty's Markdown to Slack's markup, *mrkdwn*, as Slack's clients would have sent it.
+//! Converts chatty's Markdown to Slack's markup, *mrkdwn*, so that an app that was written for
+//! Slack receives a message as Slack's clients would have sent it:
+//!
+//! ```text
+//! Markdown:  @ann: **see** [this](https://a.test) & *reply*
+//! mrkdwn:    <@U1>: *see* <https://a.test|this> &amp; _reply_
+//! ```
+//!
+//! The text is read from left to right. Where a character can start some markup, the function for
+//! that markup gets the rest of the text. It returns a [`Token`], or `None` if the markup isn't
+//! there after all, in which case the character is ordinary text.
 
+/// A piece of Markdown that was found at the start of a text.
+struct Token {
+    /// The mrkdwn that replaces the piece.
+    converted: String,
+    /// The piece's length in the Markdown, in bytes.
+    length: usize,
+}
+
+/// Escapes the three characters that mrkdwn reserves.
 fn escape(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }
 
-/// Converts a text. `user_id` gives the ID of the user whom a name after `@` means.
+/// Converts Markdown to mrkdwn. `user_id` looks up a name that follows an `@`, and returns that
+/// user's Slack ID, or `None` if there is no such user.
 pub fn to_mrkdwn(text: &str, user_id: &dyn Fn(&str) -> Option<String>) -> String {
     let mut out = String::with_capacity(text.len());
     let mut rest = text;
     while let Some(c) = rest.chars().next() {
-        let starts_word = !text[..text.len() - rest.len()].ends_with(char::is_alphanumeric);
+        let consumed = &text[..text.len() - rest.len()];
+        let starts_word = !consumed.ends_with(char::is_alphanumeric);
         let token = match c {
             '`' => code(rest),
             '[' => link(rest),
@@ -18,71 +39,85 @@ pub fn to_mrkdwn(text: &str, user_id: &dyn Fn(&str) -> Option<String>) -> String
             '*' | '~' if starts_word => emphasis(rest, user_id),
             _ => None,
         };
-        let (converted, length) =
-            token.unwrap_or_else(|| (escape(&rest[..c.len_utf8()]), c.len_utf8()));
-        out += &converted;
-        rest = &rest[length..];
+
+        let token = token.unwrap_or_else(|| {
+            let length = c.len_utf8();
+            Token { converted: escape(&rest[..length]), length }
+        });
+        out += &token.converted;
+        rest = &rest[token.length..];
     }
     out
 }
 
-/// What the functions below return if a text starts with their kind of markup: the mrkdwn for it,
-/// and the number of bytes of the text that it replaces.
-type Token = Option<(String, usize)>;
-
-fn code(text: &str) -> Token {
+/// Copies a code span or block, which is only escaped.
+fn code(text: &str) -> Option<Token> {
     let mark = if text.starts_with("```") { "```" } else { "`" };
-    let length = text[mark.len()..].find(mark)? + 2 * mark.len();
-    Some((escape(&text[..length]), length))
+    let inside_length = text[mark.len()..].find(mark)?;
+    let length = inside_length + 2 * mark.len();
+    Some(Token { converted: escape(&text[..length]), length })
 }
 
-fn link(text: &str) -> Token {
-    let (label, rest) = text[1..].split_once(']').filter(|(label, _)| !label.contains('\n'))?;
+/// Converts `[label](url)` to `<url|label>`.
+fn link(text: &str) -> Option<Token> {
+    let (label, rest) = text.strip_prefix('[')?.split_once(']')?;
+    if label.contains('\n') {
+        return None;
+    }
+
     let (url, _) = rest.strip_prefix('(')?.split_once(')')?;
     let is_url = url.contains("://") && !url.contains([' ', '\n', '|']);
     if !is_url {
         return None;
     }
 
-    let length = label.len() + url.len() + "[]()".len();
-    Some((format!("<{}|{}>", escape(url), escape(label)), length))
+    let converted = format!("<{}|{}>", escape(url), escape(label));
+    Some(Token { converted, length: label.len() + url.len() + "[]()".len() })
 }
 
-fn bare_url(text: &str) -> Token {
+/// Puts a web address in angle brackets. Punctuation at its end stays outside them.
+fn bare_url(text: &str) -> Option<Token> {
     let word = text.split(|c: char| c.is_whitespace() || matches!(c, '<' | '>' | '|')).next()?;
     let url = word.trim_end_matches(['.', ',', ';', ':', '!', '?', ')', '*']);
     if !url.starts_with("https://") && !url.starts_with("http://") {
         return None;
     }
-    Some((format!("<{}>", escape(url)), url.len()))
+    Some(Token { converted: format!("<{}>", escape(url)), length: url.len() })
 }
 
-fn mention(text: &str, user_id: &dyn Fn(&str) -> Option<String>) -> Token {
-    let mut name = text[1..].split(char::is_whitespace).next()?;
-    // Punctuation may follow a name or be part of it, so try the longest candidate first.
+/// Converts a user's `@name` to `<@ID>`, and `@channel` or `@here` to `<!channel>` or `<!here>`.
+fn mention(text: &str, user_id: &dyn Fn(&str) -> Option<String>) -> Option<Token> {
+    let mut name = text.strip_prefix('@')?.split(char::is_whitespace).next()?;
+    // Punctuation may follow a name or be part of it, so try the longest candidate first. For
+    // `@ann's,` the candidates are `ann's,` then `ann's` and then `ann`.
     loop {
-        let length = 1 + name.len();
+        let length = "@".len() + name.len();
         if let Some(id) = user_id(name) {
-            return Some((format!("<@{id}>"), length));
+            return Some(Token { converted: format!("<@{id}>"), length });
         }
         if matches!(name, "channel" | "here") {
-            return Some((format!("<!{name}>"), length));
+            return Some(Token { converted: format!("<!{name}>"), length });
         }
-        name = &name[..name.rfind(|c: char| !c.is_alphanumeric())?];
+
+        let last_punctuation = name.rfind(|c: char| !c.is_alphanumeric())?;
+        name = &name[..last_punctuation];
     }
 }
 
-fn emphasis(text: &str, user_id: &dyn Fn(&str) -> Option<String>) -> Token {
+/// Converts `**bold**`, `~~strikethrough~~` or `*italics*`, and the markup inside it. The
+/// emphasized text must be on one line, and must not start or end with a space.
+fn emphasis(text: &str, user_id: &dyn Fn(&str) -> Option<String>) -> Option<Token> {
     let (mark, slack_mark) = [("**", '*'), ("~~", '~'), ("*", '_')]
         .into_iter()
         .find(|(mark, _)| text.starts_with(mark))?;
-    let (inside, _) = text[mark.len()..].lines().next()?.split_once(mark)?;
+    let rest_of_line = text[mark.len()..].lines().next()?;
+    let (inside, _) = rest_of_line.split_once(mark)?;
     if inside.is_empty() || inside.trim() != inside {
         return None;
     }
 
-    let converted = to_mrkdwn(inside, user_id);
-    Some((format!("{slack_mark}{converted}{slack_mark}"), inside.len() + 2 * mark.len()))
+    let converted = format!("{slack_mark}{}{slack_mark}", to_mrkdwn(inside, user_id));
+    Some(Token { converted, length: inside.len() + 2 * mark.len() })
 }
 
 #[cfg(test)]
