@@ -1,7 +1,14 @@
-//! The command-line arguments, and how they become a cluster and the options of a session.
+//! The command-line arguments of `chatty`.
 //!
-//! Clap turns the doc comments on the argument types into `--help`, and `docs/reference/commands.md` is generated from
-//! them too. Many commands declare their arguments in their own module under `commands`.
+//! [`Args`] has the global options, and [`Command`] has a variant for each subcommand. Many
+//! commands declare their arguments in their own module under `commands`. After those types come
+//! the parsers for single values, and the methods that turn the global options into a [`Cluster`]
+//! and the [`Options`] of a session. Those methods fail with a [`Trouble`], the error that ends the
+//! program.
+//!
+//! Clap turns the doc comments on the argument types into `--help`, and
+//! `docs/reference/commands.md` is generated from them too. Some commands and options were released
+//! under other names. Those names remain as hidden aliases, and often as the names in the code.
 
 mod help;
 
@@ -45,6 +52,7 @@ pub struct Args {
     #[arg(long, global = true, value_name = "FILE")]
     pub identity: Option<PathBuf>,
 
+    // The outbox file. The field has the name of the option's alias, `--state`.
     /// A file that stores your messages until they are replicated, so that they are resent after a crash. For
     /// `send`, `dm` and interactive chat, which has an outbox by default.
     #[arg(long = "outbox", alias = "state", global = true, value_name = "FILE")]
@@ -66,6 +74,7 @@ pub struct Args {
     pub command: Option<Command>,
 }
 
+// The subcommands. `help.rs` decides their order and their headings in `--help`.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Join a room, creating it if it doesn't exist.
@@ -165,7 +174,7 @@ pub enum Command {
     /// Computers with the same hostname get a tag to tell them apart.
     Devices {
         /// Log out the device with this ID.
-        #[arg(long = "revoke", alias = "take-back", value_name = "ID", value_parser = device)]
+        #[arg(long = "revoke", alias = "take-back", value_name = "ID", value_parser = device_id)]
         take_back: Option<DeviceId>,
     },
     /// Create, list, change or remove apps, such as bots that were written for Slack.
@@ -218,6 +227,7 @@ pub enum Command {
         #[arg(long, value_name = "MID", value_parser = mid)]
         cancel: Option<Mid>,
     },
+    // The commands that act on an existing message, such as `edit` and `react`.
     #[command(flatten)]
     Message(crate::commands::messages::MessageCommand),
     /// Send a photo or another file.
@@ -255,6 +265,7 @@ pub enum Command {
         #[arg(long, value_name = "SECONDS", value_parser = seconds)]
         until_idle: Option<Duration>,
     },
+    // `mut_arg` makes `--author`, which is declared in `AuthorArg`, require `--thread`.
     /// Show recent messages of a room or a direct conversation.
     ///
     /// The oldest comes first.
@@ -297,6 +308,7 @@ pub enum Command {
     Op(InRoom),
     /// Make a moderator a regular member again.
     Deop(InRoom),
+    // Further moderation commands, such as `ban` and `transfer`.
     #[command(flatten)]
     Order(crate::commands::moderation::ModerationCommand),
     /// Show or set a room's topic.
@@ -335,6 +347,7 @@ pub enum Command {
         #[arg(value_parser = room_name)]
         room: String,
     },
+    // The argument group requires at least one of `--days`, `--messages` and `--forever`.
     /// Set how long a room's messages are kept.
     ///
     /// For moderators. Expired messages are hidden within an hour, and erased from running servers' files within a day.
@@ -358,6 +371,7 @@ pub enum Command {
         #[arg(long, conflicts_with_all = ["days", "messages"])]
         forever: bool,
     },
+    // Here and in `Accept`, the link `-` means that the command asks for the link.
     /// Become the owner, using the link that `chatty-server` printed.
     Own {
         /// The link. It is safer to omit it and paste it at the prompt: other users of this machine can see arguments.
@@ -458,6 +472,8 @@ pub enum Command {
         #[arg(value_name = "NICK")]
         whom: String,
     },
+    // This command has two forms, `appoint ROOM NICK` and `appoint NICK --as ROLE`, so `first` is
+    // either a room or a user.
     /// Appoint a moderator for a room without one, or assign a cluster role.
     ///
     /// Owner only. The room must have no founder or moderator left, and the user must be a member of it.
@@ -513,6 +529,7 @@ pub struct InRoom {
     pub whom: String,
 }
 
+// `mut_arg` makes `--author`, which is declared in `AuthorArg`, require `--reply-to`.
 /// The arguments that make a message a reply, or urgent.
 #[derive(Debug, clap::Args)]
 #[command(mut_arg("author", |author| author.requires("reply_to")))]
@@ -560,6 +577,8 @@ pub enum Office {
     Member,
 }
 
+// The protocol expresses a cluster role as a room's rank: the owner is the cluster's founder, and
+// an inviter is its moderator.
 impl From<Office> for Rank {
     fn from(role: Office) -> Self {
         match role {
@@ -588,11 +607,12 @@ impl From<Safety> for Level {
     }
 }
 
-/// Parses a room's name, which may be written with a leading `#`. Invalid names are reported by the command.
+/// Parses a room's name, and removes a leading `#`. This never fails: the command that receives an
+/// invalid name reports it.
 pub fn room_name(text: &str) -> Result<String, Infallible> {
     // An invalid name keeps its `#`, so that `#@bob` doesn't turn into a direct message.
-    let bare = text.strip_prefix('#').filter(|name| check_room(name).is_ok());
-    Ok(bare.unwrap_or(text).to_owned())
+    let without_hash = text.strip_prefix('#').filter(|name| check_room(name).is_ok());
+    Ok(without_hash.unwrap_or(text).to_owned())
 }
 
 /// Parses a message ID.
@@ -605,7 +625,8 @@ pub fn key(text: &str) -> Result<Key, &'static str> {
     text.parse().map_err(|_| "not a message's key; see `key` in `chatty search --json`")
 }
 
-fn device(text: &str) -> Result<DeviceId, &'static str> {
+/// Parses a device's ID.
+fn device_id(text: &str) -> Result<DeviceId, &'static str> {
     text.parse().map_err(|_| "not a device ID; `chatty devices` lists them")
 }
 
@@ -630,13 +651,15 @@ impl Args {
     pub fn cluster(&self) -> Result<Cluster, Trouble> {
         let cluster = match (&self.cluster, &self.command) {
             (Some(folder_or_url), _) => Cluster::open(folder_or_url)?,
+            // `health` prefers the cluster of a server on this machine to the one last joined.
             (None, Some(Command::Health)) => Cluster::of_this_machine()?,
             (None, _) => Cluster::usual()?,
         };
         Ok(cluster)
     }
 
-    /// Asks the cluster for its servers, if `--server` names one that is not known yet.
+    /// Returns `cluster` once it has the address of the server that `--server` names, if any. If
+    /// the name is not known yet, this asks the cluster for its current servers.
     pub async fn with_named_server(&self, mut cluster: Cluster) -> Result<Cluster, Trouble> {
         if let Some(server) = &self.server
             && cluster.address_of(server).is_err()
@@ -648,7 +671,8 @@ impl Args {
         Ok(cluster)
     }
 
-    /// The options of a session, according to the global arguments.
+    /// Builds the options of a session from the global arguments. `timeout` limits each call of the
+    /// session. Prints a note if the user has no name, and so will appear as a guest.
     pub fn options(&self, answers: Answers, timeout: Duration) -> Result<Options, Trouble> {
         if let Some(nick) = &self.nick {
             chatty_protocol::session::check_nick(nick).map_err(Trouble::Usage)?;
@@ -664,6 +688,7 @@ impl Args {
             None => IdentityAt::StateFolder,
         };
 
+        // `known_nick` is the default nickname: `$CHATTY_NICK`, or else the login name.
         let is_nameless =
             self.nick.is_none() && self.identity.is_none() && identity::known_nick().is_none();
         if is_nameless {
@@ -674,14 +699,17 @@ impl Args {
 
         let outbox = self.outbox()?;
         let nick = self.nick.clone();
+        // With `Direct::Ignore`, the session doesn't receive the account's direct messages.
         Ok(Options { nick, identity, start, outbox, direct: Direct::Ignore, patience: timeout })
     }
 
-    /// Where messages are stored until they are replicated.
+    /// Where messages are stored until they are replicated: in the file that `--outbox` names.
+    /// Without that option, only interactive chat has an outbox file.
     ///
     /// # Errors
     /// `--outbox` was given with a command that sends no messages.
     pub fn outbox(&self) -> Result<OutboxAt, Trouble> {
+        // `state` is the value of `--outbox`. No command means interactive chat.
         match (&self.state, &self.command) {
             (Some(file), None | Some(Command::Send { .. } | Command::Dm { .. })) => {
                 Ok(OutboxAt::File(file.clone()))
@@ -713,6 +741,7 @@ mod tests {
             format!("{:?}", args.unwrap_or_else(|error| panic!("{line}: {error}")))
         };
         let device = DeviceId::new(7).to_string();
+        // In each line, `NAME` stands for the standard name, and then for the released alias.
         for (line, standard, released) in [
             ("devices NAME DEVICE", "--revoke", "--take-back"),
             ("room tea NAME", "--private", "--invited"),
@@ -725,9 +754,11 @@ mod tests {
             ("NAME tea --forever", "retention", "keep"),
         ] {
             let line = line.replace("DEVICE", &device);
-            let [new, old] = [standard, released].map(|name| parse(&line.replace("NAME", name)));
-            assert_eq!(new, old, "{released}");
+            let [with_standard, with_released] =
+                [standard, released].map(|name| parse(&line.replace("NAME", name)));
+            assert_eq!(with_standard, with_released, "{released}");
 
+            // An option is in its command's help. A command is in the top-level help.
             let command = line.split(' ').next().filter(|word| *word != "NAME");
             let words = ["chatty"].into_iter().chain(command).chain(["--help"]);
             let help = Args::try_parse_from(words).unwrap_err().to_string();
@@ -793,16 +824,23 @@ mod tests {
                 if !is_room || !argument.get_action().takes_values() {
                     continue;
                 }
-                let alone =
+
+                // Try the argument's parser by itself, in a command without other arguments.
+                let room_argument =
                     clap::Arg::new("room").value_parser(argument.get_value_parser().clone());
-                let parsed = clap::Command::new("x").arg(alone).get_matches_from(["x", "#lobby"]);
+                let parsed =
+                    clap::Command::new("x").arg(room_argument).get_matches_from(["x", "#lobby"]);
                 let room = parsed.get_one::<String>("room").unwrap();
                 assert_eq!(room, "lobby", "{} {}", command.get_name(), argument.get_id());
                 checked += 1;
             }
         }
         assert!(checked >= 25, "only {checked} arguments");
-        assert_eq!(room_name("#@bob").unwrap(), "#@bob", "it must not become a direct message");
+        assert_eq!(
+            room_name("#@bob").unwrap(),
+            "#@bob",
+            "`#@bob` must not become a direct message"
+        );
     }
 
     #[test]
@@ -817,10 +855,10 @@ mod tests {
 
     #[test]
     fn what_is_no_mid_is_told_with_where_they_are() {
-        let wrong = Args::try_parse_from(["chatty", "pin", "lobby", "3"]).unwrap_err().to_string();
-        assert!(wrong.contains("see `mid` in `chatty history --json`"), "{wrong}");
-        let right = "01a297fd-1f92-7503-8f4d-156450674e7b";
-        assert!(Args::try_parse_from(["chatty", "unpin", "lobby", right]).is_ok());
+        let error = Args::try_parse_from(["chatty", "pin", "lobby", "3"]).unwrap_err().to_string();
+        assert!(error.contains("see `mid` in `chatty history --json`"), "{error}");
+        let valid_mid = "01a297fd-1f92-7503-8f4d-156450674e7b";
+        assert!(Args::try_parse_from(["chatty", "unpin", "lobby", valid_mid]).is_ok());
     }
 
     #[test]

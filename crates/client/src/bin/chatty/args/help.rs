@@ -1,4 +1,7 @@
-//! The layout of `chatty --help`, which lists the commands in groups. Clap has no headings for subcommands.
+//! The layout of `chatty --help`, which lists the commands in groups.
+//!
+//! Clap has no headings for subcommands, so [`template`] writes the list of commands itself, as
+//! part of a help template. A new command must be added to [`GROUPS`], or a test fails.
 
 use clap::Subcommand as _;
 
@@ -71,31 +74,35 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Servers", &["status", "health", "verify", "bench"]),
 ];
 
-/// A clap command that has all the subcommands. `Args::command` can't be used, because it calls [`template`].
-fn commands() -> clap::Command {
+/// A bare clap command that has all of chatty's subcommands. `Args::command` can't be used instead,
+/// because it calls [`template`], which would recurse.
+fn bare_program() -> clap::Command {
     Command::augment_subcommands(clap::Command::new("chatty"))
 }
 
-/// Clap's help template for the top-level command.
+/// Builds the help template for the top-level command. The list of commands is literal text, and
+/// clap fills in the placeholders, such as `{usage}` and `{options}`.
 pub fn template() -> String {
-    let commands = commands();
-    let styles = commands.get_styles();
+    let program = bare_program();
+    let styles = program.get_styles();
     // Formatting a style with `{style}` switches it on, and `{style:#}` switches it off.
     let header = styles.get_header();
     let literal = styles.get_literal();
-    let name_lengths = commands.get_subcommands().map(|command| command.get_name().len());
-    let width = name_lengths.max().unwrap_or_default();
+
+    let name_lengths = program.get_subcommands().map(|command| command.get_name().len());
+    let name_width = name_lengths.max().unwrap_or_default();
 
     let mut text = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
     for (heading, names) in GROUPS {
         text += &format!("\n{header}{heading}:{header:#}\n");
-        for command in names.iter().filter_map(|name| commands.find_subcommand(name)) {
+        for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
             let name = command.get_name();
             let about = command.get_about().map(ToString::to_string).unwrap_or_default();
-            text += &format!("  {literal}{name:width$}{literal:#}  {about}\n");
+            text += &format!("  {literal}{name:name_width$}{literal:#}  {about}\n");
         }
     }
 
+    // The doubled braces leave `{options}` in the template, for clap.
     text += &format!("\n{header}Options:{header:#}\n{{options}}\n\n");
     text + "Run `chatty help COMMAND` for details on a command."
 }
@@ -110,8 +117,8 @@ mod tests {
 
     #[test]
     fn every_visible_command_is_in_exactly_one_group() {
-        let commands = commands();
-        let visible = commands.get_subcommands().filter(|command| !command.is_hide_set());
+        let program = bare_program();
+        let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
         let mut visible: Vec<_> = visible.map(clap::Command::get_name).collect();
         let mut grouped: Vec<_> = GROUPS.iter().flat_map(|(_, names)| *names).copied().collect();
         visible.sort_unstable();
@@ -123,6 +130,7 @@ mod tests {
     fn reference_lists_every_command() {
         let mut program = Args::command();
         program.build();
+        // `assert_current` compares a generated section of the reference with the given text.
         for (heading, names) in GROUPS {
             let commands = names.iter().map(|name| program.find_subcommand(name).unwrap());
             assert_current("commands.md", heading, command_line::commands(commands));
