@@ -1,4 +1,6 @@
-//! Local files, for every mode of the program: preparing one for upload, and saving a download.
+//! Reads and writes the local files of transfers, for both the subcommands and interactive chat.
+//!
+//! [`LocalFile`] prepares a file for upload, and [`Destination`] saves a download.
 
 mod destination;
 mod local_file;

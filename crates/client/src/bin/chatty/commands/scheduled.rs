@@ -1,4 +1,5 @@
-//! Scheduled messages: `send --at` schedules one, and `scheduled` lists or cancels them.
+//! Scheduled messages, which the servers hold and send at a later time. `send --at` and `dm --at`
+//! schedule one, and `scheduled` lists or cancels them.
 
 use chatty_client::sanitize::{one_line, rfc3339};
 use chatty_client::{Chat, Mid, NotSent, Scheduled, Target};
@@ -22,7 +23,9 @@ pub enum When {
 }
 
 impl When {
+    /// Parses the value of `--at`: a duration such as `90s` or `2h`, or a time with its UTC offset.
     pub fn parse(text: &str) -> Result<Self, String> {
+        // `parse_duration_ms` knows no unit below minutes.
         if let Some(count) = text.strip_suffix('s')
             && let Ok(seconds) = count.parse::<u64>()
         {
@@ -32,6 +35,7 @@ impl When {
             return Ok(Self::After(duration_ms));
         }
         if let Ok(time) = text.parse::<jiff::Timestamp>() {
+            // A time before 1970 becomes 0.
             let unix_ms = u64::try_from(time.as_millisecond()).unwrap_or(0);
             return Ok(Self::At(unix_ms));
         }
@@ -42,6 +46,7 @@ impl When {
     }
 }
 
+/// Runs `send --at` or `dm --at`. The text `-` means all of standard input.
 pub async fn schedule(
     context: &CommandContext,
     to: Target,
@@ -53,11 +58,14 @@ pub async fn schedule(
     let chat = context.connect(Answers::Anywhere).await?;
     let extras = resolve_extras(chat, &to, extras).await?;
     let at_ms = match when {
-        When::At(ms) => ms,
-        When::After(ms) => chat.clock_ms().await?.saturating_add(ms),
+        When::At(at_ms) => at_ms,
+        When::After(delay_ms) => chat.clock_ms().await?.saturating_add(delay_ms),
     };
 
-    let mid = chat.schedule(to, &text, &extras, at_ms).await?.mid.to_string();
+    let message = chat.schedule(to, &text, &extras, at_ms).await?;
+    let mid = message.mid.to_string();
+
+    // Warn if the user's access ends before the message is due.
     if let Ok(Some(warning)) = chat.schedule_warning(at_ms).await {
         note(&warning);
     }
@@ -68,23 +76,25 @@ pub async fn schedule(
 
 /// Warns a user who has changed how they log in that their scheduled messages won't be sent.
 pub async fn warn_if_any_wait(chat: &Chat) {
-    let Ok(all) = chat.scheduled().await else { return };
-    if !all.is_empty() {
+    let Ok(messages) = chat.scheduled().await else { return };
+    if !messages.is_empty() {
         note(
             "Your scheduled messages will not be sent. `chatty scheduled` lists them, so that you can schedule them again.",
         );
     }
 }
 
+/// Runs `scheduled`: lists the user's scheduled messages, or cancels the one that `cancel` names.
 pub async fn run(context: &CommandContext, cancel: Option<Mid>) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
-    let all = chat.scheduled().await?;
+    let messages = chat.scheduled().await?;
     if let Some(mid) = cancel {
-        let Some(found) = all.iter().find(|scheduled| scheduled.message.mid == mid) else {
+        let Some(scheduled) = messages.iter().find(|scheduled| scheduled.message.mid == mid) else {
             return Err(Trouble::Say("no such message waits; it may have been sent".into()));
         };
 
-        let is_confirmed = chat.cancel_scheduled(found).await?;
+        // A cancellation is confirmed once every server that could send the message has it.
+        let is_confirmed = chat.cancel_scheduled(scheduled).await?;
         let text = if is_confirmed {
             "Cancelled."
         } else {
@@ -94,10 +104,10 @@ pub async fn run(context: &CommandContext, cancel: Option<Mid>) -> Result<(), Tr
         return context.out.print(&object, |_| text.into());
     }
 
-    if all.is_empty() {
+    if messages.is_empty() {
         note("You have no scheduled messages.");
     }
-    for scheduled in &all {
+    for scheduled in &messages {
         print_scheduled(context, scheduled)?;
     }
     Ok(())
@@ -108,7 +118,11 @@ fn print_scheduled(context: &CommandContext, scheduled: &Scheduled) -> Result<()
     // The time in a scheduled message's ID is when it is due.
     let at_ms = scheduled.message.mid.unix_ms();
     let text = &scheduled.content.text;
-    let prefix = if scheduled.content.to.is_some() { "@" } else { "" };
+
+    // `name` is that of the room, or of a direct message's recipient. It is empty if the user can
+    // no longer see the room.
+    let is_direct = scheduled.content.to.is_some();
+    let prefix = if is_direct { "@" } else { "" };
     let room = format!("{prefix}{}", scheduled.name);
     let object = json!({
         "mid": mid,

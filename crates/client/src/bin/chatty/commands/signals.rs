@@ -1,8 +1,8 @@
-//! Lets a command clean up after Ctrl-C.
+//! Catches SIGINT (Ctrl-C) and SIGTERM, so that a command can clean up before it exits.
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// The signals that stop a command.
+/// A listener for the two signals that stop a command.
 pub struct StopSignals {
     interrupt: Signal,
     terminate: Signal,

@@ -1,4 +1,11 @@
-//! `tail`: follows rooms live.
+//! `tail`: prints the messages and other events of some rooms as they happen, along with the
+//! account's direct messages.
+//!
+//! The command runs until a signal stops it, the user is out of all the rooms, or nothing has
+//! arrived for the time given with `--until-idle`.
+//!
+//! Servers deliver a direct message to each new session until one *marks* it as shown. [`Marks`]
+//! sends these marks in batches, for `tail` and for piped chat.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -19,56 +26,63 @@ use crate::output::printer::{self, Printer};
 
 /// The timeout for opening rooms, and for reopening them on another server.
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// The maximum delay before shown direct messages are marked as shown.
+/// How often the direct messages that were printed are marked as shown.
 const MARK_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Direct messages that were shown and not yet reported.
+/// Collects the direct messages that were printed, until the server is told to mark them as shown.
 #[derive(Debug, Default)]
-pub struct Marks(Vec<(RoomId, Key)>);
+pub struct Marks {
+    unreported: Vec<(RoomId, Key)>,
+}
 
 impl Marks {
+    /// Records that the message at this position of a conversation was printed.
     pub fn shown(&mut self, room: RoomId, key: Key) {
-        self.0.push((room, key));
+        self.unreported.push((room, key));
     }
 
-    /// Reports them in the background. If that fails, they are delivered again on the next attach.
+    /// Sends the marks in the background. If that fails, the messages are delivered again on the
+    /// next attach.
     pub fn report(&mut self, chat: &Chat) {
-        if !self.0.is_empty() {
+        if !self.unreported.is_empty() {
             let chat = chat.clone();
-            let shown = std::mem::take(&mut self.0);
+            let shown = std::mem::take(&mut self.unreported);
             tokio::spawn(async move { chat.mark(&shown).await });
         }
     }
 
-    /// Reports them and waits. Call this before detaching.
-    pub async fn finish(mut self, chat: &Chat) {
-        // Failure only means that they are shown again.
-        let _ = chat.mark(&std::mem::take(&mut self.0)).await;
+    /// Sends the remaining marks, and waits for the answer. Call this before detaching.
+    pub async fn finish(self, chat: &Chat) {
+        // A failure only means that the messages are shown again.
+        let _ = chat.mark(&self.unreported).await;
     }
 }
 
-/// Expires when nothing has arrived for long enough.
+/// The timer of `--until-idle`, which expires when nothing has arrived for long enough.
 struct IdleTimer {
+    /// The longest silence, or `None` for no limit.
     limit: Option<Duration>,
-    until: Option<Instant>,
+    /// When the timer expires. `None` before it is started, and without a limit.
+    deadline: Option<Instant>,
 }
 
 impl IdleTimer {
     const fn new(limit: Option<Duration>) -> Self {
-        Self { limit, until: None }
+        Self { limit, deadline: None }
     }
 
-    /// Restarts the timer because something arrived.
     fn restart(&mut self) {
-        self.until = self.limit.map(|limit| Instant::now() + limit);
+        self.deadline = self.limit.map(|limit| Instant::now() + limit);
     }
 
-    /// Extends the timer while disconnected, when silence means nothing. The wait is still bounded.
-    fn without_server(&mut self) {
-        self.until = self.limit.map(|limit| Instant::now() + limit.max(TIMEOUT));
+    /// Restarts the timer with at least [`TIMEOUT`], which leaves time to find another server.
+    /// Silence during an outage doesn't mean that the rooms are idle.
+    fn restart_for_outage(&mut self) {
+        self.deadline = self.limit.map(|limit| Instant::now() + limit.max(TIMEOUT));
     }
 }
 
+/// Prints the `last` most recent messages of each room, and then follows the rooms.
 pub async fn run(
     context: &CommandContext,
     rooms: &[String],
@@ -80,45 +94,53 @@ pub async fn run(
     }
 
     let mut stop = StopSignals::listen()?;
-    let (chat, mut events, open) = tokio::select! {
-        begun = open_rooms(context, rooms, last) => begun?,
+    let (chat, mut events, room_names) = tokio::select! {
+        opened = open_rooms(context, rooms, last) => opened?,
         () = stop.recv() => return Ok(()),
     };
-    let mut tail =
-        Tail { out: context.out, open, marks: Marks::default(), idle: IdleTimer::new(until_idle) };
+    let idle = IdleTimer::new(until_idle);
+    let mut tail = Tail { out: context.out, room_names, marks: Marks::default(), idle };
     tail.idle.restart();
 
-    let ended = tail.follow(&chat, &mut events, &mut stop).await;
-    if ended.is_ok() {
+    let result = tail.follow(&chat, &mut events, &mut stop).await;
+    if result.is_ok() {
         tail.marks.finish(&chat).await;
         chat.leave_cluster().await;
     }
-    ended
+    result
 }
 
-/// Attaches, opens the rooms and shows their last messages.
+/// Attaches, opens the rooms and prints their `last` most recent messages. Returns the session, its
+/// events, and the name of each open room.
 async fn open_rooms(
     context: &CommandContext,
     rooms: &[String],
     last: u64,
 ) -> Result<(Chat, Events, BTreeMap<RoomId, String>), Trouble> {
     let mut options = context.args.options(Answers::Anywhere, TIMEOUT)?;
+    // Receive direct messages too. The session is unattended, so they stay unread for the user.
     options.direct = Direct::Take;
     let (chat, events) =
         crate::commands::waiting::start_unattended(&context.cluster, options).await?;
     chat.attached().await?;
-    let mut open = BTreeMap::new();
 
-    // A room that is named twice, in any case, is opened once.
-    let mut named = BTreeSet::new();
-    for room in rooms.iter().filter(|room| named.insert(RoomId::public(room))) {
-        let opened = chat.watch(room, u32::try_from(last).unwrap_or(u32::MAX)).await?;
-        // A room may have several names.
-        if open.contains_key(&opened.room.id) {
+    let mut room_names = BTreeMap::new();
+    let mut requested = BTreeSet::new();
+    for room in rooms {
+        // Skip a repeated name. `RoomId::public` gives the same ID for upper and lower case.
+        let is_new_name = requested.insert(RoomId::public(room));
+        if !is_new_name {
             continue;
         }
 
-        // Either nobody has posted there yet, which is fine, or the name is misspelled.
+        let opened = chat.watch(room, u32::try_from(last).unwrap_or(u32::MAX)).await?;
+        // A room may have several names, and so be open already.
+        if room_names.contains_key(&opened.room.id) {
+            continue;
+        }
+
+        // A room that doesn't exist is followed anyway, because a first message creates it. But if
+        // another room has a similar name, this one may be misspelled.
         if opened.lines.is_empty()
             && matches!(chat.find_room(room).await, Ok(None))
             && let Some(reason) = suggest_room(&chat, room).await
@@ -130,30 +152,32 @@ async fn open_rooms(
             context.out.followed(&message)?;
         }
         printer::note_complete(opened.complete, &opened.unreachable);
-        open.insert(opened.room.id, opened.room.name);
+        room_names.insert(opened.room.id, opened.room.name);
     }
-    Ok((chat, events, open))
+    Ok((chat, events, room_names))
 }
 
+/// The state of the command while it follows its rooms.
 struct Tail {
     out: Printer,
-    /// The names of the open rooms.
-    open: BTreeMap<RoomId, String>,
+    /// The name of each room that is still open.
+    room_names: BTreeMap<RoomId, String>,
     marks: Marks,
     idle: IdleTimer,
 }
 
 impl Tail {
+    /// Prints everything that arrives, until the command has to end.
     async fn follow(
         &mut self,
         chat: &Chat,
         events: &mut Events,
         stop: &mut StopSignals,
     ) -> Result<(), Trouble> {
-        let mut mark = tokio::time::interval(MARK_INTERVAL);
+        let mut mark_timer = tokio::time::interval(MARK_INTERVAL);
         let mut was_cut_off = false;
         loop {
-            let until = self.idle.until;
+            let deadline = self.idle.deadline;
             tokio::select! { biased;
                 Some(is_cut_off) = chat.cut_off_changed(was_cut_off) => {
                     was_cut_off = is_cut_off;
@@ -164,8 +188,9 @@ impl Tail {
                     None => return Ok(()),
                 },
                 () = stop.recv() => return Ok(()),
-                _ = mark.tick() => self.marks.report(chat),
-                () = sleep_until(until.unwrap_or_else(Instant::now)), if until.is_some() => {
+                _ = mark_timer.tick() => self.marks.report(chat),
+                () = sleep_until(deadline.unwrap_or_else(Instant::now)), if deadline.is_some() => {
+                    // The silence only counts as idle time if a server is connected.
                     return match chat.state().server {
                         Some(_) => Ok(()),
                         None => {
@@ -178,30 +203,37 @@ impl Tail {
         }
     }
 
+    /// Prints one item of the session's stream. A message, or a change that a user made to one,
+    /// restarts the idle timer.
     async fn show(&mut self, chat: &Chat, activity: Activity) -> Result<(), Trouble> {
         match activity {
             Activity::Message(message) => {
                 self.out.followed(&message)?;
-                if message.to.is_some() {
+                let is_direct = message.to.is_some();
+                if is_direct {
                     self.marks.shown(message.room_id, message.key);
                 }
             }
+            // The `cause` is the edit, deletion or reaction to report.
             Activity::Changed(MessageChange { room, update, .. }) if update.cause.is_some() => {
-                let id = update.message.room;
-                let room = match room {
-                    Some(room) => Some(room),
-                    None => chat.direct_name(id).await.unwrap_or_default(),
+                // The session may not know the name of a direct conversation, so ask the server.
+                // The ID is the last resort.
+                let room_id = update.message.room;
+                let name = match room {
+                    Some(name) => Some(name),
+                    None => chat.direct_name(room_id).await.unwrap_or_default(),
                 };
-                let room = room.unwrap_or_else(|| id.to_string());
-                if let Some(change) = ChangeObject::of(&room, &update) {
+                let name = name.unwrap_or_else(|| room_id.to_string());
+                if let Some(change) = ChangeObject::of(&name, &update) {
                     self.out.print(&change, |paint| paint.dim(&change.line()))?;
                 }
             }
+            // Changes to messages may have been missed.
             Activity::Stale(stale) => {
-                let room = stale.room.and_then(|room| self.open.get(&room));
-                let stale = StaleObject::of(room.map(String::as_str), &stale);
-                printer::note(stale.line());
-                return self.out.print_json(&stale);
+                let name = stale.room.and_then(|room| self.room_names.get(&room));
+                let warning = StaleObject::of(name.map(String::as_str), &stale);
+                printer::note(warning.line());
+                return self.out.print_json(&warning);
             }
             Activity::Event(event) => return self.show_event(chat, event),
             _ => return Ok(()),
@@ -210,33 +242,38 @@ impl Tail {
         Ok(())
     }
 
+    /// Prints an event that is not about a message. Fails if the user is out of the last room, or
+    /// if the session has failed.
     fn show_event(&mut self, chat: &Chat, event: Event) -> Result<(), Trouble> {
         match &event {
+            // A join, a kick, a new topic or the like.
             Event::Happened(room_event) => {
-                self.out.room_event(room_event, chat.is_ban(room_event))?
+                self.out.room_event(room_event, chat.is_ban(room_event))?;
+                self.idle.restart();
             }
+            // The user has left the room, or was removed from it.
             Event::RoomClosed(closed) => {
                 let rejoin = chat.rejoin(closed);
                 self.out.closed(closed, rejoin)?;
-                self.open.remove(&closed.room);
-                if self.open.is_empty() {
+                self.room_names.remove(&closed.room);
+                if self.room_names.is_empty() {
                     return Err(Trouble::Say(printer::closed_line(closed, rejoin)));
                 }
+                self.idle.restart();
             }
             Event::Lost { .. } => {
                 printer::note_event(&event);
-                self.idle.without_server();
-                return Ok(());
+                self.idle.restart_for_outage();
             }
-            Event::Ended(None) => return Ok(()),
-            Event::Ended(Some(failure)) => return Err(Trouble::Say(failure.to_string())),
-            Event::Attached(_) => printer::note_event(&event),
-            _ => {
+            Event::Attached(_) => {
                 printer::note_event(&event);
-                return Ok(());
+                self.idle.restart();
             }
+            // The stream ends after this event, which ends `follow`.
+            Event::Ended(None) => {}
+            Event::Ended(Some(failure)) => return Err(Trouble::Say(failure.to_string())),
+            _ => printer::note_event(&event),
         }
-        self.idle.restart();
         Ok(())
     }
 }

@@ -1,4 +1,11 @@
 //! `upload`: sends a file, and waits until it is replicated.
+//!
+//! An upload has two steps: sending the message that describes the file, then sending the file's
+//! bytes. If the second step fails, or the user cancels with Ctrl-C, the command tries to delete
+//! the message.
+//!
+//! Input that can only be read once, such as a pipe, is first copied ("spooled") to a temporary
+//! file.
 
 use std::fs::File;
 use std::io::{self, IsTerminal as _, Read};
@@ -57,9 +64,12 @@ struct UploadedObject<'a> {
     room: &'a str,
     mid: String,
     level: &'static str,
+    /// How many servers are known to have the whole file on disk.
     replicas: u16,
     server: &'a str,
+    /// How long the command took.
     ms: f64,
+    /// How many bytes were sent, including those that were repeated after a failover.
     sent: u64,
     file: FileObject<'a>,
 }
@@ -74,19 +84,22 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
 
     let mut file = match input {
         Input::File(file) => file,
-        Input::Stream(stream, name) => spool(chat, stream, &name).await?,
+        Input::Stream { stream, name } => spool(chat, stream, &name).await?,
     };
     file.name = arguments.name.clone().unwrap_or(file.name);
+
+    // Ask the server whether it accepts this size, before reading and hashing the whole file.
     chat.check_upload(file.size).await?;
     let source = file.prepare(Metadata::keep_if(arguments.original)).await.map_err(Trouble::Say)?;
-    let new_room = new_room_warning(chat, &to).await;
+    // Look the room up first, because sending creates it.
+    let room_warning = new_room_warning(chat, &to).await;
 
     let mut stop = StopSignals::listen()?;
     let upload = Upload { chat, room: &arguments.room, source: &source };
     let message = upload.send_message(&mut stop, to, caption, extras).await?;
     let uploaded = upload.send_bytes(&mut stop, message).await?;
 
-    let file = source.attachment();
+    let attachment = source.attachment();
     let object = UploadedObject {
         kind: "uploaded",
         room: &arguments.room,
@@ -96,39 +109,43 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
         server: uploaded.server.as_str(),
         ms: milliseconds(started.elapsed()),
         sent: uploaded.sent_bytes,
-        file: FileObject::new(file, caption),
+        file: FileObject::new(attachment, caption),
     };
     context.out.print(&object, |paint| {
-        let name = one_line(&file.name);
-        let size = format_size(file.size);
+        let name = one_line(&attachment.name);
+        let size = format_size(attachment.size);
         let mid = paint.dim(&object.mid);
         format!("uploaded {name} ({size}), {} ({} on disk) {mid}", object.level, object.replicas)
     })?;
-    if let Some(warning) = &new_room {
+    if let Some(warning) = &room_warning {
         printer::note(warning);
     }
     Ok(())
 }
 
+/// Where the bytes to upload come from.
 enum Input {
+    /// A regular file of known size.
     File(LocalFile),
-    /// Something that can be read only once, and its name.
-    Stream(Box<dyn Read + Send>, String),
+    /// Something that can be read only once, such as standard input or a pipe.
+    Stream { stream: Box<dyn Read + Send>, name: String },
 }
 
 impl Input {
+    /// Opens what is at `path`, or standard input if that is `-`.
     fn open(path: &Path) -> Result<Self, Trouble> {
         if path == Path::new("-") {
             if io::stdin().is_terminal() {
                 printer::note("reading the file from the terminal; end it with Ctrl-D");
             }
-            return Ok(Self::Stream(Box::new(io::stdin()), "stdin".into()));
+            return Ok(Self::Stream { stream: Box::new(io::stdin()), name: "stdin".into() });
         }
 
         if is_stream(path) {
             let failed = |error| Trouble::Say(format!("can't read {}: {error}", path.display()));
             let stream = File::open(path).map_err(failed)?;
-            return Ok(Self::Stream(Box::new(stream), path.to_string_lossy().into_owned()));
+            let name = path.to_string_lossy().into_owned();
+            return Ok(Self::Stream { stream: Box::new(stream), name });
         }
         LocalFile::open(path).map(Self::File).map_err(Trouble::Say)
     }
@@ -144,8 +161,8 @@ fn is_stream(path: &Path) -> bool {
     !metadata.is_dir()
 }
 
-/// Copies a stream to a temporary file without a name, because the message needs its hash, and
-/// another server may need its pieces again.
+/// Copies a stream to a temporary file. The bytes have to be read more than once: the message needs
+/// their hash before they are sent, and after a failover another server may need them again.
 async fn spool(
     chat: &Chat,
     mut stream: Box<dyn Read + Send>,
@@ -158,6 +175,7 @@ async fn spool(
     let path = folder.join(format!("chatty-upload-{:016x}", chatty_client::chat::seed()?));
     let created = File::options().read(true).write(true).create_new(true).mode(0o600).open(&path);
     let mut file = created.map_err(failed)?;
+    // The open file stays usable, and nothing is left behind when the program ends.
     std::fs::remove_file(&path).map_err(failed)?;
 
     let mut size = 0;
@@ -169,10 +187,12 @@ async fn spool(
         };
         let copied;
         (stream, file, copied) = tokio::task::spawn_blocking(step).await?.map_err(failed)?;
-        if copied < SPOOL_STEP_BYTES {
+        let has_stream_ended = copied < SPOOL_STEP_BYTES;
+        if has_stream_ended {
             return LocalFile::new(file, name).map_err(failed);
         }
 
+        // Stop as soon as the server would refuse the size, since the stream may be endless.
         size += copied;
         let refused = |failure| Trouble::Say(format!("stopped reading {name}: {failure}"));
         chat.check_upload(size).await.map_err(refused)?;
@@ -184,15 +204,17 @@ pub async fn delete_unfinished(chat: &Chat, message: MessageId) -> bool {
     matches!(timeout(CLEANUP_TIMEOUT, chat.delete_message(message)).await, Ok(Ok(())))
 }
 
-/// An upload has two steps: sending the message that describes the file, then sending its bytes.
+/// What the two steps of an upload share.
 struct Upload<'a> {
     chat: &'a Chat,
     /// The conversation as the user typed it.
     room: &'a str,
+    /// The prepared file. Its `attachment` is the description that goes into the message.
     source: &'a Source,
 }
 
 impl Upload<'_> {
+    /// The first step: sends the message that describes the file, and returns its ID.
     async fn send_message(
         &self,
         stop: &mut StopSignals,
@@ -202,17 +224,17 @@ impl Upload<'_> {
     ) -> Result<MessageId, Trouble> {
         let sending = self.chat.send_file_with(to, self.source.attachment(), caption, extras);
         tokio::pin!(sending);
-        if let Some(in_time) = stop.unless_stopped(timeout(ACK_TIMEOUT, &mut sending)).await {
-            return match in_time {
-                Ok(sent) => Ok(sent?),
-                Err(_) => Err(Trouble::Say(self.describe_unacknowledged())),
-            };
+        match stop.unless_stopped(timeout(ACK_TIMEOUT, &mut sending)).await {
+            Some(Ok(sent)) => return Ok(sent?),
+            Some(Err(_timed_out)) => return Err(Trouble::Say(self.describe_unacknowledged())),
+            None => {}
         }
 
         // The user cancelled. The message is on its way, and can only be deleted once it has
-        // arrived.
+        // arrived, so wait a little longer.
         match stop.unless_stopped(timeout(CLEANUP_TIMEOUT, sending)).await {
             Some(Ok(sent)) => Err(self.abandon(stop, sent?, CANCELLED).await),
+            // The wait timed out, or the user cancelled that too.
             Some(Err(_)) | None => {
                 Err(Trouble::Say(format!("{CANCELLED}; {}", self.describe_unacknowledged())))
             }
@@ -223,6 +245,7 @@ impl Upload<'_> {
         format!("the message was not acknowledged{}", self.chat.troubles())
     }
 
+    /// The second step: sends the file's bytes, with a progress bar.
     async fn send_bytes(
         &self,
         stop: &mut StopSignals,
@@ -235,6 +258,7 @@ impl Upload<'_> {
             .upload_file(message, self.source, move |progress| bar.update_upload(progress));
         match stop.unless_stopped(uploading).await {
             Some(Ok(uploaded)) => Ok(uploaded),
+            // One server has the whole file and keeps trying to replicate it, so the message stays.
             Some(Err(failure @ TransferFailure::NotReplicated(_))) => Err(Trouble::Say(format!(
                 "{failure}; keep your copy, but don't send it again: it is message {}",
                 message.mid
@@ -244,7 +268,8 @@ impl Upload<'_> {
         }
     }
 
-    /// Deletes the message, and describes the outcome.
+    /// Tries to delete the message of a failed upload. Returns the command's error, which gives the
+    /// `reason` and says what became of the message.
     async fn abandon(&self, stop: &mut StopSignals, message: MessageId, reason: &str) -> Trouble {
         let is_deleted = stop.unless_stopped(delete_unfinished(self.chat, message)).await;
         if is_deleted == Some(true) {

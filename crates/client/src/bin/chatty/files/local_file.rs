@@ -1,5 +1,8 @@
-//! Prepares a local file for upload, as a [`Source`]. By default a photo loses its metadata. It
-//! also gains dimensions and a thumbnail.
+//! Turns a local file into a [`Source`], which is the hashed file that the client library uploads.
+//!
+//! Most files are sent unchanged. An image is read into memory, its metadata is removed, and its
+//! dimensions and a thumbnail are added. A photo whose metadata can't be removed is refused, so
+//! that it doesn't reveal where it was taken. With `--original`, the metadata stays.
 
 use std::fs::File;
 use std::io;
@@ -23,6 +26,7 @@ pub enum Metadata {
 }
 
 impl Metadata {
+    /// Converts the flag `--original`.
     pub const fn keep_if(is_original: bool) -> Self {
         if is_original { Self::Keep } else { Self::Strip }
     }
@@ -32,8 +36,9 @@ impl Metadata {
 #[derive(Debug)]
 pub struct LocalFile {
     file: File,
-    /// The name that the message gives it.
+    /// The file name that the recipients see.
     pub name: String,
+    /// The size in bytes.
     pub size: u64,
 }
 
@@ -55,7 +60,7 @@ impl LocalFile {
         Self::new(File::open(path)?, &path.to_string_lossy())
     }
 
-    /// Uses a regular file that is already open.
+    /// Wraps a regular file that is already open. `name` may be a path, whose last part is used.
     pub fn new(file: File, name: &str) -> io::Result<Self> {
         Ok(Self { size: file.metadata()?.len(), file, name: safe_name(name) })
     }
@@ -63,22 +68,26 @@ impl LocalFile {
     /// Reads and hashes the file on another thread. The error is a message for the user.
     pub async fn prepare(self, metadata: Metadata) -> Result<Source, String> {
         let name = self.name.clone();
-        let prepared = tokio::task::spawn_blocking(move || self.prepare_blocking(metadata)).await;
-        let prepared = prepared.map_err(io::Error::from).flatten();
+        let task = tokio::task::spawn_blocking(move || self.prepare_blocking(metadata));
+        let prepared = task.await.unwrap_or_else(|join_error| Err(io::Error::from(join_error)));
         prepared.map_err(|error| format!("can't upload {name}: {error}"))
     }
 
     fn prepare_blocking(self, metadata: Metadata) -> io::Result<Source> {
+        // The first bytes show the file's type.
         let head = self.read_start(self.size.min(SNIFF_BYTES as u64))?;
         let is_image = sniff(&head).is_some_and(|media_type| media_type.starts_with("image/"));
         if is_image && self.size <= IMAGE_BYTES_MAX {
-            return prepare_image(&self.name, self.read_start(self.size)?.into(), metadata);
+            let whole_file = self.read_start(self.size)?;
+            return prepare_image(&self.name, whole_file.into(), metadata);
         }
 
+        // Any other file is sent unchanged, so refuse a photo that should lose its metadata.
         if metadata == Metadata::Strip {
             if is_image {
                 return Err(unstrippable("it is too large"));
             }
+            // `sniff` doesn't count formats such as TIFF as images.
             if images::is_unsupported_photo(&head) {
                 return Err(unstrippable("that only works for JPEG, PNG and WebP"));
             }
@@ -86,6 +95,7 @@ impl LocalFile {
         Source::from_file(&self.name, self.file)
     }
 
+    /// Reads the first `len` bytes of the file.
     fn read_start(&self, len: u64) -> io::Result<Vec<u8>> {
         let mut bytes = vec![0; len as usize];
         self.file.read_exact_at(&mut bytes, 0)?;
@@ -93,6 +103,8 @@ impl LocalFile {
     }
 }
 
+/// Removes an image's metadata unless it is to be kept, and adds its dimensions and thumbnail where
+/// those can be determined.
 fn prepare_image(name: &str, original: Bytes, metadata: Metadata) -> io::Result<Source> {
     let image = match metadata {
         Metadata::Strip => {
@@ -100,6 +112,7 @@ fn prepare_image(name: &str, original: Bytes, metadata: Metadata) -> io::Result<
         }
         Metadata::Keep => original,
     };
+
     let Preview { dimensions, thumbnail } = images::preview(image.clone());
     let mut source = Source::from_bytes(name, image.into());
     if let Some(dimensions) = dimensions {
