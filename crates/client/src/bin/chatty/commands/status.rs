@@ -1,4 +1,16 @@
 //! `status`: queries each server separately, and prints its state and its links to the others.
+//!
+//! The queries need no account. A server that doesn't answer is reported as `down`. As text, a
+//! server's description starts like this, and goes on with its traffic and its files:
+//!
+//! ```text
+//! s1       127.0.0.1:7400         ready  up 5 s, 2 clients, 2 rooms, 9 events, 0 behind
+//!   linked to s2 (0.40 ms), s3 (0.40 ms)
+//! ```
+//!
+//! A *site* is a group of servers in one location. A site may be behind NAT, so that its servers
+//! only answer through a server of another site. It may also be *away*, which means disconnected
+//! in a way that is normal for it, as for a ship.
 
 use std::time::Duration;
 
@@ -18,26 +30,29 @@ use crate::commands::routes::Routes;
 use crate::output::clock::now_ms;
 use crate::output::printer::{self, Paint, Printer};
 
-/// Server and link states as they are reported.
+/// The state of a server that is serving normally.
 const READY: &str = "ready";
+/// The state of a server that did not answer.
 const DOWN: &str = "down";
+/// The state of a link that works.
 const UP: &str = "up";
-/// A smaller correction of a clock is not shown.
-const CLOCK_OFFSET_MS: u64 = 2000;
-/// The entry in the room list that stands for all direct messages.
+/// A server's correction of its clock is only shown if it exceeds this.
+const CLOCK_TOLERANCE_MS: u64 = 2000;
+/// The entry in a server's room list that combines all direct messages, and the rooms that are not
+/// visible to everyone.
 pub const DIRECT_MESSAGES: &str = "direct messages";
 
 /// The timeout for a server to accept the connection and answer.
 pub const TIMEOUT: Duration = Duration::from_millis(2500);
 
 /// A certificate that expires in fewer days is highlighted.
-const CERTIFICATE_DAYS: i64 = 30;
+const CERTIFICATE_WARNING_DAYS: i64 = 30;
 /// A certificate that expires in fewer days is urgent. The server's log uses the same thresholds.
 const CERTIFICATE_URGENT_DAYS: i64 = 7;
 /// A certificate with this many days left ends in the year 9999, which stands for no expiry.
 const NEVER_EXPIRES_DAYS: i64 = 1_000_000;
 
-/// The SGR parameters of the colours in the output.
+// The colours in the output, as the numbers in their ANSI escape sequences.
 const RED: &str = "31";
 const GREEN: &str = "32";
 const YELLOW: &str = "33";
@@ -54,21 +69,39 @@ struct ServerObject {
 }
 
 impl ServerObject {
+    /// Builds the output from a server's answer, or from the error that explains why there is none.
+    fn new(given_name: String, address: String, answer: Result<FullStatus, String>) -> Self {
+        let (files, network) = match &answer {
+            Ok(answer) => (answer.files, answer.network.clone()),
+            Err(_) => (None, None),
+        };
+        let status = answer.map(|answer| answer.status);
+
+        // Prefer the name that the server reports, since the given one may be only an address.
+        let name = status.as_ref().map_or(given_name, |status| status.server.to_string());
+        Self { server: ServerReport::of(name, address, status, now_ms()), files, network }
+    }
+
+    /// The text form, which has several lines.
     fn format(&self, paint: Paint) -> String {
-        let files = self.files.map(|files| format_files(paint, &files));
-        let network = self.network.as_ref().map(|network| format_network(paint, network));
-        format_server(paint, &self.server)
-            + &network.unwrap_or_default()
-            + &files.unwrap_or_default()
+        let mut text = format_server(paint, &self.server);
+        if let Some(network) = &self.network {
+            text += &format_network(paint, network);
+        }
+        if let Some(files) = &self.files {
+            text += &format_files(paint, files);
+        }
+        text
     }
 }
 
-/// A description of each server, in configuration order.
+/// Queries all servers, and returns a description of each without colours, in configuration order.
 pub async fn texts(cluster: &Cluster) -> Vec<String> {
     query_all(cluster).await.iter().map(|object| object.format(Paint::None)).collect()
 }
 
-/// Each known server's name and address. Where only the address is known, it is also the name.
+/// Each known server's name and address. A seed is a server of which only the address is known, so
+/// that stands in for its name.
 pub fn named_addresses(cluster: &Cluster) -> impl Iterator<Item = (String, String)> {
     let named = cluster.servers.iter().map(|server| (server.name.to_string(), server.addr.clone()));
     let seeds = cluster.seeds.iter().map(|addr| (addr.clone(), addr.clone()));
@@ -80,11 +113,12 @@ async fn query_all(cluster: &Cluster) -> Vec<ServerObject> {
     let mut queries = Vec::new();
     for (name, address) in named_addresses(cluster) {
         let cluster = cluster.clone();
-        let to = address.clone();
-        let query = async move { full_status(&cluster, Route::Direct(&to), TIMEOUT).await };
+        let target = address.clone();
+        let query = async move { full_status(&cluster, Route::Direct(&target), TIMEOUT).await };
         queries.push((name, address, tokio::spawn(query)));
     }
 
+    // Each answer also shows which servers of other sites can be reached through that server.
     let mut routes = Routes::default();
     let mut answers = Vec::new();
     for (name, address, query) in queries {
@@ -102,7 +136,7 @@ async fn query_all(cluster: &Cluster) -> Vec<ServerObject> {
         {
             answer = full_status(cluster, route, timeout).await;
         }
-        objects.push(describe(name, address, answer));
+        objects.push(ServerObject::new(name, address, answer));
     }
     objects
 }
@@ -116,85 +150,75 @@ pub enum HealthRequirement {
     All,
 }
 
-/// Prints every server's status. Links to the `away` servers, which `--skip-away` left out, don't
-/// count as problems.
+/// Prints every server's status, and fails unless the requirement is met. `away` names the servers
+/// that `--skip-away` left out of `cluster`. Links to them don't count as problems.
 pub async fn run(
     cluster: &Cluster,
     out: Printer,
-    needed: HealthRequirement,
+    requirement: HealthRequirement,
     away: &[String],
 ) -> Result<(), Trouble> {
-    let mut all = Vec::new();
-    for object in query_all(cluster).await {
-        out.print(&object, |paint| object.format(paint))?;
-        all.push(object.server);
+    let mut servers = query_and_print(cluster, out).await?;
+
+    // The given servers may all have been replaced. Try those that earlier sessions learned of.
+    if are_all_down(&servers) {
+        let learned =
+            Cluster { servers: cluster.learned_servers(), seeds: Vec::new(), ..cluster.clone() };
+        servers = query_and_print(&learned, out).await?;
     }
-
-    if all.iter().all(|server| server.state == DOWN) {
-        // The given servers may all have been replaced.
-        let servers = cluster.learned_servers();
-        let replacements =
-            query_all(&Cluster { servers, seeds: Vec::new(), ..cluster.clone() }).await;
-        if !replacements.is_empty() {
-            all.clear();
-        }
-
-        for object in replacements {
-            out.print(&object, |paint| object.format(paint))?;
-            all.push(object.server);
-        }
-    }
-
-    if all.iter().all(|server| server.state == DOWN) {
+    if are_all_down(&servers) {
         return Err(Trouble::Say("no server of the cluster answers".into()));
     }
 
-    for report in all.iter_mut().filter_map(|server| server.report.as_mut()) {
+    for report in servers.iter_mut().filter_map(|server| server.report.as_mut()) {
         report.links.retain(|link| !away.contains(&link.server));
     }
 
-    let found = problems(&all);
-    if needed == HealthRequirement::All && !found.is_empty() {
-        return Err(Trouble::Say(found.join("; ")));
+    let problems = problems(&servers);
+    if requirement == HealthRequirement::All && !problems.is_empty() {
+        return Err(Trouble::Say(problems.join("; ")));
     }
     Ok(())
 }
 
-/// Describes what is unhealthy in the cluster. A server that is down is reported once, not again
-/// for each link to it.
-fn problems(all: &[ServerReport]) -> Vec<String> {
-    let unready: Vec<_> = all.iter().filter(|server| server.state != READY).collect();
-    let mut found = Vec::new();
-    for server in &unready {
-        found.push(format!("{} is {}", server.server, server.state));
+/// Queries all servers, prints the status of each, and returns their reports.
+async fn query_and_print(cluster: &Cluster, out: Printer) -> Result<Vec<ServerReport>, Trouble> {
+    let mut servers = Vec::new();
+    for object in query_all(cluster).await {
+        out.print(&object, |paint| object.format(paint))?;
+        servers.push(object.server);
+    }
+    Ok(servers)
+}
+
+/// Whether no server answered. That is also true of an empty list.
+fn are_all_down(servers: &[ServerReport]) -> bool {
+    servers.iter().all(|server| server.state == DOWN)
+}
+
+/// Describes each server that is not ready, and each link that is not up. A link to a server that
+/// is not ready is left out, because that server is already reported.
+fn problems(servers: &[ServerReport]) -> Vec<String> {
+    let unready: Vec<_> = servers.iter().filter(|server| server.state != READY).collect();
+    let mut problems = Vec::new();
+    for ServerReport { server: name, state, .. } in &unready {
+        problems.push(format!("{name} is {state}"));
     }
 
-    for server in all {
-        let Some(report) = &server.report else { continue };
-        let from = &server.server;
+    for ServerReport { server: from, report, .. } in servers {
+        let Some(report) = report else { continue };
         for LinkReport { server: to, state, .. } in &report.links {
             let is_reported = unready.iter().any(|other| other.server == *to);
             if state != UP && !is_reported {
-                found.push(format!("the link from {from} to {to} is {state}"));
+                problems.push(format!("the link from {from} to {to} is {state}"));
             }
         }
     }
-    found
+    problems
 }
 
-fn describe(server: String, address: String, answer: Result<FullStatus, String>) -> ServerObject {
-    let (files, network) = match &answer {
-        Ok(answer) => (answer.files, answer.network.clone()),
-        Err(_) => (None, None),
-    };
-    let answer = answer.map(|answer| answer.status);
-
-    // Prefer the name that the server reports, since the given one may be only an address.
-    let server = answer.as_ref().map_or(server, |status| status.server.to_string());
-    ServerObject { server: ServerReport::of(server, address, answer, now_ms()), files, network }
-}
-
-/// The lines about a server's site, the traffic on its links, and its clock.
+/// The lines about a server's site, the traffic on its links, and its clock. Each line starts with
+/// a line break, so that it can be appended to the server's description.
 fn format_network(paint: Paint, network: &NetworkStatus) -> String {
     let mut text = String::new();
     if let Some(site) = &network.site {
@@ -204,9 +228,10 @@ fn format_network(paint: Paint, network: &NetworkStatus) -> String {
         text += &paint.dim(&format_traffic(details, network));
     }
 
+    // The server adds this offset to its host's clock, so it is positive if that clock is behind.
     let offset_ms = network.clock_offset_ms;
-    if offset_ms.unsigned_abs() > CLOCK_OFFSET_MS {
-        let amount = span(offset_ms.unsigned_abs() / 1000);
+    if offset_ms.unsigned_abs() > CLOCK_TOLERANCE_MS {
+        let amount = format_duration(offset_ms.unsigned_abs() / 1000);
         let side = if offset_ms > 0 { "behind" } else { "ahead" };
         text +=
             &paint.text(YELLOW, &format!("\n  its clock is {amount} {side}, which it corrects"));
@@ -214,7 +239,8 @@ fn format_network(paint: Paint, network: &NetworkStatus) -> String {
     text
 }
 
-/// The line about one link. It names the other server's site if that is a different one.
+/// The line about the traffic on one link. It names the other server's site if that differs from
+/// the site of the queried server, which `network` describes.
 fn format_traffic(details: &LinkDetails, network: &NetworkStatus) -> String {
     let mut line = format!("\n  {}", details.server);
     if details.site != network.site {
@@ -247,14 +273,16 @@ fn format_files(paint: Paint, files: &FileStatus) -> String {
     text
 }
 
-fn format_server(paint: Paint, object: &ServerReport) -> String {
-    let ServerReport { server, address, state, reason, report } = object;
+/// The line with a server's name, address, state and counters, followed by those about its
+/// certificate, disk and links. A server that is down has only the reason after its state.
+fn format_server(paint: Paint, server: &ServerReport) -> String {
+    let ServerReport { server: name, address, state, reason, report } = server;
     let colour = match state.as_str() {
         READY => GREEN,
         DOWN => RED,
         _ => YELLOW,
     };
-    let mut text = format!("{server:<8} {address:<22} {}", paint.text(colour, state));
+    let mut text = format!("{name:<8} {address:<22} {}", paint.text(colour, state));
     if let Some(reason) = reason {
         text += &paint.dim(&format!("  {}", sanitize::one_line(reason)));
     }
@@ -264,29 +292,32 @@ fn format_server(paint: Paint, object: &ServerReport) -> String {
     let rooms = report.rooms.iter().filter(|room| room.room != DIRECT_MESSAGES).count();
     text += &format!(
         "  up {}, {}, {}, {}, {} behind",
-        span(report.uptime_s),
+        format_duration(report.uptime_s),
         printer::count(report.sessions.into(), "client", "clients"),
         printer::count(rooms as u64, "room", "rooms"),
         printer::count(events, "event", "events"),
         report.lag
     );
     if let Some(days) = report.certificate_days_left {
-        text += &format!("\n  {}", certificate(paint, days));
+        text += &format!("\n  {}", format_certificate(paint, days));
     }
 
+    // `standing` is the disk's health, and `Sound` means healthy.
     if report.standing != DiskHealth::Sound.to_string() {
-        let what = match report.standing.as_str() {
+        let disk_health = report.standing.as_str();
+        let explanation = match disk_health {
             "lossy" => "it lost some data and is refetching it from the others",
+            // The disk was rolled back to an older state.
             _ => {
                 "it does not count toward the majority until it is wiped and rejoins as a new server"
             }
         };
-        text += &paint.text(RED, &format!("\n  disk is {}: {what}", report.standing));
+        text += &paint.text(RED, &format!("\n  disk is {disk_health}: {explanation}"));
     }
 
     let (up, not_up): (Vec<_>, Vec<_>) = report.links.iter().partition(|link| link.state == UP);
     if !up.is_empty() {
-        let links: Vec<_> = up.into_iter().map(link).collect();
+        let links: Vec<_> = up.into_iter().map(format_link).collect();
         text += &format!("\n  linked to {}", links.join(", "));
     }
 
@@ -296,24 +327,27 @@ fn format_server(paint: Paint, object: &ServerReport) -> String {
     text
 }
 
-/// Describes a working link, such as `s2 (0.40 ms, 3 behind)`.
-fn link(LinkReport { server, rtt_ms, behind, .. }: &LinkReport) -> String {
+/// Describes a working link, such as `s2 (0.40 ms, 3 behind)`: its round-trip time, and how many
+/// of the other server's events the queried server lacks.
+fn format_link(link: &LinkReport) -> String {
+    let LinkReport { server, rtt_ms, behind, .. } = link;
     match behind {
         0 => format!("{server} ({rtt_ms:.2} ms)"),
         behind => format!("{server} ({rtt_ms:.2} ms, {behind} behind)"),
     }
 }
 
-/// Describes when a certificate expires, more prominently the sooner that is.
-fn certificate(paint: Paint, days: i64) -> String {
-    let urgent = |left: &str| paint.text(RED, &format!("{left}: renew it now"));
+/// Describes when a certificate expires, more prominently the sooner that is. `days` is the number
+/// of whole days left, which is negative once it has expired.
+fn format_certificate(paint: Paint, days: i64) -> String {
+    let urgent = |expiry: &str| paint.text(RED, &format!("{expiry}: renew it now"));
     match days {
         ..0 => urgent("certificate has expired"),
         0 => urgent("certificate expires within a day"),
         1..CERTIFICATE_URGENT_DAYS => {
-            urgent(&format!("certificate expires in {}", self::days(days)))
+            urgent(&format!("certificate expires in {}", format_days(days)))
         }
-        CERTIFICATE_URGENT_DAYS..CERTIFICATE_DAYS => {
+        CERTIFICATE_URGENT_DAYS..CERTIFICATE_WARNING_DAYS => {
             paint.text(YELLOW, &format!("certificate expires in {days} days: renew it"))
         }
         NEVER_EXPIRES_DAYS.. => paint.dim("certificate does not expire"),
@@ -321,17 +355,24 @@ fn certificate(paint: Paint, days: i64) -> String {
     }
 }
 
-fn days(days: i64) -> String {
+fn format_days(days: i64) -> String {
     if days == 1 { "1 day".into() } else { format!("{days} days") }
 }
 
 /// Formats a duration in the largest unit of which it has at least two.
-fn span(seconds: u64) -> String {
-    match seconds {
-        0..120 => format!("{seconds} s"),
-        120..7200 => format!("{} min", seconds / 60),
-        7200..172_800 => format!("{} h", seconds / 3600),
-        _ => format!("{} days", seconds / 86_400),
+fn format_duration(seconds: u64) -> String {
+    const MINUTE: u64 = 60;
+    const HOUR: u64 = 60 * MINUTE;
+    const DAY: u64 = 24 * HOUR;
+
+    if seconds < 2 * MINUTE {
+        format!("{seconds} s")
+    } else if seconds < 2 * HOUR {
+        format!("{} min", seconds / MINUTE)
+    } else if seconds < 2 * DAY {
+        format!("{} h", seconds / HOUR)
+    } else {
+        format!("{} days", seconds / DAY)
     }
 }
 
@@ -343,7 +384,7 @@ mod tests {
 
     use super::*;
 
-    /// A server with these links, each with its state.
+    /// A server's report. Each of `links` is another server's name and the state of the link to it.
     fn server(name: &str, state: &str, links: &[(&str, &str)]) -> ServerReport {
         let link = |(server, state): &(&str, &str)| LinkReport {
             server: (*server).into(),
@@ -372,9 +413,9 @@ mod tests {
 
     #[test]
     fn server_takes_two_lines_regardless_of_room_count() {
-        let one = server("s1", READY, &[("s2", UP), ("s3", UP)]);
+        let s1 = server("s1", READY, &[("s2", UP), ("s3", UP)]);
         assert_eq!(
-            format_server(Paint::None, &one),
+            format_server(Paint::None, &s1),
             "s1       127.0.0.1:1            ready  up 5 s, 2 clients, 2 rooms, 9 events, 0 behind\n  \
              linked to s2 (0.40 ms), s3 (0.40 ms)"
         );
@@ -396,9 +437,9 @@ mod tests {
 
     #[test]
     fn cluster_is_healthy_when_all_are_ready_and_linked() {
-        let two = server("s2", READY, &[("s1", UP), ("s3", UP)]);
-        let whole = [server("s1", READY, &[("s2", UP), ("s3", UP)]), two];
-        assert_eq!(problems(&whole), [""; 0]);
+        let s2 = server("s2", READY, &[("s1", UP), ("s3", UP)]);
+        let healthy = [server("s1", READY, &[("s2", UP), ("s3", UP)]), s2];
+        assert_eq!(problems(&healthy), [""; 0]);
         let broken = [
             server("s1", READY, &[("s2", "suspect"), ("s3", DOWN)]),
             server("s2", READY, &[("s1", UP), ("s3", DOWN)]),
@@ -409,7 +450,7 @@ mod tests {
 
     #[test]
     fn certificate_text_depends_on_days_left() {
-        let describe = |days| certificate(Paint::None, days);
+        let describe = |days| format_certificate(Paint::None, days);
         assert_eq!(describe(-1), "certificate has expired: renew it now");
         assert_eq!(describe(0), "certificate expires within a day: renew it now");
         assert_eq!(describe(1), "certificate expires in 1 day: renew it now");

@@ -1,4 +1,12 @@
-//! `verify`: checks that every server's disk is healthy and that all servers have the same data.
+//! `verify`: checks that all servers have the same data, and that every server's disk is healthy.
+//!
+//! 1. The servers are compared. Each reports a message count and a digest for every room, and how
+//!    many files it has yet to fetch. They *agree* if the counts and digests are equal and no files
+//!    are missing. Replication may be under way, so the comparison is repeated for a while.
+//! 2. One server after another rereads its whole disk, and reports any damage.
+//!
+//! A server in another location may be behind NAT, so it is queried through a server that is linked
+//! to it. [`Routes`] learns these routes from the answers of the first step.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -28,7 +36,9 @@ struct DiskObject<'a> {
     #[serde(rename = "type")]
     kind: &'static str,
     server: &'a str,
+    /// How many events the server read.
     events: u64,
+    /// Whether the server finished reading, and found no damage.
     sound: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'a str>,
@@ -41,35 +51,37 @@ struct DiskObject<'a> {
 struct AgreeObject<'a> {
     #[serde(rename = "type")]
     kind: &'static str,
+    /// Whether all servers answered, and agree.
     equal: bool,
+    /// How many servers answered.
     servers: usize,
     rooms: usize,
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'a str>,
 }
 
-/// What is wrong with the cluster as a whole.
+/// What the two steps have found out. Servers are identified by name.
 #[derive(Debug, Default)]
 struct Verdict {
-    /// The first difference between two servers that answered.
+    /// Why the servers that answered don't agree: the first room that differs, or missing files.
     difference: Option<String>,
-    /// Servers that did not answer, and why.
+    /// The servers that did not answer during the comparison, each with the error.
     unreachable: BTreeMap<String, String>,
-    /// Servers that answered but whose disks are not healthy.
+    /// The other servers that reported damage on their disks, or did not finish reading them.
     damaged: Vec<String>,
-    /// The files of each server that has any.
+    /// The file counts of each server that has any files.
     files: BTreeMap<String, FileStatus>,
 }
 
 impl Verdict {
-    /// Describes the problems, given the total number of servers. Returns `None` if there are none.
-    fn describe(&self, servers: usize) -> Option<String> {
+    /// Describes the problems in a cluster of this size. Returns `None` if there are none.
+    fn describe(&self, server_count: usize) -> Option<String> {
         let mut problems = Vec::new();
         if self.difference.is_some() {
             problems.push("the servers' data differs".to_owned());
         }
 
-        if self.unreachable.len() == servers {
+        if self.unreachable.len() == server_count {
             problems.push("not verified: no server of the cluster answers".to_owned());
         } else if !self.unreachable.is_empty() {
             let names: Vec<&str> = self.unreachable.keys().map(String::as_str).collect();
@@ -87,31 +99,38 @@ impl Verdict {
 /// Compares the servers' data, then makes each reread its disk.
 pub async fn run(cluster: &Cluster, out: Printer) -> Result<(), Trouble> {
     let mut routes = Routes::default();
-    let mut verdict = agreement(cluster, out, &mut routes).await?;
-    for (name, addr) in targets(cluster) {
+    let mut verdict = compare_servers(cluster, out, &mut routes).await?;
+
+    for (name, address) in targets(cluster) {
         let mut scan_progress = ScanProgress::default();
-        let verified = match verdict.unreachable.get(&name) {
-            Some(cause) => Err(cause.clone()),
+        let scan = match verdict.unreachable.get(&name) {
+            Some(error) => Err(error.clone()),
             None => {
-                let progress = |events| scan_progress.report(&name, events);
-                let (route, timeout) =
-                    routes.through(&name).unwrap_or((Route::Direct(&addr), TIMEOUT));
-                query::verify_by(cluster, route, timeout, progress).await
+                let on_progress = |events| scan_progress.report(&name, events);
+                let (route, timeout) = route_to(&routes, &name, &address);
+                query::verify_by(cluster, route, timeout, on_progress).await
             }
         };
 
-        let (events, reason) = match &verified {
+        let (events, problem) = match &scan {
             Ok(verified) => (verified.events, verified.damage.as_deref()),
-            Err(cause) => (0, Some(cause.as_str())),
+            Err(error) => (0, Some(error.as_str())),
         };
-        let is_healthy = reason.is_none();
+        let is_healthy = problem.is_none();
         let files = verdict.files.get(&name).copied();
-        let object =
-            DiskObject { kind: "disk", server: &name, events, sound: is_healthy, reason, files };
-        out.print(&object, |_| match reason {
+        let object = DiskObject {
+            kind: "disk",
+            server: &name,
+            events,
+            sound: is_healthy,
+            reason: problem,
+            files,
+        };
+        out.print(&object, |_| match problem {
             None => format!("{name}: {}", describe_intact(events, files)),
-            Some(cause) => format!("{name}: {}", sanitize::one_line(cause)),
+            Some(problem) => format!("{name}: {}", sanitize::one_line(problem)),
         })?;
+
         if !is_healthy && !verdict.unreachable.contains_key(&name) {
             verdict.damaged.push(name);
         }
@@ -123,17 +142,24 @@ pub async fn run(cluster: &Cluster, out: Printer) -> Result<(), Trouble> {
     }
 }
 
-fn describe_intact(events: u64, files: Option<FileStatus>) -> String {
-    let Some(files) = files else { return format!("{events} events read, all intact") };
-    let count = |files| printer::count(files, "file", "files");
-    let read = format!("{events} events and {} read, all intact", count(files.whole()));
-    match files.incomplete {
-        0 => read,
-        some => format!("{read}; {} not complete on any reachable server", count(some)),
-    }
+/// The route to a server, and its timeout. A known route through another server is preferred.
+fn route_to<'a>(routes: &'a Routes, name: &'a str, address: &'a str) -> (Route<'a>, Duration) {
+    routes.through(name).unwrap_or((Route::Direct(address), TIMEOUT))
 }
 
-/// Names the servers that lack files which others have.
+/// Describes a disk without damage.
+fn describe_intact(events: u64, files: Option<FileStatus>) -> String {
+    let Some(files) = files else { return format!("{events} events read, all intact") };
+    let complete = printer::count(files.whole(), "file", "files");
+    let mut text = format!("{events} events and {complete} read, all intact");
+    if files.incomplete > 0 {
+        let incomplete = printer::count(files.incomplete, "file", "files");
+        text += &format!("; {incomplete} not complete on any reachable server");
+    }
+    text
+}
+
+/// Names the servers that lack files which others have. Returns `None` if there are none.
 fn missing_files(files: &BTreeMap<String, FileStatus>) -> Option<String> {
     let mut missing = Vec::new();
     for (name, status) in files {
@@ -145,15 +171,19 @@ fn missing_files(files: &BTreeMap<String, FileStatus>) -> Option<String> {
     if missing.is_empty() { None } else { Some(missing.join(", ")) }
 }
 
-/// The progress that was reported for a server that is still reading.
+/// What the user has been told about a server that is reading its disk.
 #[derive(Default)]
 struct ScanProgress {
+    /// The latest event count that was printed.
     events: u64,
+    /// Whether the notice about checking the rooms and files was printed.
     has_reported_rooms: bool,
 }
 
 impl ScanProgress {
-    /// Reports each new event count once, then that the rooms and files are being checked.
+    /// Prints a server's progress report, which is the number of events that it has read. The
+    /// server repeats the last number while it checks the rooms and files. That phase is announced
+    /// only once.
     fn report(&mut self, name: &str, events: u64) {
         if events > self.events {
             self.events = events;
@@ -174,57 +204,71 @@ fn targets(cluster: &Cluster) -> Vec<(String, String)> {
     cluster.servers.iter().map(|server| (server.name.to_string(), server.addr.clone())).collect()
 }
 
-/// Checks whether all reachable servers agree at some point within [`AGREEMENT_TIMEOUT`] of the
-/// first comparison. A server that doesn't answer is not asked again.
-async fn agreement(
+/// Compares the reachable servers until they agree, or until [`AGREEMENT_TIMEOUT`] has passed since
+/// the first comparison. Prints the result.
+async fn compare_servers(
     cluster: &Cluster,
     out: Printer,
     routes: &mut Routes,
 ) -> Result<Verdict, Trouble> {
     let mut verdict = Verdict::default();
+    // Set after the first round of queries, which an unreachable server can make slow.
     let mut deadline = None;
     loop {
-        let mut all = Vec::new();
-        verdict.files.clear();
-        for (name, addr) in targets(cluster) {
-            if verdict.unreachable.contains_key(&name) {
-                continue;
-            }
-
-            let (route, timeout) = routes.through(&name).unwrap_or((Route::Direct(&addr), TIMEOUT));
-            let response = query::full_status(cluster, route, timeout);
-            match waiting::with_notice(&format!("{name} does not answer yet"), response).await {
-                Ok(answer) => {
-                    if routes.through(&name).is_none() {
-                        routes.learn(&addr, &answer);
-                    }
-                    all.push(answer.status);
-                    if let Some(files) = answer.files {
-                        verdict.files.insert(name, files);
-                    }
-                }
-                Err(error) => {
-                    verdict.unreachable.insert(name, error);
-                }
-            }
-        }
-
+        let statuses = query_statuses(cluster, routes, &mut verdict).await;
         let now = tokio::time::Instant::now();
-        let deadline = *deadline.get_or_insert(now + AGREEMENT_TIMEOUT);
-        verdict.difference = first_difference(&all).or_else(|| missing_files(&verdict.files));
-        if verdict.difference.is_some() && now < deadline {
+        let has_time_left = now < *deadline.get_or_insert(now + AGREEMENT_TIMEOUT);
+
+        verdict.difference = first_difference(&statuses).or_else(|| missing_files(&verdict.files));
+        if verdict.difference.is_some() && has_time_left {
             tokio::time::sleep(POLL_INTERVAL).await;
             continue;
         }
 
-        print_agreement(&verdict, &all, out)?;
+        print_agreement(&verdict, &statuses, out)?;
         return Ok(verdict);
     }
 }
 
+/// Asks one server after another for its status, and returns the answers. Updates `verdict.files`
+/// and `verdict.unreachable`. A server that is already unreachable is not asked again.
+async fn query_statuses(
+    cluster: &Cluster,
+    routes: &mut Routes,
+    verdict: &mut Verdict,
+) -> Vec<Status> {
+    let mut statuses = Vec::new();
+    verdict.files.clear();
+    for (name, address) in targets(cluster) {
+        if verdict.unreachable.contains_key(&name) {
+            continue;
+        }
+
+        let (route, timeout) = route_to(routes, &name, &address);
+        let response = query::full_status(cluster, route, timeout);
+        match waiting::with_notice(&format!("{name} does not answer yet"), response).await {
+            Ok(answer) => {
+                // Only a server that was reached directly can pass queries on to others.
+                let was_direct = routes.through(&name).is_none();
+                if was_direct {
+                    routes.learn(&address, &answer);
+                }
+                statuses.push(answer.status);
+                if let Some(files) = answer.files {
+                    verdict.files.insert(name, files);
+                }
+            }
+            Err(error) => {
+                verdict.unreachable.insert(name, error);
+            }
+        }
+    }
+    statuses
+}
+
 /// The summary for servers that have the same data.
-fn same(servers: usize, rooms: usize) -> String {
-    // Rooms that a server doesn't name to anyone are compared as one entry.
+fn describe_agreement(servers: usize, rooms: usize) -> String {
+    // Even without any listed room, the direct messages and the unlisted rooms were compared.
     let rooms = match rooms {
         0 => "all messages".to_owned(),
         _ => printer::count(rooms as u64, "room", "rooms"),
@@ -235,19 +279,20 @@ fn same(servers: usize, rooms: usize) -> String {
     }
 }
 
-/// A server's number of rooms. All direct messages are compared as one entry, which doesn't count
-/// as a room.
-fn rooms_of(status: &Status) -> usize {
+/// How many rooms a server lists. Direct messages and rooms that are not visible to everyone are
+/// combined in one entry, which doesn't count as a room.
+fn room_count(status: &Status) -> usize {
     status.rooms.iter().filter(|room| room.room != DIRECT_MESSAGES).count()
 }
 
-fn print_agreement(verdict: &Verdict, all: &[Status], out: Printer) -> Result<(), Trouble> {
-    let servers = all.len();
-    let rooms = all.first().map_or(0, rooms_of);
+/// Prints the result of the comparison. `statuses` are those of the servers that answered.
+fn print_agreement(verdict: &Verdict, statuses: &[Status], out: Printer) -> Result<(), Trouble> {
+    let servers = statuses.len();
+    let rooms = statuses.first().map_or(0, room_count);
 
     let mut problems: Vec<String> = verdict.difference.iter().cloned().collect();
-    for (name, cause) in &verdict.unreachable {
-        problems.push(format!("{name} does not answer: {cause}"));
+    for (name, error) in &verdict.unreachable {
+        problems.push(format!("{name} does not answer: {error}"));
     }
     let reason = if problems.is_empty() { None } else { Some(problems.join("; ")) };
     let object = AgreeObject {
@@ -259,18 +304,21 @@ fn print_agreement(verdict: &Verdict, all: &[Status], out: Printer) -> Result<()
     };
 
     out.print(&object, |_| {
-        let mut lines: Vec<_> = problems.iter().map(|cause| sanitize::one_line(cause)).collect();
+        let mut lines: Vec<_> =
+            problems.iter().map(|problem| sanitize::one_line(problem)).collect();
+        // If some servers are unreachable, the summary needs at least two that were compared.
         if verdict.difference.is_none() && (servers > 1 || problems.is_empty()) {
-            lines.insert(0, same(servers, rooms));
+            lines.insert(0, describe_agreement(servers, rooms));
         }
         lines.join("\n")
     })?;
     Ok(())
 }
 
-/// Describes the first difference between two servers.
-fn first_difference(all: &[Status]) -> Option<String> {
-    let (first, rest) = all.split_first()?;
+/// Compares the first server with each of the others, and describes the first room that differs.
+/// Returns `None` if all have the same rooms with the same contents.
+fn first_difference(statuses: &[Status]) -> Option<String> {
+    let (first, rest) = statuses.split_first()?;
     let first_rooms = room_contents(first);
     for other in rest {
         let other_rooms = room_contents(other);
@@ -295,6 +343,7 @@ fn first_difference(all: &[Status]) -> Option<String> {
 #[derive(PartialEq, Eq)]
 struct RoomContents {
     messages: u64,
+    /// A hash of the messages. Equal digests mean equal histories.
     digest: u64,
 }
 
@@ -324,13 +373,13 @@ mod tests {
 
     #[test]
     fn summary_uses_singular_for_one() {
-        assert_eq!(same(1, 1), "1 server is consistent in 1 room");
-        assert_eq!(same(3, 1), "3 servers agree on 1 room");
-        assert_eq!(same(2, 0), "2 servers agree on all messages");
+        assert_eq!(describe_agreement(1, 1), "1 server is consistent in 1 room");
+        assert_eq!(describe_agreement(3, 1), "3 servers agree on 1 room");
+        assert_eq!(describe_agreement(2, 0), "2 servers agree on all messages");
     }
 
     /// A server's status with these rooms, message counts and digests.
-    fn shows(server: &str, rooms: &[(&str, u64, u64)]) -> Status {
+    fn status_with(server: &str, rooms: &[(&str, u64, u64)]) -> Status {
         let room = |(room, messages, digest): &(&str, u64, u64)| RoomDigest {
             room: (*room).to_owned(),
             messages: *messages,
@@ -356,14 +405,14 @@ mod tests {
 
     #[test]
     fn direct_messages_are_no_room() {
-        let all = shows("s1", &[("lobby", 2, 7), ("tea", 1, 9), (DIRECT_MESSAGES, 3, 1)]);
-        assert_eq!(rooms_of(&all), 2);
+        let status = status_with("s1", &[("lobby", 2, 7), ("tea", 1, 9), (DIRECT_MESSAGES, 3, 1)]);
+        assert_eq!(room_count(&status), 2);
     }
 
     #[test]
     fn servers_that_show_the_same_do_not_differ() {
         let rooms = [("lobby", 2, 7), ("tea", 1, 9)];
-        let all = ["s1", "s2", "s3"].map(|server| shows(server, &rooms));
+        let all = ["s1", "s2", "s3"].map(|server| status_with(server, &rooms));
         assert_eq!(first_difference(&all), None);
         assert_eq!(first_difference(&all[..1]), None);
         assert_eq!(first_difference(&[]), None);
@@ -371,9 +420,9 @@ mod tests {
 
     #[test]
     fn the_first_room_that_two_servers_show_differently_is_named() {
-        let first = shows("s1", &[("lobby", 2, 7), ("tea", 1, 9)]);
+        let first = status_with("s1", &[("lobby", 2, 7), ("tea", 1, 9)]);
         let differs = |rooms| {
-            let all = [first.clone(), first.clone(), shows("s3", rooms)];
+            let all = [first.clone(), first.clone(), status_with("s3", rooms)];
             first_difference(&all).unwrap_or_default()
         };
         assert_eq!(
@@ -385,7 +434,7 @@ mod tests {
             differs(&[("lobby", 2, 8), ("tea", 1, 9)]),
             "room lobby differs: s1 has 2 messages (0000000000000007), s3 has 2 messages \
              (0000000000000008)",
-            "as many, but others"
+            "equal counts with different digests are a difference"
         );
         assert_eq!(
             differs(&[("lobby", 2, 7)]),
@@ -399,18 +448,18 @@ mod tests {
 
     #[test]
     fn verdict_describes_each_problem() {
-        let silent = |names: &[&str]| {
+        let unreachable = |names: &[&str]| {
             names.iter().map(|name| ((*name).to_owned(), "no answer in 15 s".to_owned())).collect()
         };
         let describe = |verdict: Verdict| verdict.describe(3);
         assert_eq!(describe(Verdict::default()), None);
-        let all = Verdict { unreachable: silent(&["s1", "s2", "s3"]), ..Verdict::default() };
+        let all = Verdict { unreachable: unreachable(&["s1", "s2", "s3"]), ..Verdict::default() };
         assert_eq!(describe(all).unwrap(), "not verified: no server of the cluster answers");
-        let one = Verdict { unreachable: silent(&["s2"]), ..Verdict::default() };
+        let one = Verdict { unreachable: unreachable(&["s2"]), ..Verdict::default() };
         assert_eq!(describe(one).unwrap(), "not verified: no answer from s2");
         let both = Verdict {
             difference: Some("room lobby differs".into()),
-            unreachable: silent(&["s2"]),
+            unreachable: unreachable(&["s2"]),
             damaged: vec!["s3".into()],
             ..Verdict::default()
         };
