@@ -1,7 +1,13 @@
-//! The `chatty` program: interactive chat in a terminal, and commands for scripts. See `docs/use/terminal.md`.
+//! The `chatty` program: interactive chat in a terminal, and commands for scripts. See
+//! `docs/use/terminal.md`.
 //!
-//! A subcommand is handled in `commands` or `bench`. Without one, the program chats: full screen in `terminal`, line by
-//! line in `plain`, or in `piped` if its input or output is not a terminal.
+//! This file finds the cluster, passes the command that `args` has parsed to its handler, and turns
+//! the result into an exit code. The handlers are in `commands` and `bench`. Without a subcommand,
+//! the program chats: full screen in `terminal`, line by line in `plain`, or in `piped` if its
+//! input or output is not a terminal.
+//!
+//! Two commands take a *link*, which holds a cluster's address and a secret. `own` opens the link
+//! that makes a user the cluster's owner. `accept` opens an invitation or a password reset link.
 
 mod commands;
 mod args;
@@ -26,8 +32,8 @@ use chatty_client::Target;
 use commands::run::CommandContext;
 use output::printer::Printer;
 
-/// With the system allocator, a busy server spent a fifth of its time allocating.
-/// See `docs/internals/decisions/0039-allocator.md`.
+/// The same allocator as the server's, because it is faster than the system's. See
+/// `docs/internals/decisions/0039-allocator.md`.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
@@ -45,6 +51,7 @@ enum Trouble {
     Silent,
 }
 
+/// Lets `?` turn any error into a message for the user.
 impl<E: std::error::Error> From<E> for Trouble {
     fn from(error: E) -> Self {
         Self::Say(error.to_string())
@@ -83,13 +90,13 @@ fn main() -> ExitCode {
 }
 
 /// Whether standard input and output are both terminals.
-fn has_person() -> bool {
+fn is_interactive() -> bool {
     std::io::stdin().is_terminal() && std::io::stdout().is_terminal()
 }
 
 /// Finds the cluster, executes the command and ends its session.
 async fn run(mut args: Args) -> Result<(), Trouble> {
-    // This rejects `--outbox` for a command that sends no messages.
+    // This call is only a check. It rejects `--outbox` for a command that sends no messages.
     args.outbox()?;
 
     // This command needs no cluster.
@@ -97,21 +104,27 @@ async fn run(mut args: Args) -> Result<(), Trouble> {
         return commands::apps::print_preload(Printer::new(args.json), language);
     }
 
-    // A server that waits for its peers has no cluster yet, so `health` reports the problem that it left on disk.
+    // A server on this machine that still waits for its peers has no cluster to connect to yet.
+    // `health` then reports the problem that this server has recorded on its disk.
     let has_cluster = args.cluster().is_ok();
     if matches!(args.command, Some(Command::Health))
         && !has_cluster
         && let Some(problem) = commands::health::local_problem(&args)
     {
-        return commands::health::report(Printer::new(args.json), vec![problem], Vec::new());
+        let warnings = Vec::new();
+        return commands::health::report(Printer::new(args.json), vec![problem], warnings);
     }
 
-    // A link includes its cluster's address.
+    // A command with a link uses the link's cluster. For any other, the secret is empty and unused.
     let (cluster, secret) = match commands::links::from_args(&args)? {
         Some((cluster, secret)) => (cluster, secret),
         None => (args.cluster()?, Secret::default()),
     };
+    // If `--server` names a server that is not known yet, this asks the cluster for its servers.
     let cluster = args.with_named_server(cluster).await?;
+
+    // A personal invitation is for a user who was imported from another chat. It offers them their
+    // old nickname, which has to be in `args` before connecting creates an account.
     if let Some(Command::Accept { yes, .. }) = args.command
         && !is_reset_link(&secret)
     {
@@ -119,14 +132,18 @@ async fn run(mut args: Args) -> Result<(), Trouble> {
     }
 
     let context = CommandContext::new(args, cluster);
+    if let Some(Command::Accept { from: password, .. }) = &context.args.command
+        && is_reset_link(&secret)
+    {
+        return commands::password_reset::accept(&context, secret, password.file()).await;
+    }
+
+    // If the user would get a new account under a name that is taken, offer to log in instead.
     match &context.args.command {
-        Some(Command::Accept { from, .. }) if is_reset_link(&secret) => {
-            return commands::password_reset::accept(&context, secret, from.file()).await;
-        }
-        Some(Command::Accept { .. } | Command::Own { .. }) if has_person() => {
+        Some(Command::Accept { .. } | Command::Own { .. }) if is_interactive() => {
             commands::login_prompt::offer_login(&context, Some(&secret)).await?;
         }
-        None if has_person() => commands::login_prompt::offer_login(&context, None).await?,
+        None if is_interactive() => commands::login_prompt::offer_login(&context, None).await?,
         _ => {}
     }
 
@@ -141,13 +158,16 @@ fn is_reset_link(secret: &Secret) -> bool {
 }
 
 /// Passes the command to its handler. `secret` is that of the link given to `own` or `accept`.
+///
+/// Some commands have several arms, of which the first that matches applies. For example,
+/// `send --at` comes before a plain `send`.
 async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble> {
     let args = &context.args;
     let cluster = &context.cluster;
     let out = context.out;
 
     match &args.command {
-        None if !has_person() => piped::run(args, cluster).await,
+        None if !is_interactive() => piped::run(args, cluster).await,
         None if args.plain => plain::run(args, cluster).await,
         None => terminal::run(args, cluster).await,
         Some(Command::Join { room, last, key }) => {
@@ -155,11 +175,13 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
         }
         Some(Command::Leave { room }) => commands::run::leave(context, room).await,
         Some(Command::New { room }) => commands::rooms::create(context, room).await,
-        Some(Command::Rename { room, new }) => commands::rooms::rename(context, room, new).await,
+        Some(Command::Rename { room, new: new_name }) => {
+            commands::rooms::rename(context, room, new_name).await
+        }
         Some(Command::Delete { room }) => commands::rooms::delete(context, room).await,
-        Some(Command::Nick { new }) => commands::run::nick(context, new).await,
-        Some(Command::Register { name, from }) => {
-            commands::accounts::register(context, name.as_deref(), from.file()).await
+        Some(Command::Nick { new: new_nick }) => commands::run::nick(context, new_nick).await,
+        Some(Command::Register { name, from: password }) => {
+            commands::accounts::register(context, name.as_deref(), password.file()).await
         }
         Some(Command::Login(arguments)) => commands::login::run(context, arguments).await,
         Some(Command::Approve { code, yes }) => {
@@ -172,8 +194,8 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
             commands::accounts::app_password(context, name).await
         }
         Some(Command::Unlink { user }) => commands::accounts::unlink(context, user).await,
-        Some(Command::Password { from }) => {
-            commands::accounts::password(context, from.file()).await
+        Some(Command::Password { from: password }) => {
+            commands::accounts::password(context, password.file()).await
         }
         Some(Command::Devices { take_back: revoke }) => {
             commands::accounts::devices(context, *revoke).await
@@ -246,13 +268,15 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
             commands::pins::unpin(context, room, *message).await
         }
         Some(Command::Pins { room }) => commands::pins::list(context, room).await,
+        // `Keep` is the command `retention`.
         Some(Command::Keep { room, days, messages, .. }) => {
             commands::run::keep(context, room, *days, *messages).await
         }
         Some(Command::Own { .. }) => commands::links::own(context, secret).await,
-        Some(Command::Accept { yes, from, .. }) => {
+        // The link is an invitation, because `run` has already handled a reset link.
+        Some(Command::Accept { yes, from: password, .. }) => {
             commands::links::accept(context, secret, *yes).await?;
-            if from.file().is_some() {
+            if password.file().is_some() {
                 output::printer::note(
                     "An invitation sets no password. To set one, run `chatty register`.",
                 );
@@ -270,6 +294,7 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
         }
         Some(Command::People { rooms: true }) => commands::admin::rooms(context).await,
         Some(Command::People { rooms: false }) => commands::admin::people(context).await,
+        // `end` is the flag `--lift`.
         Some(Command::Suspend { whom: nick, end: true, .. }) => {
             commands::admin::readmit(context, nick).await
         }
@@ -280,17 +305,18 @@ async fn execute(context: &CommandContext, secret: Secret) -> Result<(), Trouble
             commands::password_reset::run(context, arguments).await
         }
         Some(Command::Free { whom: nick }) => commands::admin::free(context, nick).await,
-        Some(Command::Appoint { first, whom: nick, office: role }) => {
-            commands::admin::appoint(context, first, nick.as_deref(), *role).await
+        Some(Command::Appoint { first: room_or_nick, whom: nick, office: role }) => {
+            commands::admin::appoint(context, room_or_nick, nick.as_deref(), *role).await
         }
         Some(Command::Status { strict, skip_away }) => {
-            let needed = if *strict {
+            let requirement = if *strict {
                 commands::status::HealthRequirement::All
             } else {
                 commands::status::HealthRequirement::One
             };
+            // `away` names the disconnected servers that `--skip-away` leaves out.
             let (cluster, away) = commands::routes::discover(cluster, *skip_away).await;
-            commands::status::run(&cluster, out, needed, &away).await
+            commands::status::run(&cluster, out, requirement, &away).await
         }
         Some(Command::Health) => commands::health::run(args, &cluster.discover().await, out).await,
         Some(Command::Verify { skip_away }) => {

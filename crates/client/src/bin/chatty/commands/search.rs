@@ -1,4 +1,6 @@
 //! `search`: finds messages in everything that the user may read.
+//!
+//! The server does the searching. This file turns the options into a query, and prints the matches.
 
 use chatty_client::{Search, Target};
 use chatty_protocol::time::Key;
@@ -25,10 +27,10 @@ pub struct Options {
     from: Option<String>,
     /// The first day, such as 2026-11-23, or a time, such as 2026-11-23T14:30. Both are local unless they have an
     /// offset or Z.
-    #[arg(long, value_name = "DATE", value_parser = |text: &str| period(text, local_zone()))]
+    #[arg(long, value_name = "DATE", value_parser = |text: &str| parse_period(text, local_zone()))]
     since: Option<Period>,
     /// The last day, which is included, or a time, which is not.
-    #[arg(long, value_name = "DATE", value_parser = |text: &str| period(text, local_zone()))]
+    #[arg(long, value_name = "DATE", value_parser = |text: &str| parse_period(text, local_zone()))]
     until: Option<Period>,
     /// How many messages to show, up to 100,000.
     #[arg(long, value_name = "N", default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=LIMIT_MAX))]
@@ -42,7 +44,9 @@ pub struct Options {
 /// The most messages that one command finds.
 const LIMIT_MAX: i64 = 100_000;
 
-/// A day or an instant, in Unix milliseconds.
+/// The value of `--since` or `--until`, in Unix milliseconds. A date stands for the whole day, up
+/// to the start of the next. A time starts and ends at the same instant. `--since` uses the start
+/// of its period, and `--until` the end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Period {
     start_ms: u64,
@@ -50,13 +54,14 @@ struct Period {
 }
 
 /// Parses the value of `--since` or `--until`. A value without an offset is a time in `zone`.
-fn period(text: &str, zone: &TimeZone) -> Result<Period, &'static str> {
+fn parse_period(text: &str, zone: &TimeZone) -> Result<Period, &'static str> {
     let Ok((start, end)) = parse_start_and_end(text, zone) else {
         return Err("expected a date such as 2026-11-23, or 2026-11-23T14:30");
     };
     Ok(Period { start_ms: unix_ms(start), end_ms: unix_ms(end) })
 }
 
+/// Parses a time with an offset, a time in `zone`, or a date in `zone`.
 fn parse_start_and_end(text: &str, zone: &TimeZone) -> Result<(Timestamp, Timestamp), jiff::Error> {
     if let Ok(instant) = text.parse::<Timestamp>() {
         return Ok((instant, instant));
@@ -74,12 +79,13 @@ fn parse_start_and_end(text: &str, zone: &TimeZone) -> Result<(Timestamp, Timest
     Ok((start, end))
 }
 
-/// A time before 1970 becomes 0.
+/// Converts a time to Unix milliseconds. A time before 1970 becomes 0.
 fn unix_ms(time: Timestamp) -> u64 {
     u64::try_from(time.as_millisecond()).unwrap_or(0)
 }
 
-pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trouble> {
+/// Builds the query that the options describe.
+fn build_search(options: &Options) -> Result<Search, Trouble> {
     let mut search = Search::new(options.words.join(" "));
     search.within = options.room.as_deref().map(target).transpose()?;
     search.from = options.from.as_deref().map(|nick| nick.strip_prefix('@').unwrap_or(nick).into());
@@ -87,20 +93,26 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
     search.until_ms = options.until.map(|period| period.end_ms);
     search.before = options.before;
     search.limit = options.limit;
+
     if let Some(since) = search.since_ms
         && let Some(until) = search.until_ms
         && since >= until
     {
         return Err(Trouble::Usage("--since must be before --until".into()));
     }
+    Ok(search)
+}
 
+/// Runs `search`. Matches go to standard output, and notes about them to standard error.
+pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trouble> {
+    let search = build_search(options)?;
     let chat = context.connect(Answers::ThatServer).await?;
     if let Some(Target::Room(room)) = &search.within {
         require_room(chat, room).await?;
     }
 
     let found = chat.search(search).await?;
-    let messages: Vec<_> = found.matches.into_iter().map(|found| found.message).collect();
+    let messages: Vec<_> = found.matches.into_iter().map(|hit| hit.message).collect();
     context.out.messages(chat, &messages).await?;
     match found.next {
         Some(next) => printer::note(&format!("there may be more; continue with --before {next}")),
@@ -130,11 +142,11 @@ mod tests {
             ("2026-07-01T14:30:00.042Z", "2026-07-01T14:30:00.042Z", "2026-07-01T14:30:00.042Z"),
             ("1960-01-01", "1970-01-01T00:00Z", "1970-01-01T00:00Z"),
         ] {
-            let wanted = Period { start_ms: ms(start), end_ms: ms(end) };
-            assert_eq!(period(text, &berlin), Ok(wanted), "{text}");
+            let expected = Period { start_ms: ms(start), end_ms: ms(end) };
+            assert_eq!(parse_period(text, &berlin), Ok(expected), "{text}");
         }
-        for wrong in ["", "yesterday", "2026-02-30", "23.11.2026", "9999-12-31"] {
-            assert!(period(wrong, &berlin).is_err(), "{wrong}");
+        for invalid in ["", "yesterday", "2026-02-30", "23.11.2026", "9999-12-31"] {
+            assert!(parse_period(invalid, &berlin).is_err(), "{invalid}");
         }
     }
 }

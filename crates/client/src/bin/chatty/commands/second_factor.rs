@@ -1,4 +1,12 @@
 //! `second-factor`: shows, sets up or removes the account's authenticator app.
+//!
+//! A second factor is changed as part of a login: the `Credentials` hold the password, a code of
+//! the current second factor if there is one, and the `LoginChange` to make. The change logs out
+//! all other devices. `login` also uses [`enrol`], if the chat requires a second factor that the
+//! user lacks.
+//!
+//! Here, `name` is the name with which the account logs in, and `nick` is the one under which it is
+//! stored on this computer.
 
 use std::io::{self, BufRead as _, IsTerminal as _, Read as _, Write as _};
 
@@ -34,6 +42,7 @@ pub enum SecondFactorCommand {
     Disable(CredentialsFrom),
 }
 
+/// The JSON output of `status`, and of the two steps of `enable`.
 #[derive(Serialize)]
 #[serde(tag = "type")]
 enum FactorObject<'a> {
@@ -45,47 +54,50 @@ enum FactorObject<'a> {
     Enabled { recovery_codes: &'a [String] },
 }
 
+/// Runs a subcommand of `second-factor`, by default `status`.
 pub async fn run(
     context: &CommandContext,
     command: Option<&SecondFactorCommand>,
 ) -> Result<(), Trouble> {
     match command {
         None | Some(SecondFactorCommand::Status) => show_status(context).await,
-        Some(SecondFactorCommand::Enable(from)) => enable(context, from).await,
-        Some(SecondFactorCommand::Disable(from)) => disable(context, from).await,
+        Some(SecondFactorCommand::Enable(source)) => enable(context, source).await,
+        Some(SecondFactorCommand::Disable(source)) => disable(context, source).await,
     }
 }
 
 async fn show_status(context: &CommandContext) -> Result<(), Trouble> {
     let status = context.connect(Answers::Anywhere).await?.login_status().await?;
-    let left = status.recovery_codes_left;
+    let codes_left = status.recovery_codes_left;
     let object = FactorObject::Status {
         enabled: status.has_second_factor,
         required: status.requires_second_factor,
-        recovery_codes_left: left,
+        recovery_codes_left: codes_left,
     };
-    context.out.print(&object, |_| match unavailable(&status) {
+    context.out.print(&object, |_| match reason_unavailable(&status) {
         Some(reason) => reason.to_owned(),
         None if status.has_second_factor => {
-            format!("your second factor is on; recovery codes left: {left}")
+            format!("your second factor is on; recovery codes left: {codes_left}")
         }
         None => "you have no second factor; to set one up: chatty second-factor enable".to_owned(),
     })
 }
 
-/// Why the account can't have a second factor, if so.
-const fn unavailable(status: &LoginStatus) -> Option<&'static str> {
-    match (status.has_password, status.is_linked) {
-        (true, _) => None,
-        (false, true) => {
-            Some("you log in with single sign-on, so your provider manages your second factor")
-        }
-        (false, false) => Some("a second factor needs a password; set one with `chatty register`"),
+/// Why the account can't have a second factor, or `None` if it can.
+const fn reason_unavailable(status: &LoginStatus) -> Option<&'static str> {
+    if status.has_password {
+        None
+    } else if status.is_linked {
+        Some("you log in with single sign-on, so your provider manages your second factor")
+    } else {
+        Some("a second factor needs a password; set one with `chatty register`")
     }
 }
 
-/// The status of the stored account, or `None` if it is locked out until it has a second factor. The session is closed
-/// again, because the change that follows would end it.
+/// Fetches the login status of the stored account. Returns `None` if the account is locked out
+/// until it has a second factor, and fails if it can't have one.
+///
+/// This opens and closes a session of its own, because the change that follows would end it.
 async fn load_status(context: &CommandContext) -> Result<Option<LoginStatus>, Trouble> {
     let options = context.args.options(Answers::Anywhere, TIMEOUT)?;
     let (chat, events) = waiting::start(&context.cluster, options).await?;
@@ -97,27 +109,41 @@ async fn load_status(context: &CommandContext) -> Result<Option<LoginStatus>, Tr
 
     let status = chat.login_status().await?;
     chat.leave_cluster().await;
-    unavailable(&status).map_or(Ok(Some(status)), |reason| Err(Trouble::Say(reason.into())))
+    match reason_unavailable(&status) {
+        Some(reason) => Err(Trouble::Say(reason.into())),
+        None => Ok(Some(status)),
+    }
 }
 
-async fn enable(context: &CommandContext, from: &CredentialsFrom) -> Result<(), Trouble> {
+async fn enable(context: &CommandContext, source: &CredentialsFrom) -> Result<(), Trouble> {
     let nick = login::selected_nick(context);
-    let name = load_status(context).await?.map_or_else(|| nick.clone(), |status| status.name);
-    let credentials = from.read(&name)?;
+    let name = match load_status(context).await? {
+        Some(status) => status.name,
+        None => nick.clone(),
+    };
+    let credentials = source.read(&name)?;
 
-    // Check the password before the user adds a key to their app.
+    // Check the password before the user adds a key to their app. The answer also shows whether the
+    // account already has a second factor.
     let password_only = Credentials::new(&name, credentials.password.clone());
     let is_replacing = match login::attempt(context, &nick, &password_only).await {
-        Err(failed) if failed.reason == Some(ErrorReason::CodeRequired) => true,
-        Err(failed) if failed.reason != Some(ErrorReason::SecondFactorRequired) => {
-            return Err(failed.into());
-        }
-        _ => false,
+        Ok(_) => false,
+        Err(failed) => match failed.reason {
+            // The password is right, and the account has a second factor.
+            Some(ErrorReason::CodeRequired) => true,
+            // The password is right, and the account lacks a required second factor.
+            Some(ErrorReason::SecondFactorRequired) => false,
+            _ => return Err(failed.into()),
+        },
     };
-    enrol(context, &nick, credentials, is_replacing).await.map(drop)
+
+    enrol(context, &nick, credentials, is_replacing).await?;
+    Ok(())
 }
 
-/// Leads the user through setting up a second factor, and logs in with it. Returns the account's current name.
+/// Leads the user through setting up a second factor, and logs in with it. Returns the account's
+/// current name. With `is_replacing`, the account already has a second factor, whose code is needed
+/// too.
 pub async fn enrol(
     context: &CommandContext,
     nick: &str,
@@ -132,18 +158,22 @@ pub async fn enrol(
     }
 
     show_key(context, &setup, &credentials.name)?;
-    let called = loop {
-        if is_replacing && credentials.code.is_none() {
-            credentials.code =
-                Some(login::ask_for_code("code of your old second factor, or a recovery code")?);
-        }
 
+    // Ask for codes until the server accepts them.
+    let current_name = loop {
+        if is_replacing && credentials.code.is_none() {
+            let prompt = "code of your old second factor, or a recovery code";
+            credentials.code = Some(login::ask_for_code(prompt)?);
+        }
         credentials.change =
             Some(LoginChange::Enrol { setup: setup.clone(), code: read_first_code()? });
+
         match login::attempt(context, nick, &credentials).await {
-            Ok(called) => break called,
+            Ok(current_name) => break current_name,
+            // Only a wrong code from a user at a terminal leads to another attempt.
             Err(failed) => failed.allow_retry()?,
         }
+        // The old second factor's code may have been the wrong one, so ask for it again too.
         credentials.code = None;
     };
 
@@ -157,9 +187,10 @@ pub async fn enrol(
 
     let codes = setup.recovery_codes();
     context.out.print(&FactorObject::Enabled { recovery_codes: &codes }, |_| codes.join("\n"))?;
-    Ok(called)
+    Ok(current_name)
 }
 
+/// Prints the key for the authenticator app, and a QR code of it if standard error is a terminal.
 fn show_key(context: &CommandContext, setup: &FactorSetup, name: &str) -> Result<(), Trouble> {
     let key = &setup.key();
     let uri = &setup.uri("chatty", name);
@@ -173,25 +204,32 @@ fn show_key(context: &CommandContext, setup: &FactorSetup, name: &str) -> Result
     context.out.print(&FactorObject::Key { key, uri }, |_| key.to_owned())
 }
 
+/// Reads the code that the app shows for the new key, which proves that the app has the key.
 fn read_first_code() -> Result<Secret, Trouble> {
-    let advice = if io::stdin().is_terminal() {
+    let is_terminal = io::stdin().is_terminal();
+    if is_terminal {
         write!(io::stderr(), "code that the app shows for this key: ")?;
-        ""
-    } else {
-        "; use --password-file, and write the key's code to standard input"
-    };
+    }
     let mut line = String::new();
     io::stdin().lock().take(CODE_BYTES_MAX).read_line(&mut line)?;
 
-    match line.trim() {
-        "" => Err(Trouble::Say(format!("no code was entered, so nothing was changed{advice}"))),
-        code => Ok(Secret::new(code)),
+    let code = line.trim();
+    if code.is_empty() {
+        let advice = if is_terminal {
+            ""
+        } else {
+            "; use --password-file, and write the key's code to standard input"
+        };
+        return Err(Trouble::Say(format!("no code was entered, so nothing was changed{advice}")));
     }
+    Ok(Secret::new(code))
 }
 
-async fn disable(context: &CommandContext, from: &CredentialsFrom) -> Result<(), Trouble> {
-    let status = load_status(context).await?.filter(|status| status.has_second_factor);
-    let status = status.ok_or_else(|| Trouble::Say("you have no second factor".into()))?;
+async fn disable(context: &CommandContext, source: &CredentialsFrom) -> Result<(), Trouble> {
+    let status = match load_status(context).await? {
+        Some(status) if status.has_second_factor => status,
+        _ => return Err(Trouble::Say("you have no second factor".into())),
+    };
     if status.requires_second_factor {
         return Err(Trouble::Say(
             "this chat requires a second factor; to replace yours: chatty second-factor enable"
@@ -199,9 +237,10 @@ async fn disable(context: &CommandContext, from: &CredentialsFrom) -> Result<(),
         ));
     }
 
-    let mut credentials = from.read(&status.name)?;
+    let mut credentials = source.read(&status.name)?;
     credentials.change = Some(LoginChange::RemoveFactor);
     login::with_password(context, &login::selected_nick(context), credentials).await?;
+
     printer::note(
         "If you had scheduled messages, schedule them again; `chatty scheduled` lists them.",
     );

@@ -1,7 +1,9 @@
-//! `token create`, `token list` and `token revoke`.
+//! `token create`, `token list` and `token revoke`: manage the user's tokens for the HTTP API.
+//!
+//! A token's secret is printed once, when it is created. Later commands refer to it by its ID.
 
 use chatty_client::sanitize::{one_line, rfc3339};
-use chatty_client::{ApiToken, ApiTokenId};
+use chatty_client::{ApiToken, ApiTokenId, Chat};
 use clap::Subcommand;
 use serde::Serialize;
 
@@ -26,20 +28,22 @@ pub enum TokenCommand {
     /// Revoke a token on all servers.
     Revoke {
         /// The token's ID, from `chatty token list`.
-        #[arg(value_parser = token_id)]
+        #[arg(value_parser = parse_token_id)]
         id: ApiTokenId,
     },
 }
 
-fn token_id(text: &str) -> Result<ApiTokenId, &'static str> {
+fn parse_token_id(text: &str) -> Result<ApiTokenId, &'static str> {
     text.parse().map_err(|_| "not a token's ID; `chatty token list` shows them")
 }
 
+/// The JSON of `token create`, and of each entry of `token list`.
 #[derive(Serialize)]
 struct TokenObject<'a> {
     id: String,
     name: &'a str,
     created: String,
+    /// The secret, which only `token create` has.
     #[serde(skip_serializing_if = "Option::is_none")]
     token: Option<&'a str>,
 }
@@ -50,6 +54,7 @@ impl<'a> TokenObject<'a> {
     }
 }
 
+/// The JSON of `token revoke`.
 #[derive(Serialize)]
 #[serde(tag = "type", rename = "revoked")]
 struct RevokedObject {
@@ -59,36 +64,42 @@ struct RevokedObject {
 pub async fn run(context: &CommandContext, command: &TokenCommand) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     match command {
-        TokenCommand::Create { name } => {
-            let created = chat.create_api_token(name).await?;
-            let id = created.info.id;
-            let token = created.secret.reveal();
-            context
-                .out
-                .print(&TokenObject::new(&created.info, Some(token)), |_| token.to_owned())?;
-            printer::note(&format!(
-                "Keep this token secret. It is not shown again. To revoke it: chatty token revoke {id}"
-            ));
-            Ok(())
-        }
-        TokenCommand::List => {
-            let tokens = chat.api_tokens().await?;
-            if tokens.is_empty() {
-                printer::note("You have no API tokens.");
-            }
-
-            tokens.iter().try_for_each(|info| {
-                context.out.print(&TokenObject::new(info, None), |_| {
-                    let created = format_time(info.created_ms);
-                    one_line(&format!("{}  {}, created {created}", info.id, info.name))
-                })
-            })
-        }
-        TokenCommand::Revoke { id } => {
-            chat.revoke_api_token(*id).await?;
-            context
-                .out
-                .print(&RevokedObject { id: id.to_string() }, |_| "The token was revoked.".into())
-        }
+        TokenCommand::Create { name } => create(context, chat, name).await,
+        TokenCommand::List => list(context, chat).await,
+        TokenCommand::Revoke { id } => revoke(context, chat, *id).await,
     }
+}
+
+async fn create(context: &CommandContext, chat: &Chat, name: &str) -> Result<(), Trouble> {
+    let created = chat.create_api_token(name).await?;
+    let id = created.info.id;
+    let secret = created.secret.reveal();
+
+    let object = TokenObject::new(&created.info, Some(secret));
+    context.out.print(&object, |_| secret.to_owned())?;
+    printer::note(&format!(
+        "Keep this token secret. It is not shown again. To revoke it: chatty token revoke {id}"
+    ));
+    Ok(())
+}
+
+async fn list(context: &CommandContext, chat: &Chat) -> Result<(), Trouble> {
+    let tokens = chat.api_tokens().await?;
+    if tokens.is_empty() {
+        printer::note("You have no API tokens.");
+    }
+
+    for info in &tokens {
+        context.out.print(&TokenObject::new(info, None), |_| {
+            let created = format_time(info.created_ms);
+            one_line(&format!("{}  {}, created {created}", info.id, info.name))
+        })?;
+    }
+    Ok(())
+}
+
+async fn revoke(context: &CommandContext, chat: &Chat, id: ApiTokenId) -> Result<(), Trouble> {
+    chat.revoke_api_token(id).await?;
+    let object = RevokedObject { id: id.to_string() };
+    context.out.print(&object, |_| "The token was revoked.".into())
 }

@@ -1,7 +1,12 @@
-//! `user-group` and its subcommands.
+//! `user-group`: lists, changes and removes user groups.
+//!
+//! A user group is a named set of users, such as `@on-call`, that can be mentioned as a whole. Its
+//! *editors* can change its members. A webhook can *page* a group, which means notifying its
+//! members of an alert until someone acknowledges it. If nobody does in time, the group's
+//! *fallback*, which is another group, is paged too.
 
-use chatty_client::Chat;
 use chatty_client::sanitize::one_line;
+use chatty_client::{Chat, Failure};
 use chatty_protocol::features::room::paging::{FALLBACK_MINUTES, Fallback};
 use clap::Subcommand;
 use serde_json::json;
@@ -27,7 +32,7 @@ pub enum UserGroupCommand {
         #[arg(long, value_name = "GROUP")]
         fallback: Option<String>,
         /// When the fallback is paged: 5m, 10m, 15m, 20m, 25m or 30m.
-        #[arg(long, value_name = "TIME", requires = "fallback", default_value = "5m", value_parser = minutes)]
+        #[arg(long, value_name = "TIME", requires = "fallback", default_value = "5m", value_parser = parse_minutes)]
         after: u8,
         /// Remove its fallback.
         #[arg(long, conflicts_with = "fallback")]
@@ -48,7 +53,8 @@ pub enum UserGroupCommand {
     },
 }
 
-fn minutes(text: &str) -> Result<u8, String> {
+/// Parses the value of `--after`, such as `10m`.
+fn parse_minutes(text: &str) -> Result<u8, String> {
     let minutes = text.strip_suffix('m').and_then(|number| number.parse().ok());
     minutes
         .filter(|minutes| FALLBACK_MINUTES.contains(minutes))
@@ -57,41 +63,58 @@ fn minutes(text: &str) -> Result<u8, String> {
 
 pub async fn run(context: &CommandContext, command: &UserGroupCommand) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
-    let (UserGroupCommand::Set { name, .. }
-    | UserGroupCommand::Editors { name, .. }
-    | UserGroupCommand::Remove { name }) = command
-    else {
-        return list(context, chat).await;
-    };
+    match command {
+        UserGroupCommand::List => list(context, chat).await,
+        UserGroupCommand::Set { name, members, fallback, after, no_fallback } => {
+            let name = bare_name(name);
+            let changes_fallback = fallback.is_some() || *no_fallback;
+            if changes_fallback {
+                let group = fallback.as_deref().map(bare_name);
+                let fallback = group.map(|group| Fallback::new(group.to_owned(), *after));
+                set_with_fallback(chat, name, members, fallback).await?;
+            } else {
+                set_members(chat, name, members).await?;
+            }
 
-    let name = name.trim_start_matches('@');
-    let kind = match command {
-        UserGroupCommand::Set { members, fallback: None, no_fallback: false, .. } => {
-            chat.set_user_group(name, Some(members), None).await?;
+            // Warn if a webhook pages this group and would not reach all its members.
             paging::warn_about_group(chat, name).await;
-            "changed"
+            print_outcome(context, name, "changed")
         }
-        UserGroupCommand::Set { members, fallback, after, .. } => {
-            let fallback = fallback.as_ref().map(|group| group.trim_start_matches('@').to_owned());
-            set_with_fallback(
-                chat,
-                name,
-                members,
-                fallback.map(|group| Fallback::new(group, *after)),
-            )
-            .await?;
-            paging::warn_about_group(chat, name).await;
-            "changed"
+        UserGroupCommand::Editors { name, editors } => {
+            let name = bare_name(name);
+            // `None` leaves the members unchanged.
+            chat.set_user_group(name, None, Some(editors)).await?;
+            print_outcome(context, name, "changed")
         }
-        UserGroupCommand::Editors { editors, .. } => {
-            chat.set_user_group(name, None, Some(editors)).await.map(|()| "changed")?
+        UserGroupCommand::Remove { name } => {
+            let name = bare_name(name);
+            chat.remove_user_group(name).await?;
+            print_outcome(context, name, "removed")
         }
-        _ => chat.remove_user_group(name).await.map(|()| "removed")?,
-    };
-    context.out.print(&json!({ "type": kind, "name": name }), |_| format!("The group was {kind}."))
+    }
 }
 
-/// Takes two requests, in the order in which a mistake changes least.
+/// A group's name without the `@` that the user may have typed before it.
+fn bare_name(name: &str) -> &str {
+    name.trim_start_matches('@')
+}
+
+/// Prints that a group was `changed` or `removed`.
+fn print_outcome(context: &CommandContext, name: &str, outcome: &str) -> Result<(), Trouble> {
+    let object = json!({ "type": outcome, "name": name });
+    context.out.print(&object, |_| format!("The group was {outcome}."))
+}
+
+/// Creates a group or replaces its members. Its editors stay.
+async fn set_members(chat: &Chat, name: &str, members: &[String]) -> Result<(), Failure> {
+    chat.set_user_group(name, Some(members), None).await
+}
+
+/// Sets a group's members and its fallback. `None` removes the fallback. An existing group keeps
+/// its members if `members` is empty.
+///
+/// This takes two requests, of which the second can fail after the first has succeeded. They are
+/// ordered so that a mistake in the arguments changes as little as possible.
 async fn set_with_fallback(
     chat: &Chat,
     name: &str,
@@ -101,21 +124,23 @@ async fn set_with_fallback(
     let groups = chat.user_groups().await?;
     let exists =
         |name: &str| groups.iter().any(|group| group.name.to_lowercase() == name.to_lowercase());
-    if let Some(Fallback { group, .. }) =
-        fallback.as_ref().filter(|fallback| !exists(&fallback.group))
+    if let Some(Fallback { group, .. }) = &fallback
+        && !exists(group)
     {
         let hint = format!("create it first: chatty user-group set {group} NICK");
         return Err(Trouble::Say(one_line(&format!("no group is named {group:?}; {hint}"))));
     }
 
-    if !exists(name) {
-        chat.set_user_group(name, Some(members), None).await?;
+    // A new group has to be created before it can get a fallback.
+    let is_new = !exists(name);
+    if is_new {
+        set_members(chat, name, members).await?;
     }
 
     chat.set_fallback(name, fallback).await?;
-    if exists(name) && !members.is_empty() {
-        let set = chat.set_user_group(name, Some(members), None).await;
-        set.map_err(|error| Trouble::Say(format!("{error}; only the fallback was changed")))?;
+    if !is_new && !members.is_empty() {
+        let result = set_members(chat, name, members).await;
+        result.map_err(|error| Trouble::Say(format!("{error}; only the fallback was changed")))?;
     }
     Ok(())
 }
@@ -126,11 +151,11 @@ async fn list(context: &CommandContext, chat: &Chat) -> Result<(), Trouble> {
         printer::note("There are no user groups.");
     }
 
-    // An older server has none.
+    // An older server refuses this request, and has no fallbacks.
     let fallbacks = chat.paging().await.unwrap_or_default().fallbacks;
     for group in &groups {
-        let [members, editors] = [&group.members, &group.editors]
-            .map(|users| users.iter().map(|(_, nick)| nick.as_str()).collect::<Vec<_>>());
+        let members: Vec<&str> = group.members.iter().map(|(_, nick)| nick.as_str()).collect();
+        let editors: Vec<&str> = group.editors.iter().map(|(_, nick)| nick.as_str()).collect();
         let mut line = format!("@{}: {}", group.name, members.join(" "));
         if !editors.is_empty() {
             line += &format!(" (editors: {})", editors.join(" "));

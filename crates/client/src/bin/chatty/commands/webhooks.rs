@@ -1,4 +1,7 @@
-//! The command `webhook`.
+//! `webhook`: creates, lists and revokes a room's webhooks.
+//!
+//! A webhook is a secret URL through which another program posts in a room. A *paging* webhook
+//! posts alerts, and notifies ("pages") a user group until someone acknowledges them.
 
 use chatty_client::sanitize::{self, rfc3339};
 use chatty_protocol::features::room::webhooks::{DEFAULT_NAME, WebhookInfo};
@@ -51,11 +54,15 @@ struct WebhookObject<'a> {
     name: &'a str,
     creator: &'a str,
     created: String,
+    /// Whether the webhook can't post, because its creator has lost the right to.
     paused: bool,
+    /// The user group that the webhook pages, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pages: Option<&'a str>,
+    /// The secret URLs, which only `webhook create` has.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     urls: Vec<&'a str>,
+    /// Present on creation if each URL depends on one server of several.
     #[serde(skip_serializing_if = "Option::is_none")]
     warning: Option<&'a str>,
 }
@@ -87,29 +94,30 @@ struct RevokedObject<'a> {
 pub async fn run(context: &CommandContext, action: &Action) -> Result<(), Trouble> {
     match action {
         Action::Create { room, name, page } => {
-            create(context, room, name, page.as_deref().map(|group| group.trim_start_matches('@')))
-                .await
+            let paged_group = page.as_deref().map(|group| group.trim_start_matches('@'));
+            create(context, room, name, paged_group).await
         }
         Action::List { room } => list(context, room).await,
         Action::Revoke { room, id } => revoke(context, room, id).await,
     }
 }
 
+/// Creates a webhook, and prints its URLs. With `paged_group`, it is a paging webhook.
 async fn create(
     context: &CommandContext,
     room: &str,
     name: &str,
-    pages: Option<&str>,
+    paged_group: Option<&str>,
 ) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     let room = require_room(chat, room).await?;
-    let created = match pages {
+    let created = match paged_group {
         Some(group) => chat.create_paging_webhook(&room, name, group).await?,
         None => chat.create_webhook(&room, name).await?,
     };
 
     let object = WebhookObject {
-        pages,
+        pages: paged_group,
         urls: created.urls.iter().map(Secret::reveal).collect(),
         warning: created.warning.as_deref(),
         ..WebhookObject::new(&room, &created.info)
@@ -125,7 +133,9 @@ async fn create(
     let id = sanitize::one_line(object.id);
     printer::note(&format!("Anyone who has the URL can post in {room}. It can't be shown again."));
     printer::note(&format!("To revoke it: chatty webhook revoke {room} {id}"));
-    if let Some(group) = pages {
+
+    // Warn if the webhook would not reach all members of its group.
+    if let Some(group) = paged_group {
         paging::warn_about_group(chat, group).await;
     }
     Ok(())
@@ -139,17 +149,19 @@ async fn list(context: &CommandContext, room: &str) -> Result<(), Trouble> {
         printer::note(&format!("{} has no webhooks.", sanitize::one_line(&room)));
     }
 
-    let paging = paging::webhooks(chat).await;
+    // The room's list doesn't say which group a webhook pages, so that takes another request.
+    let paging_webhooks = paging::webhooks(chat).await;
     for info in &webhooks {
-        let pages =
-            paging.iter().find(|other| other.id == info.id).map(|found| found.group.as_str());
-        let object = WebhookObject { pages, ..WebhookObject::new(&room, info) };
-        context.out.print(&object, |_| line(info, pages))?;
+        let paging_webhook = paging_webhooks.iter().find(|webhook| webhook.id == info.id);
+        let paged_group = paging_webhook.map(|webhook| webhook.group.as_str());
+        let object = WebhookObject { pages: paged_group, ..WebhookObject::new(&room, info) };
+        context.out.print(&object, |_| describe(info, paged_group))?;
     }
     Ok(())
 }
 
-fn line(info: &WebhookInfo, pages: Option<&str>) -> String {
+/// The text for one entry of `webhook list`.
+fn describe(info: &WebhookInfo, paged_group: Option<&str>) -> String {
     let WebhookInfo { id, name, creator, .. } = info;
     let created = format_time(info.created_ms);
     let paused = if info.is_paused {
@@ -157,7 +169,7 @@ fn line(info: &WebhookInfo, pages: Option<&str>) -> String {
     } else {
         ""
     };
-    let pages = pages.map(|group| format!(", pages @{group}")).unwrap_or_default();
+    let pages = paged_group.map(|group| format!(", pages @{group}")).unwrap_or_default();
     sanitize::one_line(&format!("{id}  {name}, by {creator}, created {created}{pages}{paused}"))
 }
 
@@ -165,7 +177,8 @@ async fn revoke(context: &CommandContext, room: &str, id: &str) -> Result<(), Tr
     let chat = context.connect(Answers::Anywhere).await?;
     let room = require_room(chat, room).await?;
     chat.revoke_webhook(&room, id).await?;
-    super::paging::warn_of_open_alerts(chat, id).await;
+    paging::warn_of_open_alerts(chat, id).await;
+
     let object = RevokedObject { id, room: &room };
     context.out.print(&object, |_| "Webhook revoked. Its messages stay.".into())
 }
