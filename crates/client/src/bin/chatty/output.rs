@@ -1,4 +1,8 @@
-//! Formats results for standard output, as text or as JSON.
+//! Formats and prints what the program shows outside its full-screen interface.
+//!
+//! Start with `printer`, which writes results to standard output as text or JSON, and notes to
+//! standard error. `json`, `changes` and `content` define the JSON objects. The other modules
+//! format times, CSV, progress bars and QR codes.
 
 pub(crate) mod changes;
 pub(crate) mod clock;

@@ -1,4 +1,8 @@
-//! How edits, deletions, reactions and replies are printed, as JSON and as text.
+//! Formats what happens to a message after it is sent, such as edits, deletions and reactions.
+//!
+//! [`ChangeObject`] reports one change as it happens, and [`StaleObject`] warns that some may have
+//! been missed. Both are serialised for `--json`, and have a `line` method for text output. In a
+//! list of messages, [`marks`] sums up each one's current state, as in `(edited, 👍 2)`.
 
 use chatty_client::sanitize::{one_line, rfc3339};
 use chatty_client::{DetailedMessage, MessageAction, MessageUpdate, MessagesStale, Reaction};
@@ -11,27 +15,33 @@ use serde::Serialize;
 pub struct ReactionObject<'a> {
     emoji: &'a str,
     count: usize,
+    /// The first few of the `count` users.
     nicks: Vec<&'a str>,
 }
 
 impl<'a> ReactionObject<'a> {
     pub fn list(reactions: &'a [Reaction]) -> Vec<Self> {
-        let of = |reaction: &'a Reaction| Self {
+        reactions.iter().map(Self::of).collect()
+    }
+
+    fn of(reaction: &'a Reaction) -> Self {
+        Self {
             emoji: &reaction.emoji,
             count: reaction.count(),
             nicks: reaction.users.iter().map(|(_, nick)| nick.as_str()).collect(),
-        };
-        reactions.iter().map(of).collect()
+        }
     }
 }
 
-/// An edit, a deletion or a reaction.
+/// An edit, a deletion or a reaction. `room`, `mid` and `author` identify the message. `nick`,
+/// `account` and `time` say who changed it, and when.
 #[derive(Serialize)]
 pub struct ChangeObject<'a> {
     #[serde(rename = "type")]
     kind: &'static str,
     room: &'a str,
     mid: String,
+    /// The account ID of the message's author.
     author: String,
     nick: &'a str,
     account: String,
@@ -40,26 +50,34 @@ pub struct ChangeObject<'a> {
     action: ActionKeys<'a>,
 }
 
+/// The further JSON keys of each kind of change.
 #[derive(Serialize)]
 #[serde(untagged)]
 enum ActionKeys<'a> {
-    Edit { text: &'a str },
+    Edit {
+        text: &'a str,
+    },
     Delete {},
-    Reaction { emoji: &'a str, added: bool, reactions: Vec<ReactionObject<'a>> },
+    /// `added` is false if the reaction was removed. `reactions` is the message's new, whole list.
+    Reaction {
+        emoji: &'a str,
+        added: bool,
+        reactions: Vec<ReactionObject<'a>>,
+    },
 }
 
 impl<'a> ChangeObject<'a> {
-    /// `None` if the update has no action to report.
+    /// Describes the action that caused an update. Returns `None` if there is none to report.
     pub fn of(room: &'a str, update: &'a MessageUpdate) -> Option<Self> {
         let cause = update.cause.as_ref()?;
-        let state = &update.annotations;
+        let annotations = &update.annotations;
         let (kind, action) = match &cause.action {
             MessageAction::Edited => {
-                ("edit", ActionKeys::Edit { text: &state.edit.as_ref()?.text })
+                ("edit", ActionKeys::Edit { text: &annotations.edit.as_ref()?.text })
             }
             MessageAction::Deleted => ("delete", ActionKeys::Delete {}),
             MessageAction::Reacted { emoji, added } => {
-                let reactions = ReactionObject::list(&state.reactions);
+                let reactions = ReactionObject::list(&annotations.reactions);
                 ("reaction", ActionKeys::Reaction { emoji, added: *added, reactions })
             }
             _ => return None,
@@ -80,13 +98,15 @@ impl<'a> ChangeObject<'a> {
     /// The text form, which looks like a room event. The new text is quoted, so that a script that
     /// looks for `nick: text` doesn't take an edit for a new message.
     pub fn line(&self) -> String {
-        let what = match &self.action {
+        let action = match &self.action {
             ActionKeys::Edit { text } => format!("edited a message to \"{text}\""),
             ActionKeys::Delete {} => "deleted a message".to_owned(),
             ActionKeys::Reaction { emoji, added: true, .. } => format!("reacted with {emoji}"),
-            ActionKeys::Reaction { emoji, .. } => format!("removed the reaction {emoji}"),
+            ActionKeys::Reaction { emoji, added: false, .. } => {
+                format!("removed the reaction {emoji}")
+            }
         };
-        one_line(&format!("{}: {} {what}", self.room, self.nick))
+        one_line(&format!("{}: {} {action}", self.room, self.nick))
     }
 }
 
@@ -95,8 +115,9 @@ impl<'a> ChangeObject<'a> {
 pub struct StaleObject<'a> {
     #[serde(rename = "type")]
     kind: &'static str,
+    /// The affected room, or `None` if any conversation may be affected.
     room: Option<&'a str>,
-    /// The account whose deletion caused this, if any.
+    /// The ID of the account whose deletion caused the warning, if any.
     erased: Option<String>,
 }
 
@@ -105,6 +126,7 @@ impl<'a> StaleObject<'a> {
         Self { kind: "stale", room, erased: stale.erased.map(|account| account.to_string()) }
     }
 
+    /// The text form.
     pub const fn line(&self) -> &'static str {
         match self.erased {
             Some(_) => "an account was deleted with its messages and reactions",
@@ -113,10 +135,13 @@ impl<'a> StaleObject<'a> {
     }
 }
 
-/// What follows a message's text, such as `(reply to ann, edited, 👍 2)`. A plain message has
-/// nothing. The parent's author is named if they wrote one of the `listed` messages.
+/// The remarks that follow a message's text, such as `(reply to ann, edited, 👍 2)`. Returns `None`
+/// if there are none. `listed` are the messages that are printed along with this one.
 pub fn marks(message: &DetailedMessage, listed: &[DetailedMessage]) -> Option<String> {
     let mut marks = Vec::new();
+
+    // An alert comes from a webhook, and pages a user group until someone acknowledges it with a
+    // reaction.
     if let Some(alert) = &message.alert {
         match alert.state(&message.reactions) {
             State::Firing => marks.push(format!("pages @{}", alert.group)),
@@ -128,6 +153,8 @@ pub fn marks(message: &DetailedMessage, listed: &[DetailedMessage]) -> Option<St
     }
 
     if let Some(reply) = message.reply {
+        // A reply only has the account ID of its parent's author. Any listed message by that author
+        // provides the name.
         let by_parent_author = listed.iter().find(|other| other.account == reply.parent.author);
         marks.push(match by_parent_author {
             Some(other) => {
@@ -145,6 +172,7 @@ pub fn marks(message: &DetailedMessage, listed: &[DetailedMessage]) -> Option<St
         marks.push(super::printer::count(message.replies.into(), "reply", "replies"));
     }
 
+    // A poll's `notes` hold its votes, in the order of its options.
     if let Some(poll) = message.poll() {
         for (option, votes) in poll.options.iter().zip(&message.notes.votes) {
             if votes.count() > 0 {

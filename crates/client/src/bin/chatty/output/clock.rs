@@ -1,4 +1,6 @@
-//! The local clock, local time formatting, and expiry times by the servers' clock.
+//! Reads the current time, and formats times in the user's time zone.
+//!
+//! Everything here uses this computer's clock, except [`in_days`], which asks the servers.
 
 use std::sync::OnceLock;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -32,20 +34,22 @@ pub fn format_time(unix_ms: u64) -> String {
     format_time_in(local_zone(), unix_ms, now_ms())
 }
 
-/// The local time zone.
+/// The local time zone, or UTC if it is unknown. It is looked up only once.
 pub fn local_zone() -> &'static TimeZone {
-    static HERE: OnceLock<TimeZone> = OnceLock::new();
-    HERE.get_or_init(|| TimeZone::try_system().unwrap_or(TimeZone::UTC))
+    static ZONE: OnceLock<TimeZone> = OnceLock::new();
+    ZONE.get_or_init(|| TimeZone::try_system().unwrap_or(TimeZone::UTC))
 }
 
+/// Like [`format_time`], with the time zone and the current time as arguments.
 fn format_time_in(zone: &TimeZone, unix_ms: u64, now_ms: u64) -> String {
     let then = in_zone(zone, unix_ms);
     let now = in_zone(zone, now_ms);
-    let form = if then.date() == now.date() { "%H:%M:%S" } else { "%Y-%m-%d %H:%M:%S" };
-    then.strftime(form).to_string()
+    let pattern = if then.date() == now.date() { "%H:%M:%S" } else { "%Y-%m-%d %H:%M:%S" };
+    then.strftime(pattern).to_string()
 }
 
-/// A time that is out of range becomes the latest one that can be represented.
+/// Converts Unix milliseconds to a date and time in `zone`. A time that is out of range becomes the
+/// latest one that can be represented.
 fn in_zone(zone: &TimeZone, unix_ms: u64) -> ZonedDateTime {
     let time = i64::try_from(unix_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
     time.unwrap_or(Timestamp::MAX).to_zoned_datetime(zone.clone())
@@ -59,16 +63,16 @@ mod tests {
     fn time_is_local_and_includes_date_unless_today() {
         let berlin = TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
         // 23:30 UTC on 30 June 2026, then noon on the next two days, and noon in the next winter.
-        let late = 1_782_862_200_000;
-        let next = 1_782_907_200_000;
-        let after = 1_782_993_600_000;
+        let night = 1_782_862_200_000;
+        let next_noon = 1_782_907_200_000;
+        let second_noon = 1_782_993_600_000;
         let winter = 1_797_854_400_000;
-        assert_eq!(format_time_in(&berlin, late, next), "01:30:00");
-        assert_eq!(format_time_in(&berlin, late, after), "2026-07-01 01:30:00");
-        assert_eq!(format_time_in(&berlin, late, winter), "2026-07-01 01:30:00");
+        assert_eq!(format_time_in(&berlin, night, next_noon), "01:30:00");
+        assert_eq!(format_time_in(&berlin, night, second_noon), "2026-07-01 01:30:00");
+        assert_eq!(format_time_in(&berlin, night, winter), "2026-07-01 01:30:00");
         assert_eq!(format_time_in(&berlin, winter, winter), "13:00:00");
-        assert_eq!(format_time_in(&TimeZone::UTC, late, next), "2026-06-30 23:30:00");
+        assert_eq!(format_time_in(&TimeZone::UTC, night, next_noon), "2026-06-30 23:30:00");
         // A server's clock can have any value.
-        assert!(format_time_in(&berlin, u64::MAX, next).starts_with("9999-12-"));
+        assert!(format_time_in(&berlin, u64::MAX, next_noon).starts_with("9999-12-"));
     }
 }

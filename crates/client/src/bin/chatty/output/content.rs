@@ -11,6 +11,7 @@ use chatty_protocol::types::note::Notes;
 use chatty_protocol::types::poll::Poll;
 use serde_json::{Map, Value, json};
 
+/// Returns the keys that apply to a message. For ordinary text, there are usually none.
 pub(super) fn keys(message: &DetailedMessage) -> Map<String, Value> {
     let mut object = Map::new();
     if let Some((key, value)) = content_entry(message) {
@@ -20,6 +21,7 @@ pub(super) fn keys(message: &DetailedMessage) -> Map<String, Value> {
         object.insert("preview".to_owned(), json!(page));
     }
 
+    // The user groups that the message mentions. An entry without a name stands for a single user.
     let names = message.attention.groups.iter().map(|group| &group.name);
     let groups: Vec<&String> = names.filter(|name| !name.is_empty()).collect();
     if !groups.is_empty() {

@@ -1,28 +1,47 @@
-//! CSV that is safe to open in a spreadsheet.
+//! Formats CSV that is safe to open in a spreadsheet.
+//!
+//! A spreadsheet executes a cell such as `=1+1` as a formula, and the cells here can hold text that
+//! other people chose. An apostrophe, as in `'=1+1`, makes the spreadsheet treat the cell as text.
 
 use chatty_client::sanitize::one_line;
 
-/// What starts a formula, also in full width.
+/// The characters that start a formula, and their full-width Unicode forms.
 const FORMULA_STARTS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 
-/// One line, without its ending.
+/// Formats one row, without a line terminator.
 pub fn row(cells: &[&str]) -> String {
     cells.iter().copied().map(cell).collect::<Vec<_>>().join(",")
 }
 
-/// Puts an apostrophe before whatever could start a formula. That includes text after a semicolon or a comma, because a
-/// spreadsheet that expects another separator ignores the quotes.
+/// Formats one cell: on a single line, without formulas, and quoted if necessary.
 fn cell(text: &str) -> String {
-    let mut safe = String::new();
-    let mut is_start = true;
-    for c in one_line(&text.replace(char::is_whitespace, " ")).chars() {
-        if is_start && FORMULA_STARTS.contains(&c) {
-            safe.push('\'');
+    let single_line = one_line(&text.replace(char::is_whitespace, " "));
+    let escaped = escape_formulas(&single_line);
+
+    let needs_quotes = escaped.contains([',', ';', '"']);
+    if needs_quotes { format!("\"{}\"", escaped.replace('"', "\"\"")) } else { escaped }
+}
+
+/// Puts an apostrophe before whatever could start a formula. That includes text after a semicolon
+/// or a comma, because a spreadsheet that expects another separator ignores the quotes, and may
+/// start a new cell there.
+fn escape_formulas(text: &str) -> String {
+    let mut escaped = String::new();
+    let mut may_start_cell = true;
+    for c in text.chars() {
+        if may_start_cell && FORMULA_STARTS.contains(&c) {
+            escaped.push('\'');
         }
-        safe.push(c);
-        is_start = matches!(c, ',' | ';') || (is_start && matches!(c, ' ' | '"'));
+        escaped.push(c);
+
+        match c {
+            ',' | ';' => may_start_cell = true,
+            // A formula can still start after leading spaces and quotes.
+            ' ' | '"' => {}
+            _ => may_start_cell = false,
+        }
     }
-    if safe.contains([',', ';', '"']) { format!("\"{}\"", safe.replace('"', "\"\"")) } else { safe }
+    escaped
 }
 
 #[cfg(test)]

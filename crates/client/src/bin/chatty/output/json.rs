@@ -1,4 +1,11 @@
-//! The JSON objects that `docs/integrate/scripts.md` documents. Fields are written in declaration order.
+//! The objects that commands print with `--json`, as `docs/integrate/scripts.md` documents them.
+//!
+//! Scripts rely on these objects, so the field names are released JSON keys, and fields are written
+//! in declaration order. `kind` is written as `type`. Times are RFC 3339 strings in UTC, and
+//! `account` is an account ID. A field with `skip_serializing_if = "std::ops::Not::not"` is left
+//! out when it is false.
+//!
+//! Messages and room events come first, then the results of `send`, then those of other commands.
 
 use std::time::Duration;
 
@@ -23,19 +30,25 @@ pub struct MessageObject<'a> {
     kind: Option<&'static str>,
     room: &'a str,
     mid: String,
+    /// The position in the room's timeline.
     key: String,
     nick: &'a str,
+    /// The recipient of a direct message.
     #[serde(skip_serializing_if = "Option::is_none")]
     to: Option<&'a str>,
     text: &'a str,
     time: String,
+    /// Whether the message is more than a second older than one that was delivered before it.
     late: bool,
     account: String,
+    /// The time of the latest edit.
     edited: Option<String>,
+    /// The ID of the message that this one replies to.
     reply_to: Option<String>,
     reactions: Vec<ReactionObject<'a>>,
     #[serde(flatten)]
     thread: Option<ThreadKeys>,
+    /// The number of replies in the thread that this message starts, unless that is 0.
     #[serde(skip_serializing_if = "Option::is_none")]
     replies: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -44,14 +57,17 @@ pub struct MessageObject<'a> {
     bot: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     imported: bool,
+    /// Whether this is a reply that the web app and the terminal show only in its thread.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     thread_only: bool,
+    /// `channel` or `here`, if the message notifies the whole room.
     #[serde(skip_serializing_if = "Option::is_none")]
     room_mention: Option<&'static str>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     urgent: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     urgent_for: Vec<RecipientObject<'a>>,
+    /// The keys that only some kinds of message have, such as `poll` and `alert`.
     #[serde(flatten)]
     content: serde_json::Map<String, serde_json::Value>,
 }
@@ -62,6 +78,8 @@ struct RecipientObject<'a> {
     nick: &'a str,
     account: String,
     acknowledged: bool,
+    /// Whether the message still waits for this user. That also ends when someone else acknowledges
+    /// it for a user group that they share.
     waiting: bool,
 }
 
@@ -89,13 +107,16 @@ impl<'a> FileObject<'a> {
 /// The further keys of a reply.
 #[derive(Serialize)]
 struct ThreadKeys {
+    /// The account that wrote the message which this one replies to.
     reply_to_author: String,
+    /// The ID of the thread's first message.
     thread: String,
+    /// The account that wrote the thread's first message.
     thread_author: String,
 }
 
 impl<'a> MessageObject<'a> {
-    /// As part of a timeline.
+    /// The object for a message in a list, such as that of `history`. It has no `type`.
     pub fn of(message: &'a DetailedMessage) -> Self {
         let attention = &message.attention;
         let recipients = attention.urgent_for.iter().map(|(account, nick)| RecipientObject {
@@ -138,18 +159,19 @@ impl<'a> MessageObject<'a> {
         }
     }
 
-    /// As a pinned message.
+    /// The object for a pinned message that is shown on joining a room.
     pub fn pinned(message: &'a DetailedMessage) -> Self {
         Self { kind: Some("pinned"), ..Self::of(message) }
     }
 
-    /// Among the events of rooms, where a direct message has a type.
+    /// The object for a message that `tail` prints. A direct message gets the type `dm`.
     pub fn followed(message: &'a DetailedMessage) -> Self {
         Self { kind: message.to.as_ref().map(|_| "dm"), ..Self::of(message) }
     }
 }
 
-/// Any event other than a message.
+/// A timeline entry other than a message, such as a join. `nick` is the user who acted. Which of
+/// the optional fields are present depends on the `kind`.
 #[derive(Serialize)]
 pub struct EventObject<'a> {
     #[serde(rename = "type")]
@@ -158,6 +180,7 @@ pub struct EventObject<'a> {
     room: Option<&'a str>,
     key: String,
     nick: &'a str,
+    /// The user who was kicked, or whose role changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     target: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -166,17 +189,20 @@ pub struct EventObject<'a> {
     banned: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     topic: Option<&'a str>,
+    /// The target's new role.
     #[serde(skip_serializing_if = "Option::is_none")]
     rank: Option<String>,
+    /// The user's previous nickname.
     #[serde(skip_serializing_if = "Option::is_none")]
     before: Option<&'a str>,
+    /// The room's new retention policy.
     #[serde(skip_serializing_if = "Option::is_none")]
     keep: Option<RetentionObject>,
     time: String,
     late: bool,
 }
 
-/// A retention policy. 0 means no limit.
+/// A retention policy: for how long a room keeps messages, and how many. 0 means no limit.
 #[derive(Serialize)]
 pub struct RetentionObject {
     seconds: u64,
@@ -190,7 +216,9 @@ impl From<Retention> for RetentionObject {
 }
 
 impl<'a> EventObject<'a> {
+    /// `banned` says that the event is a kick which came with a ban.
     pub fn of(room_event: &'a Happening, banned: bool) -> Self {
+        // Start with a join, which has no optional fields. The other kinds change it below.
         let mut object = Self {
             kind: "join",
             room: room_event.room.as_deref(),
@@ -238,13 +266,15 @@ impl<'a> EventObject<'a> {
     }
 }
 
-/// This session was removed from a room.
+/// Reports that the user is no longer in a room that this session had open.
 #[derive(Serialize)]
 pub struct ClosedObject<'a> {
     #[serde(rename = "type")]
     kind: &'static str,
     room: &'a str,
+    /// `kicked` or `left`.
     why: &'static str,
+    /// Who kicked the user.
     #[serde(skip_serializing_if = "Option::is_none")]
     by: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -255,27 +285,28 @@ pub struct ClosedObject<'a> {
 
 impl<'a> ClosedObject<'a> {
     pub fn of(closed: &'a RoomClosed, banned: bool) -> Self {
-        let (code, by, reason) = match &closed.why {
+        let (why, by, reason) = match &closed.why {
             ClosedWhy::Kicked { by, reason } => {
                 ("kicked", Some(by.as_str()), Some(reason.as_str()))
             }
             ClosedWhy::Left => ("left", None, None),
         };
-        Self { kind: "closed", room: &closed.name, why: code, by, reason, banned }
+        Self { kind: "closed", room: &closed.name, why, by, reason, banned }
     }
 }
 
-/// The state of a message that was sent.
+/// Reports that a server has acknowledged a message of `send` or `dm`.
 #[derive(Serialize)]
 pub struct Receipt {
+    /// The message's line number in standard input. It is 1 for a single message.
     line: u64,
     #[serde(flatten)]
     state: DeliveryState,
 }
 
 impl Receipt {
-    pub fn of(message: u64, state: &MessageState) -> Self {
-        Self { line: message, state: DeliveryState::of(state) }
+    pub fn of(line: u64, state: &MessageState) -> Self {
+        Self { line, state: DeliveryState::of(state) }
     }
 }
 
@@ -284,8 +315,11 @@ impl Receipt {
 struct DeliveryState {
     mid: String,
     level: &'static str,
+    /// How many disks have the message.
     replicas: u16,
+    /// The server that sent the acknowledgement.
     server: String,
+    /// The time since the message was submitted.
     ms: f64,
 }
 
@@ -307,7 +341,8 @@ impl DeliveryState {
 
 /// A duration in milliseconds, with three decimals.
 pub fn milliseconds(duration: Duration) -> f64 {
-    (duration.as_secs_f64() * 1e6).round() / 1e3
+    let whole_microseconds = (duration.as_secs_f64() * 1e6).round();
+    whole_microseconds / 1e3
 }
 
 /// An input line of `send` that failed.
@@ -316,10 +351,12 @@ pub struct RefusedObject<'a> {
     #[serde(rename = "type")]
     kind: &'static str,
     pub line: u64,
+    /// The error as a text for people.
     pub reason: &'a str,
-    /// The message may have been posted anyway.
+    /// Whether the message may have been posted anyway.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     unsure: bool,
+    /// The error code for programs.
     #[serde(skip_serializing_if = "Option::is_none")]
     why: Option<&'static str>,
 }
@@ -330,7 +367,7 @@ impl<'a> RefusedObject<'a> {
     }
 }
 
-/// Reports that the input lines up to this one are persisted in the outbox.
+/// Reports that the input lines up to and including number `upto` are saved in the outbox file.
 #[derive(Serialize)]
 pub struct PersistedObject {
     #[serde(rename = "type")]
@@ -344,7 +381,8 @@ impl PersistedObject {
     }
 }
 
-/// The outcome of a message that an earlier run left in the outbox.
+/// The outcome of a message that an earlier run left in the outbox. A message that was resent has
+/// a `state`, and one that was refused has a `reason`.
 #[derive(Serialize)]
 pub struct RestoredObject<'a> {
     #[serde(rename = "type")]
@@ -355,28 +393,39 @@ pub struct RestoredObject<'a> {
     state: Option<DeliveryState>,
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
-    /// The message may have been posted anyway.
+    /// Whether the message may have been posted anyway.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     unsure: bool,
+    /// The error code for programs.
     #[serde(skip_serializing_if = "Option::is_none")]
     why: Option<&'static str>,
 }
 
 impl<'a> RestoredObject<'a> {
-    pub fn of(left: &'a Left, state: &MessageState) -> Self {
-        let state = Some(DeliveryState::of(state));
-        let room = target_name(&left.to);
-        let text = &left.text;
-        Self { kind: "resent", room, text, state, reason: None, unsure: false, why: None }
+    /// The object for a message that a server has now acknowledged.
+    pub fn of(message: &'a Left, state: &MessageState) -> Self {
+        Self {
+            kind: "resent",
+            room: target_name(&message.to),
+            text: &message.text,
+            state: Some(DeliveryState::of(state)),
+            reason: None,
+            unsure: false,
+            why: None,
+        }
     }
 
-    pub fn refused(left: &'a Left, failure: &Failure, code: Option<ErrorReason>) -> Self {
-        let reason = Some(failure.to_string());
-        let unsure = !failure.is_certain();
-        let room = target_name(&left.to);
-        let text = &left.text;
-        let code = code.map(ErrorReason::word);
-        Self { kind: "refused", room, text, state: None, reason, unsure, why: code }
+    /// The object for a message that has failed.
+    pub fn refused(message: &'a Left, failure: &Failure, code: Option<ErrorReason>) -> Self {
+        Self {
+            kind: "refused",
+            room: target_name(&message.to),
+            text: &message.text,
+            state: None,
+            reason: Some(failure.to_string()),
+            unsure: !failure.is_certain(),
+            why: code.map(ErrorReason::word),
+        }
     }
 }
 
@@ -411,9 +460,13 @@ pub struct ParticipantObject<'a> {
     room: &'a str,
     nick: &'a str,
     account: String,
+    /// The user's role in the room.
     rank: String,
+    /// Whether the user has joined the room, as opposed to only watching it.
     member: bool,
+    /// The servers on which the user has the room open.
     servers: Vec<&'a str>,
+    /// Whether `servers` is empty.
     away: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     external: bool,
@@ -427,14 +480,15 @@ impl<'a> ParticipantObject<'a> {
             account: person.account.to_string(),
             rank: person.rank.to_string(),
             member: person.member,
-            servers: person.servers.iter().map(|slot| slot.as_str()).collect(),
+            servers: person.servers.iter().map(|server| server.as_str()).collect(),
             away: person.servers.is_empty(),
             external,
         }
     }
 }
 
-/// The confirmation of a command that has no other result.
+/// The confirmation of a command that has no other result. Each command sets `kind` and the few
+/// fields that apply to it.
 #[derive(Default, Serialize)]
 pub struct DoneObject<'a> {
     #[serde(rename = "type")]
@@ -445,12 +499,15 @@ pub struct DoneObject<'a> {
     pub mid: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub nick: Option<&'a str>,
+    /// The previous name of a room that was renamed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub before: Option<&'a str>,
+    /// The nickname that the user asked for, if it was taken and they got another.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub taken: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<&'a str>,
+    /// The user's new role.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rank: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -458,15 +515,19 @@ pub struct DoneObject<'a> {
     /// When the topic was set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time: Option<String>,
+    /// The room's new retention policy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub keep: Option<RetentionObject>,
-    /// The duration. 0 means permanent.
+    /// The duration of a ban. 0 means permanent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub seconds: Option<u64>,
+    /// The room's join policy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub door: Option<&'static str>,
+    /// Whether the room appears in the list of rooms: `listed` or `hidden`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub listing: Option<&'static str>,
+    /// Who may post in the room.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub writers: Option<&'static str>,
 }
