@@ -1,12 +1,13 @@
-//! Measuring, truncating and wrapping text in terminal cells.
+//! Measures, truncates and wraps text for the terminal's widgets. All widths are in columns.
 //!
-//! The unit is the grapheme cluster, such as a letter with its accents, a hand with its skin tone,
-//! or a family emoji. Each has the width that ratatui gives it as a whole, and a text's width is
-//! the sum. Zero-width clusters (direction marks, a lone joiner) are omitted: ratatui would drop
-//! them too, and they could only reorder their neighbours. Control characters are shown as `�`.
+//! Text is never split within a grapheme *cluster*, such as a letter with its accents, a hand with
+//! its skin tone, or a family emoji. Each cluster has the width that ratatui gives it as a whole,
+//! and a text's width is the sum. Zero-width clusters (direction marks, a lone joiner) are omitted:
+//! ratatui would drop them too, and they could only reorder their neighbours. Control characters
+//! are shown as `�`.
 //!
 //! Wrapping inserts no hyphens or indents, so copied text matches the message. A URL that fits in a
-//! row is never split. A longer one starts a new row and fills whole rows from the first column,
+//! row is never split. A longer URL starts a new row and fills whole rows from the first column,
 //! which keeps as much as possible together for terminals that detect URLs themselves. Terminals
 //! that get hyperlinks (`theme::HyperlinkMode`) know the whole URL anyway.
 
@@ -21,11 +22,9 @@ use super::state::ClickTarget;
 /// A run of text with one style.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StyledSpan<'a> {
-    /// The text.
     pub text: Cow<'a, str>,
-    /// The style.
     pub style: Style,
-    /// The click target, if any.
+    /// What a click on the span activates, if anything.
     pub hit: Option<ClickTarget>,
 }
 
@@ -47,216 +46,258 @@ pub type Row<'a> = Vec<StyledSpan<'a>>;
 
 /// A line break, as [`clusters`] yields it.
 pub const BREAK: &str = "\n";
-/// The width of a tab.
-const TAB: usize = 4;
+/// The number of spaces that replace a tab.
+const TAB_WIDTH: usize = 4;
 /// The maximum number of characters shown per cluster. The longest emoji have ten, but a letter can
 /// have unlimited combining marks.
-const CLUSTER_MAX: usize = 16;
-/// No row begins with these.
-const CLOSING: &str = "、。，．・」』）】》！？：；ー";
-/// No row ends with these.
-const OPENING: &str = "「『（【《";
+const CLUSTER_CHARS_MAX: usize = 16;
+/// Chinese and Japanese punctuation that should not begin a row.
+const CLOSING_PUNCTUATION: &str = "、。，．・」』）】》！？：；ー";
+/// Chinese and Japanese punctuation that should not end a row.
+const OPENING_PUNCTUATION: &str = "「『（【《";
+/// The columns that a [`rule`] needs besides its label: a space on each side, and two final dashes.
+const RULE_FRAME_WIDTH: u16 = 4;
 
-/// The displayed clusters of a text, each with its width. Only [`BREAK`] has width 0.
+/// The clusters of a text as they are displayed, each with its width. Only [`BREAK`] has width 0.
 pub fn clusters(text: &str) -> impl Iterator<Item = (&str, u16)> {
-    let shown = text.graphemes(true).flat_map(|cluster| {
-        let (shown, width, times) = match cluster {
+    let displayed = text.graphemes(true).flat_map(|cluster| {
+        let (shown, width, repetitions) = match cluster {
             "\n" | "\r\n" | "\r" | "\u{2028}" | "\u{2029}" => (BREAK, 0, 1),
-            "\t" => (" ", 1, TAB),
+            "\t" => (" ", 1, TAB_WIDTH),
             _ if cluster.contains(char::is_control) => ("\u{fffd}", 1, 1),
             _ => {
-                let end =
-                    cluster.char_indices().nth(CLUSTER_MAX).map_or(cluster.len(), |(at, _)| at);
+                let first_excess_char = cluster.char_indices().nth(CLUSTER_CHARS_MAX);
+                let end = first_excess_char.map_or(cluster.len(), |(offset, _)| offset);
                 let shown = cluster.get(..end).unwrap_or(cluster);
                 (shown, shown.cell_width(), 1)
             }
         };
-        std::iter::repeat_n((shown, width), times)
+        std::iter::repeat_n((shown, width), repetitions)
     });
-    shown.filter(|(shown, width)| *width > 0 || *shown == BREAK)
+    displayed.filter(|(shown, width)| *width > 0 || *shown == BREAK)
 }
 
-/// The width of a text on one row.
+/// The width of a text on one row, where a line break is shown as a space.
 pub fn text_width(text: &str) -> u16 {
     clusters(text).fold(0u16, |sum, (_, width)| sum.saturating_add(width.max(1)))
 }
 
-/// The width of a row.
+/// The total width of a row's spans.
 pub fn row_width(row: &[StyledSpan<'_>]) -> u16 {
-    row.iter().fold(0u16, |sum, piece| sum.saturating_add(text_width(&piece.text)))
+    row.iter().fold(0u16, |sum, span| sum.saturating_add(text_width(&span.text)))
 }
 
-/// Fits a text on one row of this width, ending with `…` if it is truncated.
-pub fn truncate(text: &str, room: u16) -> String {
+/// Fits a text on one row of `max_width`, ending with `…` if it is truncated. Line breaks become
+/// spaces.
+pub fn truncate(text: &str, max_width: u16) -> String {
     let mut shown = String::new();
-    let mut used = 0u16;
+    let mut used_width = 0u16;
 
-    // The length in bytes that leaves one column for the ellipsis.
-    let mut beside_sign = 0;
+    // The length in bytes of the longest start of `shown` that leaves a column for the ellipsis.
+    let mut len_before_ellipsis = 0;
     for (cluster, width) in clusters(text) {
         let (cluster, width) = if cluster == BREAK { (" ", 1) } else { (cluster, width) };
-        used = used.saturating_add(width);
-        if used > room {
-            shown.truncate(beside_sign);
+        used_width = used_width.saturating_add(width);
+        if used_width > max_width {
+            shown.truncate(len_before_ellipsis);
             shown.truncate(shown.trim_end().len());
-            if room > 0 {
+            if max_width > 0 {
                 shown.push('…');
             }
             return shown;
         }
 
         shown.push_str(cluster);
-        if used < room {
-            beside_sign = shown.len();
+        if used_width < max_width {
+            len_before_ellipsis = shown.len();
         }
     }
     shown
 }
 
-/// A horizontal rule of this width, with a label near its right end.
-pub fn rule(text: &str, room: u16) -> String {
-    let text = truncate(text, room.saturating_sub(4));
-    let dashes = room.saturating_sub(text_width(&text).saturating_add(4));
-    format!("{} {text} ──", "─".repeat(dashes.into()))
+/// A horizontal rule of this width, with a label near its right end: `──────── new ──`.
+pub fn rule(label: &str, width: u16) -> String {
+    let label = truncate(label, width.saturating_sub(RULE_FRAME_WIDTH));
+    let dashes = width.saturating_sub(text_width(&label).saturating_add(RULE_FRAME_WIDTH));
+    format!("{} {label} ──", "─".repeat(dashes.into()))
 }
 
-/// Wraps text into rows of this width, between words if possible, otherwise between clusters.
+/// Wraps text into rows of `max_width`, between words if possible, otherwise between clusters.
 /// Returns at least one row.
-pub fn wrap<'a>(spans: &[StyledSpan<'a>], room: u16) -> Vec<Row<'a>> {
-    // A row must fit at least one wide character.
-    let room = room.max(2);
-    let mut text =
-        Wrapper { pieces: spans, room, rows: Vec::new(), row: Vec::new(), used: 0, end: 0 };
-    for (at, piece) in spans.iter().enumerate() {
-        let is_link = matches!(piece.hit, Some(ClickTarget::Link(_)));
+pub fn wrap<'a>(spans: &[StyledSpan<'a>], max_width: u16) -> Vec<Row<'a>> {
+    let mut wrapper = Wrapper {
+        spans,
+        // A row must fit at least one wide character, which takes two columns.
+        max_width: max_width.max(2),
+        finished_rows: Vec::new(),
+        row: Vec::new(),
+        used_width: 0,
+        word_start: 0,
+    };
+
+    for (span_index, span) in spans.iter().enumerate() {
+        let is_link = matches!(span.hit, Some(ClickTarget::Link(_)));
         if is_link {
-            text.make_room_for_link(text_width(&piece.text));
+            wrapper.prepare_for_link(text_width(&span.text));
         }
 
-        for (shown, width) in clusters(&piece.text) {
-            if shown == BREAK {
-                text.next_row(text.row.len());
+        for (text, width) in clusters(&span.text) {
+            if text == BREAK {
+                wrapper.finish_row();
                 continue;
             }
-            if !is_link && text.may_end_before(shown, width) {
-                text.end = text.row.len();
+            if !is_link && wrapper.may_break_before(text, width) {
+                wrapper.start_word();
             }
-            text.add(RowCluster { shown, width, piece: at });
+            wrapper.add(RowCluster { text, width, span_index });
         }
     }
 
-    if !text.row.is_empty() || text.rows.is_empty() {
-        text.next_row(text.row.len());
+    if !wrapper.row.is_empty() || wrapper.finished_rows.is_empty() {
+        wrapper.finish_row();
     }
-    text.rows
+    wrapper.finished_rows
 }
 
-/// A cluster in a row, and the index of its span.
+/// A cluster in the row that is being filled.
 #[derive(Clone, Copy)]
-struct RowCluster<'p> {
-    shown: &'p str,
+struct RowCluster<'s> {
+    text: &'s str,
     width: u16,
-    piece: usize,
+    /// The index in [`Wrapper::spans`] of the span that the cluster came from.
+    span_index: usize,
 }
 
-/// See [`wrap`].
-struct Wrapper<'p, 'a> {
-    pieces: &'p [StyledSpan<'a>],
-    room: u16,
-    rows: Vec<Row<'a>>,
-    /// The row being filled, and its width.
-    row: Vec<RowCluster<'p>>,
-    used: u16,
-    /// Where to break if the next word doesn't fit. 0 if the row has only one word.
-    end: usize,
+/// The state of [`wrap`], which fills one row at a time, cluster by cluster. When the row
+/// overflows, its last word moves to the next row.
+struct Wrapper<'s, 'a> {
+    /// The text that is being wrapped.
+    spans: &'s [StyledSpan<'a>],
+    max_width: u16,
+    finished_rows: Vec<Row<'a>>,
+    /// The row that is being filled.
+    row: Vec<RowCluster<'s>>,
+    /// The width of `row`.
+    used_width: u16,
+    /// The index in `row` at which the current word starts. It is 0 during the row's first word,
+    /// which includes any indentation.
+    word_start: usize,
 }
 
-impl<'p, 'a> Wrapper<'p, 'a> {
-    fn add(&mut self, bit: RowCluster<'p>) {
-        let is_blank = bit.shown == " ";
-        while self.used.saturating_add(bit.width) > self.room && !self.row.is_empty() {
-            if is_blank {
+impl<'s, 'a> Wrapper<'s, 'a> {
+    /// Appends a cluster, after breaking the row if the cluster doesn't fit.
+    fn add(&mut self, cluster: RowCluster<'s>) {
+        let is_space = cluster.text == " ";
+
+        // This can take two rounds: the word may still not fit after it has moved to a new row.
+        while self.used_width.saturating_add(cluster.width) > self.max_width && !self.row.is_empty()
+        {
+            if is_space {
                 // A space past the right edge is dropped.
-                self.end = self.row.len();
+                self.start_word();
                 return;
             }
-            self.next_row(if self.end > 0 { self.end } else { self.row.len() });
+            if self.word_start > 0 {
+                self.break_row_at(self.word_start);
+            } else {
+                // The word fills the whole row, so it has to be split.
+                self.finish_row();
+            }
         }
 
-        self.row.push(bit);
-        self.used = self.used.saturating_add(bit.width);
-        if is_blank && self.row.iter().any(|bit| bit.shown != " ") {
-            self.end = self.row.len();
-        }
-    }
-
-    /// Breaks early so that a URL stays whole if possible, together with any text attached before
-    /// it.
-    fn make_room_for_link(&mut self, link: u16) {
-        let before =
-            self.row.iter().skip(self.end).fold(0u16, |sum, bit| sum.saturating_add(bit.width));
-        if link > self.room && !self.row.is_empty() {
-            self.next_row(self.row.len());
-        } else if before.saturating_add(link) > self.room {
-            self.end = self.row.len();
+        self.row.push(cluster);
+        self.used_width = self.used_width.saturating_add(cluster.width);
+        // A space ends a word, unless it is only indentation.
+        if is_space && self.row.iter().any(|earlier| earlier.text != " ") {
+            self.start_word();
         }
     }
 
-    /// Whether a row may break before this cluster without a space. That applies next to wide
-    /// characters, whose scripts use no spaces.
-    fn may_end_before(&self, shown: &str, width: u16) -> bool {
+    /// Makes the next cluster the start of a word, so that the row may break before it.
+    fn start_word(&mut self) {
+        self.word_start = self.row.len();
+    }
+
+    /// Decides where the row may break before a URL of this width. If possible, the URL stays whole
+    /// and together with the text that is attached before it, such as an opening bracket.
+    fn prepare_for_link(&mut self, link_width: u16) {
+        let attached = self.row.iter().skip(self.word_start);
+        let attached_width = attached.fold(0u16, |sum, cluster| sum.saturating_add(cluster.width));
+
+        if link_width > self.max_width && !self.row.is_empty() {
+            // The URL has to be split anyway, so let it start at the first column.
+            self.finish_row();
+        } else if attached_width.saturating_add(link_width) > self.max_width {
+            // No row can hold both, so let the URL part from the attached text.
+            self.start_word();
+        }
+    }
+
+    /// Whether the row may break before the cluster `next`, although there is no space. That is
+    /// allowed beside wide characters, because their scripts use no spaces between words.
+    fn may_break_before(&self, next: &str, next_width: u16) -> bool {
         let Some(last) = self.row.last() else { return false };
-        let begins = width > 1 && !CLOSING.contains(shown);
-        let follows = last.width > 1 && shown.starts_with(char::is_alphanumeric);
-        (begins || follows) && !OPENING.contains(last.shown)
+        let is_before_wide = next_width > 1 && !CLOSING_PUNCTUATION.contains(next);
+        let is_word_after_wide = last.width > 1 && next.starts_with(char::is_alphanumeric);
+        (is_before_wide || is_word_after_wide) && !OPENING_PUNCTUATION.contains(last.text)
     }
 
-    /// Ends the row after `keep` clusters. The rest start the next row.
-    fn next_row(&mut self, keep: usize) {
-        let rest = self.row.split_off(keep.min(self.row.len()));
-        let ended = std::mem::replace(&mut self.row, rest);
-        let row = self.joined(&ended);
-        self.rows.push(row);
-        self.used = self.row.iter().fold(0u16, |sum, bit| sum.saturating_add(bit.width));
-        self.end = 0;
+    /// Ends the row with all its clusters, and starts an empty row.
+    fn finish_row(&mut self) {
+        self.break_row_at(self.row.len());
     }
 
-    /// Joins a row's clusters into spans, without trailing spaces.
-    fn joined(&self, row: &[RowCluster<'p>]) -> Row<'a> {
-        let shown = row.iter().rposition(|bit| bit.shown != " ").map_or(0, |last| last + 1);
+    /// Ends the row before the cluster at `index`. The remaining clusters start the next row.
+    fn break_row_at(&mut self, index: usize) {
+        let remaining = self.row.split_off(index.min(self.row.len()));
+        let finished = std::mem::replace(&mut self.row, remaining);
+        let finished_row = self.join_into_spans(&finished);
+        self.finished_rows.push(finished_row);
+
+        self.used_width =
+            self.row.iter().fold(0u16, |sum, cluster| sum.saturating_add(cluster.width));
+        self.word_start = 0;
+    }
+
+    /// Joins a row's clusters into spans, without trailing spaces. Clusters that came from the same
+    /// span share a span again, with its style and click target.
+    fn join_into_spans(&self, row: &[RowCluster<'s>]) -> Row<'a> {
+        let last_non_space = row.iter().rposition(|cluster| cluster.text != " ");
+        let trimmed_len = last_non_space.map_or(0, |index| index + 1);
+
         let mut joined: Row<'a> = Vec::new();
-        let mut of = None;
-        for bit in row.iter().take(shown) {
-            if of != Some(bit.piece) {
-                let Some(piece) = self.pieces.get(bit.piece) else { continue };
+        let mut current_span_index = None;
+        for cluster in row.iter().take(trimmed_len) {
+            if current_span_index != Some(cluster.span_index) {
+                let Some(original) = self.spans.get(cluster.span_index) else { continue };
                 joined.push(StyledSpan {
                     text: Cow::default(),
-                    style: piece.style,
-                    hit: piece.hit.clone(),
+                    style: original.style,
+                    hit: original.hit.clone(),
                 });
-                of = Some(bit.piece);
+                current_span_index = Some(cluster.span_index);
             }
-            if let Some(piece) = joined.last_mut() {
-                piece.text.to_mut().push_str(bit.shown);
+            if let Some(span) = joined.last_mut() {
+                span.text.to_mut().push_str(cluster.text);
             }
         }
         joined
     }
 }
 
-/// Wraps code at its line ends and at the available width, preserving all whitespace.
-pub fn wrap_code(code: &str, room: u16) -> Vec<String> {
+/// Wraps code at its line ends and at `max_width`, preserving all whitespace.
+pub fn wrap_code(code: &str, max_width: u16) -> Vec<String> {
     let mut rows = Vec::new();
     let mut row = String::new();
-    let mut used = 0u16;
+    let mut used_width = 0u16;
     for (cluster, width) in clusters(code) {
-        if cluster == BREAK || used.saturating_add(width) > room {
+        if cluster == BREAK || used_width.saturating_add(width) > max_width {
             rows.push(std::mem::take(&mut row));
-            used = 0;
+            used_width = 0;
         }
         if cluster != BREAK {
             row.push_str(cluster);
-            used = used.saturating_add(width);
+            used_width = used_width.saturating_add(width);
         }
     }
     rows.push(row);
@@ -267,9 +308,10 @@ pub fn wrap_code(code: &str, room: u16) -> Vec<String> {
 mod tests {
     use super::*;
 
-    fn rows(spans: &[StyledSpan<'_>], room: u16) -> Vec<String> {
-        let text = |row: &Row<'_>| row.iter().map(|piece| &*piece.text).collect();
-        wrap(spans, room).iter().map(text).collect()
+    /// Wraps the spans, and returns the text of each row.
+    fn rows(spans: &[StyledSpan<'_>], max_width: u16) -> Vec<String> {
+        let text = |row: &Row<'_>| row.iter().map(|span| &*span.text).collect();
+        wrap(spans, max_width).iter().map(text).collect()
     }
 
     fn plain(text: &str) -> StyledSpan<'_> {
@@ -298,10 +340,10 @@ mod tests {
 
     #[test]
     fn url_stays_whole_or_fills_whole_rows() {
-        let see = |address| rows(&[plain("see ("), link(address), plain(") now")], 12);
-        assert_eq!(see("http://a.b"), ["see", "(http://a.b)", "now"]);
-        assert_eq!(see("http://a.bcd"), ["see (", "http://a.bcd", ") now"]);
-        assert_eq!(see("http://a.bcd/efg-hi"), ["see (", "http://a.bcd", "/efg-hi) now"]);
+        let rows_with = |url| rows(&[plain("see ("), link(url), plain(") now")], 12);
+        assert_eq!(rows_with("http://a.b"), ["see", "(http://a.b)", "now"]);
+        assert_eq!(rows_with("http://a.bcd"), ["see (", "http://a.bcd", ") now"]);
+        assert_eq!(rows_with("http://a.bcd/efg-hi"), ["see (", "http://a.bcd", "/efg-hi) now"]);
     }
 
     #[test]

@@ -1,9 +1,22 @@
-//! The timeline. Names are right-aligned in a column, so that all messages share a left edge. In a
-//! narrow window, names go above the messages. Consecutive messages by one user in the same minute
-//! show the name and time once.
+//! Draws the timeline of the active conversation in the terminal.
 //!
-//! Entries are laid out from the newest upwards until the rows run out, so a long history costs
-//! nothing. The date is always shown above them, and the top row always names its author.
+//! An *entry* is a message, an event such as a join, or the output of a command. It takes one or
+//! more screen *rows*. The *gutter* to the left of the text holds the time and the author's name.
+//! Names are right-aligned, so that all messages share a left edge:
+//!
+//! ```text
+//!        Friday, 18 December          the caption, always above the top row
+//! 16:02       ann  Dinner is ready.
+//!                  Bring a spoon.     grouped with the message above
+//! 16:03     bosun  On my way.
+//! ```
+//!
+//! A message that is *grouped* with the same author's previous one omits the name, and also the
+//! time within the same minute. In a narrow window, names go above the messages. A name may have a
+//! *tag* such as `bot`, which tells its author from a real user of that name.
+//!
+//! Entries are laid out from the newest upwards until the screen is full, so a long history costs
+//! nothing. If the name for the top row is off screen, it is repeated in that row's gutter.
 
 use std::borrow::Cow;
 
@@ -28,7 +41,7 @@ use crate::terminal::state::{
 use crate::terminal::theme::Theme;
 use crate::terminal::wrap::{Row, StyledSpan, rule, text_width, truncate, wrap};
 
-/// The width of the time, plus two spaces.
+/// The width of the time, plus two spaces. All widths are in terminal columns.
 const TIME_WIDTH: u16 = 7;
 /// The gap between names and messages.
 const GAP: u16 = 2;
@@ -40,15 +53,16 @@ const NAME_COLUMN_MIN_WIDTH: u16 = 40;
 const NAME_WIDTH_STEP: u16 = 4;
 /// The greatest width of the name column.
 const NAME_WIDTH_MAX: u16 = 16;
-/// Below this height, no row is reserved for the date.
-const DATE_ROW_MIN_HEIGHT: u16 = 4;
-/// How long a message can be sending before that is shown. Without the delay, every message would
-/// flicker.
-const SENDING_MS: u64 = 500;
-/// The same delay for a message that a majority of servers doesn't have yet.
-const STORED_MS: u64 = 5000;
+/// Below this height, no row is reserved for the caption.
+const CAPTION_MIN_HEIGHT: u16 = 4;
+/// How long a message can be unacknowledged before it gets the note "sending". Without the delay,
+/// the note would flicker on every message.
+const SENDING_NOTE_DELAY_MS: u64 = 500;
+/// How long a message can be stored but not replicated before it gets a note that says so.
+const STORED_NOTE_DELAY_MS: u64 = 5000;
 
-/// Draws a conversation's entries from the bottom row upwards, and records in `canvas.drawn` what is visible.
+/// Draws a conversation's entries from the bottom row upwards, and records in `canvas.drawn` what
+/// is visible. `clock_ms` is the current time in Unix milliseconds, or 0 if it is unknown.
 pub fn draw(
     canvas: &mut Canvas<'_>,
     area: Rect,
@@ -56,8 +70,8 @@ pub fn draw(
     clock_ms: u64,
     ui: &UiState<'_>,
 ) {
-    // One row is reserved for the date.
-    let height = if area.height >= DATE_ROW_MIN_HEIGHT { area.height - 1 } else { area.height };
+    // One row is reserved for the caption.
+    let height = if area.height >= CAPTION_MIN_HEIGHT { area.height - 1 } else { area.height };
     canvas.drawn.timeline_rows = height;
     let layout = TimelineLayout {
         theme: canvas.theme,
@@ -65,8 +79,9 @@ pub fn draw(
         clock_ms,
         width: area.width,
         names: match ui.sidebars {
-            Sidebars::Shown => NamePlacement::of(active, area.width),
-            // In selection mode, a message's rows hold only its text.
+            Sidebars::Shown => NamePlacement::choose(active, area.width),
+            // The user hides the sidebars to select text with the mouse, so a message's rows must
+            // hold only its text.
             Sidebars::Hidden => NamePlacement::Above,
         },
     };
@@ -75,58 +90,62 @@ pub fn draw(
     layout.adjust_top_row(&mut visible);
     let VisibleRows { rows, highest } = visible;
 
-    let top = draw_rows(canvas, area, &rows, active, ui);
-    if top > area.y
+    let top_y = draw_rows(canvas, area, &rows, active, ui);
+    if top_y > area.y
         && let Some(caption) = layout.caption(active, highest)
     {
         let margin = area.width.saturating_sub(text_width(&caption)) / 2;
-        canvas.text(area.x + margin, top - 1, area.width - margin, &caption, canvas.theme.dim);
+        canvas.text(area.x + margin, top_y - 1, area.width - margin, &caption, canvas.theme.dim);
     }
 
-    let lowest_entry_end = rows.iter().find(|(position, _)| position.rows_below == 0);
-    canvas.drawn.lowest = lowest_entry_end.map(|(position, _)| position.line);
+    // An entry's last row is the one with none of that entry's rows below it.
+    let lowest_entry_end = rows.iter().find(|visible_row| visible_row.position.rows_below == 0);
+    canvas.drawn.lowest = lowest_entry_end.map(|visible_row| visible_row.position.line);
     canvas.drawn.highest = highest.map(|entry| entry.id);
     canvas.drawn.unread = unread_position(active, highest);
-    canvas.drawn.rows = rows.iter().rev().map(|(position, _)| *position).collect();
+    canvas.drawn.rows = rows.iter().rev().map(|visible_row| visible_row.position).collect();
 }
 
-/// Draws rows from the bottom of `area` upwards. Returns the y coordinate of the top one.
+/// Draws rows from the bottom of `area` upwards. Returns the y coordinate of the top row.
 fn draw_rows(
     canvas: &mut Canvas<'_>,
     area: Rect,
-    rows: &[(ScrollPosition, ScreenRow<'_>)],
+    rows: &[VisibleRow<'_>],
     active: &ActiveConversation,
     ui: &UiState<'_>,
 ) -> u16 {
-    // This entry gets a bar in the left margin.
-    let marked = match active.composer_mode {
+    // A bar in the left margin marks the entry that is being edited, or else the entry that a link,
+    // a quote or a search result led to (`active.focus`).
+    let entry_with_bar = match active.composer_mode {
         Some(ComposerMode::Edit(edited)) => Some(edited),
         _ => active.focus.filter(|focus| !focus.is_first_unread).map(|focus| focus.entry),
     };
+    let selected_entry = ui.focus.entry();
 
     let mut y = area.bottom();
-    for (position, row) in rows {
+    for VisibleRow { position, row } in rows {
+        let entry_id = position.line;
         y -= 1;
         let row_area = Rect::new(area.x, y, area.width, 1);
-        canvas.drawn.hits.push((row_area, ClickTarget::Line(position.line)));
-        for (column, spans) in &row.segments {
+        canvas.drawn.hits.push((row_area, ClickTarget::Line(entry_id)));
+        for Segment { column, spans } in &row.segments {
             canvas.put(area.x + column, y, area.width.saturating_sub(*column), spans);
         }
         if row.kind.is_separator() {
             continue;
         }
 
-        if marked == Some(position.line) {
+        if entry_with_bar == Some(entry_id) {
             canvas.text(area.x.saturating_sub(1), y, 1, "▌", canvas.theme.accent);
         }
-        if ui.focus.entry() == Some(position.line) {
+        if selected_entry == Some(entry_id) {
             canvas.tint(row_area, Style::new().add_modifier(Modifier::REVERSED));
         }
     }
     y
 }
 
-/// Where the unread entries start, relative to the top entry on the screen.
+/// Where the unread entries start, relative to `highest`, the top entry on the screen.
 fn unread_position(active: &ActiveConversation, highest: Option<&TimelineEntry>) -> UnreadPosition {
     if active.has_unread_above {
         return UnreadPosition::Above;
@@ -153,9 +172,9 @@ enum NamePlacement {
 }
 
 impl NamePlacement {
-    /// Chooses the placement for a timeline of this width. The column fits the longest name or tag, but takes at most
-    /// a fifth of the width.
-    fn of(active: &ActiveConversation, width: u16) -> Self {
+    /// Chooses the placement for a timeline of this width. The column fits the longest name or tag,
+    /// but takes at most a fifth of the width.
+    fn choose(active: &ActiveConversation, width: u16) -> Self {
         if width < NAME_COLUMN_MIN_WIDTH {
             return Self::Above;
         }
@@ -174,24 +193,40 @@ impl NamePlacement {
 /// A row on the screen.
 struct ScreenRow<'a> {
     kind: RowKind,
-    /// Runs of spans, each with the column at which it starts.
-    segments: Vec<(u16, Row<'a>)>,
+    segments: Vec<Segment<'a>>,
+}
+
+/// A part of a row that starts at a fixed column, such as the time, the name or the text.
+struct Segment<'a> {
+    /// The distance from the timeline's left edge.
+    column: u16,
+    /// The styled text, drawn side by side.
+    spans: Row<'a>,
+}
+
+/// A row that fits on the screen, and where in the timeline it is.
+struct VisibleRow<'a> {
+    /// The row's entry (`line`), and how many of that entry's rows follow (`rows_below`). Scrolling
+    /// to this position would make the row the bottom row.
+    position: ScrollPosition,
+    row: ScreenRow<'a>,
 }
 
 /// The part of the timeline that fits on the screen.
 struct VisibleRows<'a> {
-    /// The rows from the bottom upwards, each with the scroll position that would make it the bottom row.
-    rows: Vec<(ScrollPosition, ScreenRow<'a>)>,
+    /// The rows from the bottom upwards.
+    rows: Vec<VisibleRow<'a>>,
     /// The highest entry that is at least partly visible.
     highest: Option<&'a TimelineEntry>,
 }
 
-/// What introduces a message. It omits what the message above already shows.
+/// The time and the author that introduce a message. Each is `None` if it is not shown, for example
+/// because the message above already shows it.
 struct Heading<'a> {
     time: Option<String>,
     author: Option<&'a Author>,
     /// The kind of the first row of the message's text.
-    first_row: RowKind,
+    first_row_kind: RowKind,
 }
 
 /// Which part of an entry a row shows.
@@ -201,9 +236,10 @@ enum RowKind {
     Day,
     /// The separator above the first unread entry.
     Unread,
-    /// The first row, with its name and time, or a row that needs no name.
+    /// A row to which no name is added at the top of the screen: the first row of an entry that is
+    /// not grouped, or a quote.
     First,
-    /// A row without the author's name.
+    /// A later row of an entry, or any row of a grouped message's text. It lacks the author's name.
     Continuation,
 }
 
@@ -219,13 +255,17 @@ struct TimelineLayout<'t> {
     zone: &'t LocalZone,
     /// The current time in Unix milliseconds, or 0 if it is unknown.
     clock_ms: u64,
+    /// The width of the whole timeline, including the gutter.
     width: u16,
     names: NamePlacement,
 }
 
 impl TimelineLayout<'_> {
-    /// Lays out entries from the newest upwards, until `height` rows are full. `scrolled_rows` is how many rows of the
-    /// newest entry are below the bottom edge. Sets `shown` and `rows_above` in `drawn`.
+    /// Lays out entries from the newest upwards, until `height` rows are full. `scrolled_rows` is
+    /// how many rows of the newest entry are below the bottom edge.
+    ///
+    /// Also records in `drawn` which entries the user can read (`shown`), and how many rows of the
+    /// highest entry are above the top edge (`rows_above`).
     fn visible_rows<'l>(
         &self,
         active: &'l ActiveConversation,
@@ -241,34 +281,38 @@ impl TimelineLayout<'_> {
             let previous = index.checked_sub(1).and_then(|index| active.entries.get(index));
             let rows = self.entry_rows(entry, previous);
             let row_count = rows.len();
-            // Only the newest entry can be cut off at the bottom, and at least one of its rows stays.
-            let hidden = std::mem::take(&mut scrolled_rows).min(row_count.saturating_sub(1));
+            // Only the newest entry can extend below the screen. At least one of its rows stays.
+            let hidden_below = scrolled_rows.min(row_count.saturating_sub(1));
+            scrolled_rows = 0;
 
-            // An entry can be read if most of it is visible, or if it fills half of the timeline.
             let content_rows = rows.iter().filter(|row| !row.kind.is_separator()).count();
             let free_rows = height.saturating_sub(visible.rows.len());
-            let shown_rows = content_rows.saturating_sub(hidden).min(free_rows);
-            if shown_rows > 0 && (shown_rows * 2 > content_rows || shown_rows * 2 >= height) {
+            let shown_rows = content_rows.saturating_sub(hidden_below).min(free_rows);
+            let is_mostly_visible = shown_rows * 2 > content_rows;
+            let fills_half_of_timeline = shown_rows * 2 >= height;
+            if shown_rows > 0 && (is_mostly_visible || fills_half_of_timeline) {
                 drawn.shown.push(entry.id);
             }
 
-            for (below, row) in rows.into_iter().rev().enumerate().skip(hidden) {
+            for (index_from_end, row) in rows.into_iter().rev().enumerate().skip(hidden_below) {
                 if visible.rows.len() >= height {
                     return visible;
                 }
-                let rows_below = u16::try_from(below).unwrap_or(u16::MAX);
-                visible.rows.push((ScrollPosition { line: entry.id, rows_below }, row));
+                let rows_below = u16::try_from(index_from_end).unwrap_or(u16::MAX);
+                let position = ScrollPosition { line: entry.id, rows_below };
+                visible.rows.push(VisibleRow { position, row });
                 visible.highest = Some(entry);
-                drawn.rows_above = row_count - below - 1;
+                drawn.rows_above = row_count - index_from_end - 1;
             }
         }
         visible
     }
 
-    /// Makes the top row name its author. A date separator there is dropped, because the caption shows the date anyway.
+    /// Makes the top row name its author. A date separator there is dropped, because the caption
+    /// shows the date anyway.
     fn adjust_top_row(&self, visible: &mut VisibleRows<'_>) {
-        visible.rows.pop_if(|(_, row)| row.kind == RowKind::Day);
-        if let Some((_, top_row)) = visible.rows.last_mut()
+        visible.rows.pop_if(|top| top.row.kind == RowKind::Day);
+        if let Some(VisibleRow { row: top_row, .. }) = visible.rows.last_mut()
             && let Some(entry) = visible.highest
             && top_row.kind == RowKind::Continuation
         {
@@ -293,6 +337,7 @@ impl TimelineLayout<'_> {
             rows.push(self.unread_separator());
         }
 
+        // A placeholder stands for a thread's missing first message, so it is drawn as a message.
         if entry.kind == EntryKind::Event && !entry.is_placeholder {
             rows.extend(self.event_rows(entry));
         } else {
@@ -305,8 +350,8 @@ impl TimelineLayout<'_> {
         rows
     }
 
-    /// The rows of a message, an emote or a local notice. `grouped_with` is the message directly above, if this one
-    /// continues it.
+    /// The rows of a message, an emote (`/me`), a notice (`/notice`) or the output of a command.
+    /// `grouped_with` is the message directly above, if `entry` is grouped with it.
     fn message_rows<'l>(
         &self,
         entry: &'l TimelineEntry,
@@ -316,11 +361,11 @@ impl TimelineLayout<'_> {
         let time = self.time(entry).filter(|time| previous_time.as_ref() != Some(time));
         let heading = if entry.kind != EntryKind::Message {
             // An emote or a notice names its author in its text.
-            Heading { time, author: None, first_row: RowKind::First }
+            Heading { time, author: None, first_row_kind: RowKind::First }
         } else if grouped_with.is_some() {
-            Heading { time, author: None, first_row: RowKind::Continuation }
+            Heading { time, author: None, first_row_kind: RowKind::Continuation }
         } else {
-            Heading { time, author: entry.author.as_ref(), first_row: RowKind::First }
+            Heading { time, author: entry.author.as_ref(), first_row_kind: RowKind::First }
         };
 
         match self.names {
@@ -337,9 +382,9 @@ impl TimelineLayout<'_> {
         name_width: u16,
     ) -> Vec<ScreenRow<'l>> {
         let name = heading.author.map(|author| self.author_span(author, name_width));
-        let gutter = self.gutter(name_width, heading.time, self.sign(entry).or(name));
+        let gutter = self.gutter(name_width, heading.time, self.kind_symbol(entry).or(name));
 
-        // The name column is too narrow for a tag, so the tag starts the text.
+        // The name column is too narrow for both a name and a tag, so the tag starts the text.
         let mut lead: Row<'l> = Vec::new();
         if let Some(tag) = heading.author.and_then(|author| self.tag_span(author)) {
             lead.extend([tag, space()]);
@@ -348,8 +393,8 @@ impl TimelineLayout<'_> {
 
         let column = TIME_WIDTH + name_width + GAP;
         let text = self.text_rows(lead, entry, self.notes(entry), self.width - column);
-        let rows = stacked(heading.first_row, gutter, column, text);
-        self.quote(entry, column).into_iter().chain(rows).collect()
+        let rows = place_text(heading.first_row_kind, gutter, column, text);
+        self.reply_quote(entry, column).into_iter().chain(rows).collect()
     }
 
     /// The rows of a message whose name and time are on a row above it.
@@ -368,26 +413,27 @@ impl TimelineLayout<'_> {
             }
             name_row.push(StyledSpan::new("  ", self.theme.dim));
             name_row.extend(time);
-            rows.push(ScreenRow { kind: RowKind::First, segments: vec![(0, name_row)] });
+            let segment = Segment { column: 0, spans: name_row };
+            rows.push(ScreenRow { kind: RowKind::First, segments: vec![segment] });
         } else {
             // Without a row for the name, the time follows the text.
             notes.extend(time);
         }
         notes.extend(self.notes(entry));
 
-        rows.extend(self.quote(entry, INDENT));
+        rows.extend(self.reply_quote(entry, INDENT));
         let width = self.width.saturating_sub(INDENT);
         let text = self.text_rows(self.lead(entry), entry, notes, width);
-        let gutter = match self.sign(entry) {
-            Some(sign) => vec![(0, vec![sign])],
+        let gutter = match self.kind_symbol(entry) {
+            Some(symbol) => vec![Segment { column: 0, spans: vec![symbol] }],
             None => Vec::new(),
         };
-        rows.extend(stacked(heading.first_row, gutter, INDENT, text));
+        rows.extend(place_text(heading.first_row_kind, gutter, INDENT, text));
         rows
     }
 
     /// The symbol that marks an entry as something other than an ordinary message.
-    fn sign(&self, entry: &TimelineEntry) -> Option<StyledSpan<'static>> {
+    fn kind_symbol(&self, entry: &TimelineEntry) -> Option<StyledSpan<'static>> {
         match entry.kind {
             EntryKind::Emote => Some(StyledSpan::new("*", self.theme.dim)),
             EntryKind::Notice => Some(StyledSpan::new("-", self.theme.dim)),
@@ -397,7 +443,8 @@ impl TimelineLayout<'_> {
         }
     }
 
-    /// What precedes an entry's text: the author of an emote or a notice, the mark of an urgent message, and its file.
+    /// What precedes an entry's text: the author of an emote or a notice, the mark of an urgent
+    /// message, and the label of an attached file.
     fn lead(&self, entry: &TimelineEntry) -> Row<'static> {
         let mut lead = Vec::new();
         if matches!(entry.kind, EntryKind::Emote | EntryKind::Notice)
@@ -411,6 +458,7 @@ impl TimelineLayout<'_> {
             lead.push(StyledSpan::new(separator, Style::new()));
         }
 
+        // The mark is left out for an alert from a webhook, whose text describes the alert.
         if entry.urgency.is_some() && entry.alert.is_none() {
             lead.extend([StyledSpan::new("[URGENT]", self.theme.alert), space()]);
         }
@@ -438,15 +486,15 @@ impl TimelineLayout<'_> {
         notes
     }
 
-    /// The rows of an event. The actor's name goes in the name column, and the text continues from
-    /// there.
+    /// The rows of an event, such as "ann joined". If there is a name column, "ann" goes there, and
+    /// the text continues from it.
     fn event_rows<'l>(&self, entry: &'l TimelineEntry) -> Vec<ScreenRow<'l>> {
         let dim = self.theme.dim;
         let mut text: Row<'l> =
             entry.text.iter().flat_map(|span| inline(self.theme, span, dim)).collect();
         let NamePlacement::Beside(name_width) = self.names else {
             let rows = wrap(&text, self.width.saturating_sub(INDENT));
-            return stacked(RowKind::First, Vec::new(), INDENT, rows);
+            return place_text(RowKind::First, Vec::new(), INDENT, rows);
         };
 
         // If the text starts with the actor's name, move the name to the gutter.
@@ -464,11 +512,11 @@ impl TimelineLayout<'_> {
 
         // The name and the text form one sentence, so only one space separates them.
         let column = TIME_WIDTH + name_width + 1;
-        stacked(RowKind::First, gutter, column, wrap(&text, self.width - column))
+        place_text(RowKind::First, gutter, column, wrap(&text, self.width - column))
     }
 
-    /// Wraps `lead`, the message and `notes` into rows, followed by its links, poll, acknowledgements, reactions and
-    /// thread.
+    /// Wraps `lead`, the entry's text and `notes` into rows. Below them come the entry's link
+    /// previews, poll, acknowledgements, reactions and thread.
     fn text_rows<'l>(
         &self,
         lead: Row<'l>,
@@ -479,6 +527,8 @@ impl TimelineLayout<'_> {
         let theme = self.theme;
         let is_dim = entry.delivery == DeliveryState::Sending || entry.is_placeholder;
         let style = if is_dim { theme.dim } else { Style::new() };
+
+        // A poll's question, or the text that an app shows with its buttons, replaces the text.
         let app_text = entry.app.as_ref().and_then(|app| app.text.as_ref());
         let text = match &entry.poll {
             Some(poll) => &poll.question,
@@ -487,7 +537,8 @@ impl TimelineLayout<'_> {
         let rows = TextLayout { theme, style, width }.rows(lead, text, notes);
         let mut rows = super::annotations::with_buttons(rows, entry, theme);
 
-        // A forward without a comment starts beside its author.
+        // `quotation` is a forwarded or linked message, which `link_rows` shows. A forward without
+        // a comment has one empty row of text. Drop that, so the quotation starts beside the name.
         if entry.quotation.is_some() {
             rows.pop_if(|row| row.iter().all(|span| span.text.is_empty()));
         }
@@ -500,10 +551,10 @@ impl TimelineLayout<'_> {
         rows
     }
 
-    /// The row that quotes the message that this one replies to.
-    fn quote(&self, entry: &TimelineEntry, column: u16) -> Option<ScreenRow<'static>> {
-        let row = quote_row(entry.quote.as_ref()?, self.theme, self.width.saturating_sub(column));
-        Some(ScreenRow { kind: RowKind::First, segments: vec![(column, row)] })
+    /// If `entry` is a reply, the row that quotes the message that it replies to.
+    fn reply_quote(&self, entry: &TimelineEntry, column: u16) -> Option<ScreenRow<'static>> {
+        let spans = quote_row(entry.quote.as_ref()?, self.theme, self.width.saturating_sub(column));
+        Some(ScreenRow { kind: RowKind::First, segments: vec![Segment { column, spans }] })
     }
 
     /// The status note of a message that is not replicated yet, or whose file is not stored yet.
@@ -517,10 +568,10 @@ impl TimelineLayout<'_> {
             DeliveryState::Stored | DeliveryState::Replicated if let Some(file) = unstored_file => {
                 attachment::state_note(file, self.theme)
             }
-            DeliveryState::Sending if self.has_waited(entry, SENDING_MS) => {
+            DeliveryState::Sending if self.has_waited(entry, SENDING_NOTE_DELAY_MS) => {
                 Some(StyledSpan::new("sending", self.theme.dim))
             }
-            DeliveryState::Stored if self.has_waited(entry, STORED_MS) => {
+            DeliveryState::Stored if self.has_waited(entry, STORED_NOTE_DELAY_MS) => {
                 Some(StyledSpan::new("on one server only", self.theme.dim))
             }
             DeliveryState::Rejected(reason) => Some(self.failure_note("not sent", reason)),
@@ -531,7 +582,7 @@ impl TimelineLayout<'_> {
         }
     }
 
-    /// Whether an entry is at least `delay_ms` old. One of unknown age counts as old enough.
+    /// Whether an entry is at least `delay_ms` old. An entry of unknown age counts as old enough.
     fn has_waited(&self, entry: &TimelineEntry, delay_ms: u64) -> bool {
         let is_age_known = entry.time_ms > 0 && self.clock_ms > 0;
         !is_age_known || self.clock_ms.saturating_sub(entry.time_ms) >= delay_ms
@@ -553,29 +604,31 @@ impl TimelineLayout<'_> {
         Some(StyledSpan::new(format!("({tag})"), self.theme.dim))
     }
 
-    /// The gutter, which is the area to the left of a message: its time, and its right-aligned name.
+    /// The gutter of one row: the time at the left edge, and `name` right-aligned in its column.
     fn gutter(
         &self,
         name_width: u16,
         time: Option<String>,
         name: Option<StyledSpan<'static>>,
-    ) -> Vec<(u16, Row<'static>)> {
+    ) -> Vec<Segment<'static>> {
         let mut segments = Vec::new();
         if let Some(time) = time {
-            segments.push((0, vec![StyledSpan::new(time, self.theme.dim)]));
+            let spans = vec![StyledSpan::new(time, self.theme.dim)];
+            segments.push(Segment { column: 0, spans });
         }
         if let Some(name) = name {
             let padding = name_width.saturating_sub(text_width(&name.text));
-            segments.push((TIME_WIDTH + padding, vec![name]));
+            segments.push(Segment { column: TIME_WIDTH + padding, spans: vec![name] });
         }
         segments
     }
 
     /// The time and name for the top row, whose entry may start off screen.
-    fn top_gutter(&self, entry: &TimelineEntry) -> Vec<(u16, Row<'static>)> {
+    fn top_gutter(&self, entry: &TimelineEntry) -> Vec<Segment<'static>> {
         match (self.names, &entry.author, entry.kind) {
             (NamePlacement::Beside(name_width), Some(author), EntryKind::Message) => {
-                // Without the tag, which is off screen, the name would pass for a real user's.
+                // Show the tag instead of the name. The tag's usual position is off screen, and
+                // the name alone would pass for a real user's.
                 let name = match author.shown_tag() {
                     Some(tag) => StyledSpan::new(truncate(tag, name_width), self.theme.dim),
                     None => self.author_span(author, name_width),
@@ -586,7 +639,8 @@ impl TimelineLayout<'_> {
         }
     }
 
-    /// The entry's time, if it is known and relevant.
+    /// The time of day of a message, an emote or a notice, such as `16:02`. `None` for other
+    /// entries, and while the time is unknown (0).
     fn time(&self, entry: &TimelineEntry) -> Option<String> {
         let is_shown =
             matches!(entry.kind, EntryKind::Message | EntryKind::Emote | EntryKind::Notice)
@@ -594,29 +648,28 @@ impl TimelineLayout<'_> {
         is_shown.then(|| self.zone.minute(entry.time_ms))
     }
 
-    /// The entry's date, or today if its time is not known yet.
+    /// The entry's date, or today if its time is not known yet. `None` if the clock is unknown too.
     fn day(&self, entry: &TimelineEntry) -> Option<Date> {
         let time_ms = if entry.time_ms > 0 { entry.time_ms } else { self.clock_ms };
         (time_ms > 0).then(|| self.zone.day(time_ms))
     }
 
-    fn day_name(&self, day: Date) -> String {
+    /// Formats a date as `Friday, 18 December`, with the year if it is not the current one.
+    fn format_day(&self, day: Date) -> String {
         let today = (self.clock_ms > 0).then(|| self.zone.day(self.clock_ms));
         day_name(day, today)
     }
 
     fn day_separator(&self, day: Date) -> ScreenRow<'static> {
-        let name = self.day_name(day);
+        let name = self.format_day(day);
         let margin = self.width.saturating_sub(text_width(&name)) / 2;
-        ScreenRow {
-            kind: RowKind::Day,
-            segments: vec![(margin, vec![StyledSpan::new(name, self.theme.dim)])],
-        }
+        let spans = vec![StyledSpan::new(name, self.theme.dim)];
+        ScreenRow { kind: RowKind::Day, segments: vec![Segment { column: margin, spans }] }
     }
 
     fn unread_separator(&self) -> ScreenRow<'static> {
-        let line = StyledSpan::new(rule("new", self.width), self.theme.alert);
-        ScreenRow { kind: RowKind::Unread, segments: vec![(0, vec![line])] }
+        let spans = vec![StyledSpan::new(rule("new", self.width), self.theme.alert)];
+        ScreenRow { kind: RowKind::Unread, segments: vec![Segment { column: 0, spans }] }
     }
 
     /// The caption above the top entry: its date, and the state of the older history.
@@ -625,13 +678,14 @@ impl TimelineLayout<'_> {
         active: &ActiveConversation,
         highest: Option<&TimelineEntry>,
     ) -> Option<String> {
-        let is_first =
+        // This is also true if there are no entries.
+        let shows_oldest =
             highest.map(|entry| entry.id) == active.entries.first().map(|entry| entry.id);
-        let day = highest.and_then(|entry| self.day(entry)).map(|day| self.day_name(day));
+        let day = highest.and_then(|entry| self.day(entry)).map(|day| self.format_day(day));
 
         let history = match active.history {
-            HistoryState::Loading if is_first => Some("loading older messages"),
-            HistoryState::Complete if is_first && let Some(thread) = &active.thread => {
+            HistoryState::Loading if shows_oldest => Some("loading older messages"),
+            HistoryState::Complete if shows_oldest && let Some(thread) = &active.thread => {
                 Some(match thread.root_status {
                     MessageStatus::Loaded => "start of thread",
                     MessageStatus::Loading => "loading",
@@ -639,8 +693,8 @@ impl TimelineLayout<'_> {
                     _ => "first message unavailable",
                 })
             }
-            HistoryState::Complete if is_first && highest.is_none() => Some("no messages yet"),
-            HistoryState::Complete if is_first => Some("start of conversation"),
+            HistoryState::Complete if shows_oldest && highest.is_none() => Some("no messages yet"),
+            HistoryState::Complete if shows_oldest => Some("start of conversation"),
             _ => None,
         };
 
@@ -651,7 +705,8 @@ impl TimelineLayout<'_> {
     }
 }
 
-/// An author's name. A click opens direct messages, if the author can receive them.
+/// An author's name, which opens their direct messages when clicked. Bots and imported users, who
+/// have a `tag`, can't be messaged, so their names are not clickable.
 fn name_span(author: &Author, max_width: u16, style: Style) -> StyledSpan<'static> {
     let name = StyledSpan::new(truncate(&author.nick, max_width), style);
     if author.tag.is_some() { name } else { name.clickable(ClickTarget::Person(author.account)) }
@@ -661,25 +716,27 @@ fn space() -> StyledSpan<'static> {
     StyledSpan::new(" ", Style::new())
 }
 
-/// Places rows of text at a column. The first is of the kind `first_row`, and has `gutter` to its left.
-fn stacked<'l>(
-    first_row: RowKind,
-    mut gutter: Vec<(u16, Row<'l>)>,
+/// Turns the wrapped rows of `text` into screen rows, in which the text starts at `column`. The
+/// first row gets `gutter` and `first_row_kind`, and the others are continuations.
+fn place_text<'l>(
+    first_row_kind: RowKind,
+    mut gutter: Vec<Segment<'l>>,
     column: u16,
     text: Vec<Row<'l>>,
 ) -> Vec<ScreenRow<'l>> {
     let mut rows = Vec::with_capacity(text.len());
     for spans in text {
-        let kind = if rows.is_empty() { first_row } else { RowKind::Continuation };
+        let kind = if rows.is_empty() { first_row_kind } else { RowKind::Continuation };
         // This leaves an empty gutter for the remaining rows.
         let mut segments = std::mem::take(&mut gutter);
-        segments.push((column, spans));
+        segments.push(Segment { column, spans });
         rows.push(ScreenRow { kind, segments });
     }
     rows
 }
 
-/// Whether a message is grouped with the one before it, without repeating the name.
+/// Whether `entry` is grouped with `previous`, and so omits the name. A reply always shows its
+/// name, and a message with an app's buttons or private reply is never part of a group.
 fn is_grouped(previous: &TimelineEntry, entry: &TimelineEntry) -> bool {
     previous.kind == EntryKind::Message
         && entry.kind == EntryKind::Message
@@ -693,6 +750,7 @@ fn has_same_author(previous: &TimelineEntry, entry: &TimelineEntry) -> bool {
     match (&previous.author, &entry.author) {
         (Some(earlier), Some(later)) => {
             // One bot can post under several names, so the names of tagged authors must match too.
+            // For an author without a tag, this is `None`, and only the account counts.
             let earlier_name = earlier.tag.map(|_| &earlier.nick);
             let later_name = later.tag.map(|_| &later.nick);
             earlier.account == later.account && earlier_name == later_name
