@@ -1,6 +1,11 @@
-//! Reads and completes the paths in `/upload` and `/save`.
+//! Parses the path in an `/upload` or `/save` command, and completes it when the user presses Tab.
 //!
-//! Terminals insert a dropped file in quotes, with backslashes, as a `file:` URL, or just as it is.
+//! Users often drop a file on the terminal, which then types its path. Terminals differ in how
+//! they do that, so all of these forms are accepted:
+//!
+//! ```text
+//! '/tmp/my deck.jpg'    /tmp/my\ deck.jpg    file:///tmp/my%20deck.jpg    /tmp/my deck.jpg
+//! ```
 
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt as _;
@@ -10,48 +15,57 @@ use chatty_protocol::types::strings::hex;
 use chatty_view::commands::grammar::{ParsedInput, parse, split};
 use chatty_view::commands::messages::MessageCommand;
 
-const ORIGINAL: &str = "--original";
+/// The flag of `/upload` that keeps a photo's metadata, such as its location.
+const ORIGINAL_FLAG: &str = "--original";
 const USAGE: &str = "Usage: /upload [--original] PATH [TEXT]. Tab completes the path.";
-/// The most spaces in a path without quotes.
+/// How many spaces are tried as the end of a path that has no quotes or escapes.
 const SPACES_MAX: usize = 32;
 /// How many entries of a folder are searched for completions.
 const FOLDER_ENTRIES_MAX: usize = 20_000;
 
-/// What follows `/upload`.
+/// The arguments of `/upload`.
 #[derive(Debug, PartialEq, Eq)]
 pub struct UploadArguments {
     pub path: PathBuf,
+    /// Whether `--original` was given.
     pub is_original: bool,
+    /// The text to send with the file. It may be empty.
     pub caption: String,
 }
 
 impl UploadArguments {
-    /// Parses `[--original] PATH [TEXT]`. The error is a message for the user.
+    /// Parses `[--original] PATH [TEXT]`. This looks at the file system to find where the path
+    /// ends. The error is a message for the user.
     pub fn parse(arguments: &str) -> Result<Self, String> {
-        let (is_original, rest) = without_flag(arguments.trim());
+        let (has_flag_before_path, rest) = strip_original_flag(arguments.trim());
         if rest.is_empty() || rest.starts_with("--") {
             return Err(USAGE.into());
         }
 
-        let (word, after) = first_word(rest);
-        // An unquoted path may contain spaces, so it is unclear where the caption starts. Try the
-        // first word, then the text up to each space, and take the first that names a file.
-        let spaces = rest.match_indices(char::is_whitespace).map(|(at, _)| at);
-        let unquoted = spaces.take(SPACES_MAX).chain([rest.len()]).map(|end| rest.split_at(end));
-        let mut readings = [(word.as_str(), after)].into_iter().chain(unquoted);
+        // An unquoted path may contain spaces, so it is unclear where the caption starts. Each
+        // candidate is a path and a caption. Try the first word, then the text up to each space,
+        // then the whole text.
+        let (word, after_word) = first_word(rest);
+        let first_word_split = (word.as_str(), after_word);
+        let space_offsets = rest.match_indices(char::is_whitespace).map(|(offset, _)| offset);
+        let path_ends = space_offsets.take(SPACES_MAX).chain([rest.len()]);
+        let unquoted_splits = path_ends.map(|end| rest.split_at(end));
+        let mut candidates = [first_word_split].into_iter().chain(unquoted_splits);
+
+        // If no candidate names a file, the caller reports the error of opening the first word.
         let (path, caption) =
-            readings.find(|(path, _)| expand(path).is_file()).unwrap_or((&word, after));
+            candidates.find(|(path, _)| expand(path).is_file()).unwrap_or(first_word_split);
 
         // Users also put the flag after the path.
-        let (is_also_original, caption) = without_flag(caption.trim());
-        let is_original = is_original || is_also_original;
+        let (has_flag_after_path, caption) = strip_original_flag(caption.trim());
+        let is_original = has_flag_before_path || has_flag_after_path;
         Ok(Self { path: expand(path), is_original, caption: caption.to_owned() })
     }
 }
 
-/// Whether a text starts with `--original`, and the rest.
-fn without_flag(text: &str) -> (bool, &str) {
-    match text.strip_prefix(ORIGINAL) {
+/// Returns whether a text starts with the word `--original`, and the text without that word.
+fn strip_original_flag(text: &str) -> (bool, &str) {
+    match text.strip_prefix(ORIGINAL_FLAG) {
         Some(rest) if rest.is_empty() || rest.starts_with(char::is_whitespace) => {
             (true, rest.trim_start())
         }
@@ -59,41 +73,48 @@ fn without_flag(text: &str) -> (bool, &str) {
     }
 }
 
-/// Reads a whole text as one path. `None` if it is empty.
+/// Reads a whole text as one path, as `/save` needs. Returns `None` if the text is blank.
 pub fn whole(text: &str) -> Option<PathBuf> {
     let text = text.trim();
     if text.is_empty() {
         return None;
     }
 
-    let (word, after) = first_word(text);
-    let path = if after.is_empty() { word.as_str() } else { text };
+    // A single word may have quotes or escapes. Several words are a path with unescaped spaces.
+    let (word, after_word) = first_word(text);
+    let path = if after_word.is_empty() { word.as_str() } else { text };
     Some(expand(path))
 }
 
-/// The first word as a shell reads it, and what follows it. Unlike in a shell, an apostrophe inside
-/// a name is not a quote, and a quote needs no end.
+/// Splits off the first word as a shell would. Returns the word without its quotes and escapes, and
+/// the text that follows it.
+///
+/// Unlike in a shell, a quote needs no end, and the apostrophe in `ann's.jpg` is an ordinary
+/// character. A quote only opens directly after a slash, or in a word that starts with a quote.
 fn first_word(text: &str) -> (String, &str) {
     let mut word = String::new();
-    let mut quote = None;
-    let is_quoted = text.starts_with(['\'', '"']);
+    let mut open_quote = None;
+    let starts_with_quote = text.starts_with(['\'', '"']);
     let mut chars = text.char_indices();
-    while let Some((at, c)) = chars.next() {
-        match (quote, c) {
-            (Some(open), _) if c == open => quote = None,
+    while let Some((offset, c)) = chars.next() {
+        match (open_quote, c) {
+            (Some(quote), _) if c == quote => open_quote = None,
+            // A backslash escapes the next character, except within single quotes.
             (None | Some('"'), '\\') => word.extend(chars.next().map(|(_, escaped)| escaped)),
-            (None, '\'' | '"') if is_quoted || word.ends_with('/') => quote = Some(c),
-            (None, _) if c.is_whitespace() => return (word, &text[at..]),
+            (None, '\'' | '"') if starts_with_quote || word.ends_with('/') => open_quote = Some(c),
+            (None, _) if c.is_whitespace() => return (word, &text[offset..]),
             _ => word.push(c),
         }
     }
     (word, "")
 }
 
-/// Resolves `~` and `file:` URLs.
+/// Turns a `file:` URL into a path, or replaces a leading `~` with the home folder. Any other path,
+/// including `~ann`, stays as it is.
 fn expand(path: &str) -> PathBuf {
-    if let Some(url) = path.strip_prefix("file://") {
-        return OsString::from_vec(percent_decode(url.trim_start_matches("localhost"))).into();
+    if let Some(host_and_path) = path.strip_prefix("file://") {
+        let encoded_path = host_and_path.trim_start_matches("localhost");
+        return OsString::from_vec(percent_decode(encoded_path)).into();
     }
     match (path.strip_prefix('~'), std::env::home_dir()) {
         (Some(rest), Some(home)) if rest.is_empty() || rest.starts_with('/') => {
@@ -107,43 +128,57 @@ fn expand(path: &str) -> PathBuf {
 fn percent_decode(text: &str) -> Vec<u8> {
     let mut parts = text.split('%');
     let mut bytes = parts.next().unwrap_or_default().as_bytes().to_vec();
-    for part in parts {
-        let escape = part.split_at_checked(2);
-        let escape = escape.and_then(|(digits, rest)| Some((hex::decode(digits)?, rest)));
-        let (decoded, rest) = escape.unwrap_or((vec![b'%'], part));
-        bytes.extend(decoded.into_iter().chain(rest.bytes()));
+    for after_percent in parts {
+        if let Some((digits, rest)) = after_percent.split_at_checked(2)
+            && let Some(decoded) = hex::decode(digits)
+        {
+            bytes.extend(decoded);
+            bytes.extend(rest.bytes());
+        } else {
+            bytes.push(b'%');
+            bytes.extend(after_percent.bytes());
+        }
     }
     bytes
 }
 
-/// Completes the path of `/upload` or `/save`, if the text before the cursor ends in one. Returns
-/// the offset at which the path starts, and the completions. A folder's completion ends with a
-/// slash, and a file's with a space.
-pub fn complete(before: &str) -> Option<(usize, Vec<String>)> {
-    let ParsedInput::Message(MessageCommand::Upload(_) | MessageCommand::Save(_)) = parse(before)
+/// Completes the path of `/upload` or `/save`. Returns `None` unless the text before the cursor is
+/// such a command, and ends in its path.
+///
+/// Otherwise returns the byte offset at which the path starts, and the completions that can replace
+/// the path. A folder's completion ends with a slash, and a file's with a space.
+pub fn complete(before_cursor: &str) -> Option<(usize, Vec<String>)> {
+    let ParsedInput::Message(MessageCommand::Upload(_) | MessageCommand::Save(_)) =
+        parse(before_cursor)
     else {
         return None;
     };
 
-    let command = split(before).0;
-    let after_command = before.trim_start().strip_prefix(command)?;
+    // `split` trims the arguments, but a trailing space matters here, so find them separately.
+    let (command, _) = split(before_cursor);
+    let after_command = before_cursor.trim_start().strip_prefix(command)?;
     let arguments = after_command.strip_prefix(char::is_whitespace)?.trim_start();
-    let (_, typed) = without_flag(arguments);
+    let (_, typed_path) = strip_original_flag(arguments);
     // If anything follows the first word, the cursor is past the path.
-    let (path, "") = first_word(typed) else { return None };
+    let (path, "") = first_word(typed_path) else { return None };
 
-    let found = match path.as_str() {
+    let completions = match path.as_str() {
         "~" => vec!["~/".to_owned()],
-        flag if flag.starts_with('-') && ORIGINAL.starts_with(flag) => vec![format!("{ORIGINAL} ")],
+        flag if flag.starts_with('-') && ORIGINAL_FLAG.starts_with(flag) => {
+            vec![format!("{ORIGINAL_FLAG} ")]
+        }
         path => entries_starting_with(path),
     };
-    Some((before.len() - typed.len(), found))
+    let path_start = before_cursor.len() - typed_path.len();
+    Some((path_start, completions))
 }
 
-/// The files and folders that complete a partly typed path, escaped and sorted.
+/// The files and folders that complete a partly typed path, escaped and sorted. Hidden ones are
+/// only offered once the user has typed their leading dot.
 fn entries_starting_with(path: &str) -> Vec<String> {
     let name_start = path.rfind('/').map_or(0, |slash| slash + 1);
     let (folder, prefix) = path.split_at(name_start);
+    // Joining to `.` makes an empty `folder` mean the current folder.
     let Ok(entries) = Path::new(".").join(expand(folder)).read_dir() else { return Vec::new() };
 
     let mut found = Vec::new();
@@ -176,7 +211,8 @@ fn escape(name: &str) -> String {
 mod tests {
     use super::*;
 
-    /// Runs a test with the path of a folder that has these files.
+    /// Calls `check` with the path of a temporary folder that holds a subfolder and four files.
+    /// `test` makes the folder's name unique.
     fn with_folder(test: &str, check: impl FnOnce(&str)) -> std::io::Result<()> {
         let folder = std::env::temp_dir().join(format!("chatty-{test}-{}", std::process::id()));
         std::fs::create_dir_all(folder.join("days"))?;
@@ -225,10 +261,11 @@ mod tests {
     #[test]
     fn only_the_path_is_completed() {
         let check = |folder: &str| {
+            // Returns the completions without the temporary folder's path.
             let names = |before: &str| {
-                let (from, found) = complete(before)?;
-                assert!(before[from..].starts_with(folder), "{before}");
-                Some(found.iter().map(|path| path.replace(folder, "")).collect::<Vec<_>>())
+                let (path_start, completions) = complete(before)?;
+                assert!(before[path_start..].starts_with(folder), "{before}");
+                Some(completions.iter().map(|path| path.replace(folder, "")).collect::<Vec<_>>())
             };
             assert_eq!(names(&format!("/save {folder}/d")).unwrap(), ["/days/", "/deck.jpg "]);
             let typed = format!(r"/upload --original {folder}/ann\'s\ ");

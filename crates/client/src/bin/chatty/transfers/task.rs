@@ -1,4 +1,5 @@
-//! A background task whose progress and result are read without waiting.
+//! A background task that prepares, uploads or downloads one file. `Transfers` polls its progress
+//! and its result, so that the event loop never waits for it.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -7,35 +8,44 @@ use chatty_client::transfer::Progress;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-/// Receives a transfer's progress.
-type Reporter = Box<dyn FnMut(Progress) + Send>;
+/// The callback through which a task's work reports its progress.
+type ProgressCallback = Box<dyn FnMut(Progress) + Send>;
 
-/// Dropping it stops the task.
+/// A handle to a background task that produces a `T`. Dropping the handle stops the task.
 pub struct Task<T> {
     handle: JoinHandle<()>,
     result: oneshot::Receiver<T>,
+    /// The number of transferred bytes that the task last reported.
     bytes: Arc<AtomicU64>,
 }
 
 impl<T: Send + 'static> Task<T> {
-    pub fn spawn<F>(start: impl FnOnce(Reporter) -> F) -> Self
+    /// Spawns the future that `make_work` returns. `make_work` gets the callback that updates
+    /// [`Self::bytes`].
+    pub fn spawn<F>(make_work: impl FnOnce(ProgressCallback) -> F) -> Self
     where
         F: Future<Output = T> + Send + 'static,
     {
         let bytes = Arc::new(AtomicU64::new(0));
-        let shared = Arc::clone(&bytes);
-        let work = start(Box::new(move |progress| shared.store(progress.bytes, Ordering::Relaxed)));
+        let reported_bytes = Arc::clone(&bytes);
+        let on_progress: ProgressCallback =
+            Box::new(move |progress| reported_bytes.store(progress.bytes, Ordering::Relaxed));
+        let work = make_work(on_progress);
+
         let (sender, result) = oneshot::channel();
-        let handle = tokio::spawn(async move { drop(sender.send(work.await)) });
+        let handle = tokio::spawn(async move {
+            // An error means that the `Task` was dropped, so nobody wants the result.
+            let _ = sender.send(work.await);
+        });
         Self { handle, result, bytes }
     }
 
-    /// The bytes that have arrived.
+    /// How many bytes have been transferred so far.
     pub fn bytes(&self) -> u64 {
         self.bytes.load(Ordering::Relaxed)
     }
 
-    /// The result, once the task has finished.
+    /// Takes the result. Returns `None` while the task runs, and once the result has been taken.
     pub fn result(&mut self) -> Option<T> {
         self.result.try_recv().ok()
     }
