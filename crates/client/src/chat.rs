@@ -1,7 +1,14 @@
-//! The session API for programs: async calls that return their answer, and a stream of events.
+//! The session API for programs, such as bots and one-shot commands: async methods that return a
+//! server's answer, and a stream of events.
 //!
-//! A [`Chat`] is only a handle. It sends calls over a channel to a background task (`chat/task.rs`), which owns the
-//! connection, replies to each call and feeds [`Events`]. Most child modules add the methods of one feature to `Chat`.
+//! A [`Chat`] is only a handle. It sends *calls* over a channel to a background task
+//! (`chat/task.rs`), which replies to each call and feeds [`Events`]. That task owns the
+//! [`Driver`], which runs the protocol's client state machine over the network. A session is
+//! *attached* while a server serves it. It outlives any one connection, because it fails over to
+//! other servers.
+//!
+//! This file starts and ends a session, reports its state, and has the functions that send a
+//! request. Most child modules use those to add the methods of one feature to `Chat`.
 
 pub(crate) mod stored_account;
 mod shared_restrictions;
@@ -79,7 +86,9 @@ const EVENT_CHANNEL_CAPACITY: usize = 256;
 /// Who reads the messages that a session receives.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Audience {
+    /// A person reads them.
     User,
+    /// No person reads them: see [`Chat::start_unattended`].
     Program,
 }
 
@@ -89,7 +98,8 @@ enum SignIn {
     Stored,
     /// With a name and password, ignoring any stored account.
     Login(logins::Credentials),
-    /// By approval on another device, with this secret.
+    /// By approval on another device. The user enters a code there that is derived from this random
+    /// secret.
     Approval([u8; 32]),
     /// By setting a new password with a reset link.
     Reset { secret: Secret, password: Secret },
@@ -102,7 +112,8 @@ impl SignIn {
         matches!(self, Self::Login(_) | Self::Approval(_) | Self::Reset { .. })
     }
 
-    /// Makes a new driver authenticate in this way. `identity` is the account's file, if it has one.
+    /// Makes a new driver authenticate in this way. `identity` is the file that stores the account,
+    /// if there is one. It determines the device name that a login gives.
     fn apply(self, mut driver: Driver, identity: Option<&IdentityFile>) -> Result<Driver, Failure> {
         let device = || accounts::device_name(identity);
         match self {
@@ -124,36 +135,44 @@ impl SignIn {
     }
 }
 
-/// A session. Clones share it. It ends on [`Chat::leave_cluster`] or when all clones are dropped.
+/// A handle to a session. Clones share the session, which ends on [`Chat::leave_cluster`] or when
+/// all clones are dropped.
 ///
-/// Methods accept a room's name, or its ID as formatted by [`by_id`](chatty_protocol::session::by_id).
-/// An ID keeps referring to the same room after a rename.
+/// Methods accept a room's name, or its ID as formatted by
+/// [`by_id`](chatty_protocol::session::by_id). An ID keeps referring to the same room after a
+/// rename.
 #[derive(Clone, Debug)]
 pub struct Chat {
+    /// The channel to the session's task. It closes when the session ends.
     calls: mpsc::Sender<Call>,
     /// The last ticket that was issued. A ticket ties a request or message to its answer.
-    tickets: Arc<AtomicU64>,
+    last_ticket: Arc<AtomicU64>,
     /// Limits the number of unanswered messages, each of which holds one permit.
     window: Arc<Semaphore>,
+    /// The session's state. The task publishes this value and the next four.
     state: watch::Receiver<State>,
+    /// The detailed reasons for recent refusals, for [`Self::why`].
     refusals: watch::Receiver<Refusals>,
+    /// The details of recent kicks and bans, which their events have no fields for.
     removals: watch::Receiver<Removals>,
+    /// See [`Self::is_cut_off`].
     is_cut_off: watch::Receiver<bool>,
+    /// Whether a message that is only stored may be replicated within seconds.
     may_reach_majority: watch::Receiver<bool>,
     /// The timeout of a call, including failovers.
     patience: Duration,
     /// The messages that an earlier process left in the outbox.
     left: Arc<Vec<Left>>,
+    /// Whether the outbox is stored in a file, rather than only in memory.
     has_outbox: bool,
-    /// The file in which the account is stored.
+    /// The file in which the account is stored, if there is one.
     identity: Option<IdentityFile>,
 }
 
-/// A message that an earlier process left in the outbox. It is resent, and events about it carry
-/// this ticket.
+/// A message that an earlier process left in the outbox. This session resends it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Left {
-    /// Identifies the message. It is unique within the session.
+    /// The ticket that events about the message carry. It is unique within the session.
     pub ticket: Ticket,
     /// The recipient.
     pub to: Target,
@@ -172,26 +191,31 @@ pub struct State {
     pub nick: String,
     /// The known servers.
     pub servers: Vec<ServerAddr>,
-    /// Why servers were unreachable or accepted no writes, newest last.
+    /// The servers that were unreachable or accepted no writes, newest last. Each entry has the
+    /// server's name or address, and its latest error.
     pub troubles: Vec<(String, LostWhy)>,
-    /// `None` while the session runs. Once it has ended, this holds the failure that ended it, if there was one.
+    /// `None` while the session runs, `Some(None)` after a normal end, and `Some(Some(failure))` if
+    /// a failure ended it.
     pub ended: Option<Option<Failure>>,
 }
 
 impl State {
     /// A description of each entry of `troubles`, with its server.
     pub fn reasons(&self) -> Vec<String> {
-        self.troubles.iter().map(|(server, cause)| reason(server, cause)).collect()
+        self.troubles.iter().map(|(server, error)| reason(server, error)).collect()
     }
 
     /// Records the latest error of a server, identified by name or address.
-    fn record_error(&mut self, server: &str, reason: &LostWhy) {
-        self.troubles.retain(|(recorded, _)| recorded != server);
-        self.troubles.push((server.to_owned(), reason.clone()));
+    fn record_error(&mut self, server: &str, error: &LostWhy) {
+        self.troubles.retain(|(recorded_server, _)| recorded_server != server);
+        self.troubles.push((server.to_owned(), error.clone()));
     }
 }
 
-/// The ordered stream of a session's events.
+/// The ordered stream of what happens in a session.
+///
+/// Read it either as [`Activity`] values, which have every detail, or as the simpler [`Event`]s,
+/// which leave out edits, deletions, reactions and typing.
 #[derive(Debug)]
 pub struct Events(mpsc::Receiver<Activity>);
 
@@ -211,7 +235,7 @@ impl Events {
         self.0.recv().await
     }
 
-    /// Returns the next event if one is ready.
+    /// Like [`Self::next`], but returns `None` instead of waiting if no event is ready.
     pub fn next_ready(&mut self) -> Option<Event> {
         std::iter::from_fn(|| self.0.try_recv().ok()).find_map(Activity::into_event)
     }
@@ -231,7 +255,8 @@ impl Chat {
         Ok((chat, events))
     }
 
-    /// Starts attaching. The session can be used immediately, and its requests wait for a server.
+    /// Starts a session without waiting for a server. The session can be used immediately, and its
+    /// requests wait until it is attached.
     ///
     /// # Errors
     /// Any [`ConnectError`] except [`ConnectError::NoServer`].
@@ -243,7 +268,8 @@ impl Chat {
     }
 
     /// Like [`Self::start`], with the secret of a link, for a user without an account where guests
-    /// are not allowed. Redeem the link afterwards with [`Self::accept`] or [`Self::own`].
+    /// are not allowed. Redeem the link afterwards: an invitation with [`Self::accept`], or an
+    /// owner's link with [`Self::own`].
     ///
     /// # Errors
     /// As [`Self::start`].
@@ -268,6 +294,8 @@ impl Chat {
         Self::start_with(cluster, options, Audience::Program, SignIn::Stored).await
     }
 
+    /// Starts any kind of session: loads the account and its outbox, builds the driver, and spawns
+    /// the task.
     async fn start_with(
         cluster: &Cluster,
         options: Options,
@@ -282,14 +310,18 @@ impl Chat {
             config.nick = None;
         }
 
+        // The journal is the content of the outbox's file.
         let left = config.journal.as_ref().map(restored_messages).unwrap_or_default();
-        let drafts = config.journal.as_ref().map(drafts).unwrap_or_default();
+        let draft_tickets = config.journal.as_ref().map(drafts).unwrap_or_default();
         let has_outbox = outbox.is_some();
 
         let mut driver = Driver::new(Sockets::Own, trust, config, seed()?)
             .with_listeners(account.listeners_path())
             .with_learned_servers(learned)
             .with_identity(account.file());
+
+        // The account's other programs may have left restrictions that are not replicated yet. This
+        // session takes them along to its server. Their journal has no messages, hence no tickets.
         if let Some(restrictions) = account.take_new_restrictions() {
             driver.with(|client, now| drop(client.adopt_journal(now, &restrictions)));
         }
@@ -297,20 +329,21 @@ impl Chat {
             driver = driver.unattended();
         }
         if let Some(outbox) = outbox {
-            driver = driver.keeping(outbox);
+            driver = driver.keeping(outbox); // Stores sent messages in the outbox's file.
         }
 
         let driver =
             sign_in.apply(driver, account.file().as_ref()).map_err(ConnectError::Refused)?;
-        Ok(Self::spawn_task(driver, account, left, drafts, has_outbox, options.patience))
+        Ok(Self::spawn_task(driver, account, left, draft_tickets, has_outbox, options.patience))
     }
 
     /// Spawns the task that owns the driver, and returns the program's ends of its channels.
+    /// `draft_tickets` identifies those of the `left` messages that are [`drafts`].
     fn spawn_task(
         driver: Driver,
         account: Account,
         left: Vec<Left>,
-        drafts: BTreeSet<Ticket>,
+        draft_tickets: BTreeSet<Ticket>,
         has_outbox: bool,
         patience: Duration,
     ) -> (Self, Events) {
@@ -319,15 +352,17 @@ impl Chat {
         let (state_sender, state) = watch::channel(State::default());
         let (refusal_sender, refusals) = watch::channel(Refusals::default());
 
-        // The restored drafts already hold their permits.
+        // With an outbox file, the program may submit more messages than the client sends at once.
+        // The others wait as drafts. Restored drafts already hold their permits.
         let window_size = if has_outbox { DRAFTS_MAX } else { WINDOW_MAX };
-        let window = Arc::new(Semaphore::new(window_size.saturating_sub(drafts.len())));
+        let window = Arc::new(Semaphore::new(window_size.saturating_sub(draft_tickets.len())));
 
         let identity = account.file();
-        let task = Task::new(driver, account, state_sender, refusal_sender, window.clone(), drafts);
+        let task =
+            Task::new(driver, account, state_sender, refusal_sender, window.clone(), draft_tickets);
         let chat = Self {
             calls: call_sender,
-            tickets: Arc::new(AtomicU64::new(0)),
+            last_ticket: Arc::new(AtomicU64::new(0)),
             window,
             state,
             refusals,
@@ -348,7 +383,7 @@ impl Chat {
         &self.left
     }
 
-    /// Whether there is an outbox, so that pending messages outlive this process.
+    /// Whether the outbox is stored in a file, so that pending messages outlive this process.
     pub const fn keeps(&self) -> bool {
         self.has_outbox
     }
@@ -363,6 +398,7 @@ impl Chat {
             state.wait_for(|state| state.server.is_some() || state.ended.is_some());
         let ended = match tokio::time::timeout(self.patience, attached_or_ended).await {
             Ok(Ok(state)) => state.ended.clone(),
+            // The time is up, or the task is gone.
             _ => return Err(ConnectError::NoServer(self.troubles())),
         };
 
@@ -379,29 +415,31 @@ impl Chat {
         let _ = state.wait_for(|state| state.server.is_none() || state.ended.is_some()).await;
     }
 
-    /// Whether the server has lost contact with the others, and the session has found no better one. Messages are still
-    /// stored, but users of other servers only get them later. The session keeps looking, and moves by itself.
+    /// Whether the session's server is not part of a working majority, and the session has found no
+    /// better server. Messages are still stored, but users of other servers only get them later.
+    /// The session keeps looking, and moves by itself.
     pub fn is_cut_off(&self) -> bool {
         *self.is_cut_off.borrow()
     }
 
-    /// Waits until [`Self::is_cut_off`] differs from `known`, and returns its new value. Returns `None` if the session
-    /// ends first. Cancel-safe.
+    /// Waits until [`Self::is_cut_off`] differs from `known`, and returns its new value. Returns
+    /// `None` if the session ends first. Cancel-safe.
     pub async fn cut_off_changed(&self, known: bool) -> Option<bool> {
         let mut watched = self.is_cut_off.clone();
         let changed = watched.wait_for(|is_cut_off| *is_cut_off != known).await;
         changed.ok().map(|is_cut_off| *is_cut_off)
     }
 
-    /// Waits until a message that is only stored can't be expected to be replicated soon. Cancel-safe.
+    /// Waits until it is no longer worth waiting for a stored message to be replicated, for example
+    /// because the server is cut off. Cancel-safe.
     #[doc(hidden)]
     pub async fn majority_ruled_out(&self) {
         // An error means that the session has ended, which rules it out too.
         let _ = self.may_reach_majority.clone().wait_for(|may_reach| !may_reach).await;
     }
 
-    /// A human-readable description of why no server was reached. It is empty, or starts with a colon so that it can
-    /// be appended to an error message.
+    /// A human-readable description of why no server was reached. It is empty, or starts with a
+    /// colon so that it can be appended to an error message.
     pub fn troubles(&self) -> String {
         let reasons = self.state.borrow().reasons();
         if reasons.is_empty() { String::new() } else { format!(": {}", reasons.join("; ")) }
@@ -426,9 +464,10 @@ impl Chat {
         clock.await.map_err(|_| ended())
     }
 
-    /// Waits until this session's changes, such as bans and deletions, are replicated. If that takes
-    /// more than about two seconds, it returns [`Level::Stored`]: a change can still be lost with its
-    /// server. Servers before 0.3.0 don't report when a change is replicated.
+    /// Waits until this session's changes, such as bans and deletions, are replicated, and returns
+    /// the level that they have reached. After about two seconds it gives up and returns
+    /// [`Level::Stored`], which means that a change can still be lost with its server. Servers
+    /// before 0.3.0 don't report when a change is replicated.
     ///
     /// # Errors
     /// [`Failure::Ended`] if the session has ended.
@@ -441,18 +480,19 @@ impl Chat {
         }
     }
 
-    /// Why a message was refused, in more detail than its [`Code`]. Available once
-    /// [`Event::Failed`] has reported it. Returns `None` if it failed for another reason. For old
-    /// refusals only the code is known.
+    /// Why a message was refused, in more detail than its [`Code`]. Pass the `ticket` and `failure`
+    /// of an [`Event::Failed`]. Returns `None` if the failure is not a refusal. Details are only
+    /// remembered for recent refusals, so the reason for an older one says no more than its code.
     pub fn why(&self, ticket: Ticket, failure: &Failure) -> Option<ErrorReason> {
         self.refusals.borrow().why(ticket, failure)
     }
 
     /// Issues a new ticket. They start at 1, because 0 stands for the session as a whole.
     fn ticket(&self) -> Ticket {
-        Ticket(self.tickets.fetch_add(1, Ordering::Relaxed) + 1)
+        Ticket(self.last_ticket.fetch_add(1, Ordering::Relaxed) + 1)
     }
 
+    /// Sends one of the requests that the first release had, and waits for its answer.
     async fn request(&self, request: ClientRequest) -> Result<Answer, Failure> {
         let (reply, answer) = oneshot::channel();
         let call = Call::Request { ticket: self.ticket(), request, reply };
@@ -460,7 +500,8 @@ impl Chat {
         answer.await.unwrap_or(Err(Failure::Ended))
     }
 
-    /// Sends the request of a feature that was added after the first release.
+    /// Sends a feature's request, and waits for its answer. Every request that was added after the
+    /// first release is a feature. To get the data that a request returns, use `query` instead.
     #[doc(hidden)]
     pub async fn request_feature<F: Feature + Send + 'static>(
         &self,
@@ -474,7 +515,8 @@ impl Chat {
         answer.await.unwrap_or(Err(Failure::Ended))
     }
 
-    /// Detaches and ends the session. Unanswered requests are abandoned.
+    /// Ends the session, and waits until its connection is closed. Unanswered requests are
+    /// abandoned. Despite the name, the account and its memberships remain.
     pub async fn leave_cluster(&self) {
         let (done, ended) = oneshot::channel();
         if self.calls.send(Call::Detach(done)).await.is_ok() {
@@ -486,21 +528,23 @@ impl Chat {
 
 /// The messages that an earlier process left in the outbox's journal.
 fn restored_messages(journal: &Journal) -> Vec<Left> {
-    let messages = journal.messages().iter().map(|(nth, message)| Left {
-        ticket: Ticket::restored(*nth),
+    let messages = journal.messages().iter().map(|(number, message)| Left {
+        ticket: Ticket::restored(*number),
         to: message.to.clone(),
         text: message.text.clone(),
     });
     messages.collect()
 }
 
-/// The tickets of the drafts: the restored messages that have no ID yet. They count against the client's limit on new
-/// messages. Restored messages that do have an ID don't count, and there can be many more of them.
+/// The tickets of the journal's drafts. A draft is a message that waits to be sent for the first
+/// time, and so has no ID yet. Only drafts count against the client's limit on new messages. The
+/// journal can hold many more messages that do have an ID.
 fn drafts(journal: &Journal) -> BTreeSet<Ticket> {
-    let drafts = journal.messages().iter().filter(|(_, message)| message.mid.is_none());
-    drafts.map(|(nth, _)| Ticket::restored(*nth)).collect()
+    let without_id = journal.messages().iter().filter(|(_, message)| message.mid.is_none());
+    without_id.map(|(number, _)| Ticket::restored(*number)).collect()
 }
 
+/// The error for an argument that is rejected here, without asking a server.
 fn invalid(reason: String) -> Failure {
     Failure::Refused(Code::Invalid, reason)
 }
@@ -524,8 +568,8 @@ mod tests {
             let text = "hello".into();
             JournalRecord::Said { nth, to, text, level: Level::Stored }
         };
-        let named = JournalRecord::Named { nth: 1, mid: Mid::new(1) };
-        let journal: Journal = [message(1), named, message(2)].into_iter().collect();
+        let first_gets_id = JournalRecord::Named { nth: 1, mid: Mid::new(1) };
+        let journal: Journal = [message(1), first_gets_id, message(2)].into_iter().collect();
         assert_eq!(drafts(&journal), BTreeSet::from([Ticket::restored(2)]));
     }
 }

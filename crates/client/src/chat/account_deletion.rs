@@ -1,5 +1,8 @@
-//! Deletes an account, and finds its files on this computer so that `stored_account.rs` can remove
-//! them.
+//! Deletes an account, and finds the files that it leaves on this computer.
+//!
+//! [`Chat::delete_account`] only sends the request. The servers then end all sessions of the
+//! account. In each of those sessions, `stored_account.rs` uses the other functions here to
+//! recognize the deletion and to list the files that it must remove.
 
 use std::path::{Path, PathBuf};
 
@@ -16,26 +19,28 @@ use crate::identity::IdentityFile;
 
 impl Chat {
     /// Permanently deletes this account, or the one named `nick`, which only the cluster's owner
-    /// can do. With `messages`, its messages and reactions are deleted too.
+    /// can do. If `messages` is true, its messages and reactions are deleted too.
     ///
-    /// All sessions of the account end. If this is one of them, the account's file, outbox and
-    /// drafts are removed before this returns.
+    /// All sessions of the account end. If this session is one of them, the account's file,
+    /// outbox and drafts are removed before the method returns.
     ///
     /// # Errors
     /// See [`Failure`]. The owner must transfer ownership before deleting their own account.
     pub async fn delete_account(&self, nick: Option<&str>, messages: bool) -> Result<(), Failure> {
+        // The session only knows its own account once it is attached.
         self.attached().await.map_err(|error| match error {
             ConnectError::Refused(failure) => failure,
             _ => Failure::TimedOut,
         })?;
-        let own = self.state().account.ok_or(Failure::Ended)?;
+        let own_account = self.state().account.ok_or(Failure::Ended)?;
+
         let account = match nick {
             Some(nick) => self.author_named(nick).await?,
-            None => own,
+            None => own_account,
         };
         self.request_feature(DeleteAccount::new(account, messages)).await?;
 
-        if account == own {
+        if account == own_account {
             // Wait for the session to end. An error also means that it has ended.
             let _ = self.state.clone().wait_for(|state| state.ended.is_some()).await;
         }
@@ -49,15 +54,17 @@ pub(super) fn deleted_account(event: &ClientEvent, client: &Client) -> Option<Ac
         ClientEvent::Ended(Some(Failure::Refused(Code::BadToken, reason)))
             if client.cause_of(reason).is_some_and(Cause::is_account_deletion) =>
         {
-            // No server may have welcomed this client, so only the token names the account.
+            // The client may have been refused at its first attach, before any server told it its
+            // account. So read the account from its token.
             Token::unverified(client.token()).map(|token| token.account)
         }
         _ => None,
     }
 }
 
-/// The paths to remove for a deleted account: each candidate that stores the account, together with
-/// its outbox, drafts and shared restrictions.
+/// The paths to remove for a deleted account: each of the `candidates` that stores the account,
+/// together with its outbox, drafts and shared restrictions. Some of the paths may not exist.
+/// `state_folder` is the folder in which this computer stores the cluster's accounts.
 pub(super) fn files_of(
     account: AccountId,
     candidates: Vec<IdentityFile>,
@@ -79,7 +86,8 @@ pub(super) fn files_of(
     paths
 }
 
-/// The account files in the same state folder, including those that a login has replaced.
+/// All account files in the folder of `file`, including `file` itself and backups. An account that
+/// has had several names can be stored in several of them.
 pub(super) fn neighbors(file: &IdentityFile) -> Vec<IdentityFile> {
     let Some(folder) = file.path().parent() else { return Vec::new() };
     let Ok(entries) = std::fs::read_dir(folder) else { return Vec::new() };
@@ -87,7 +95,8 @@ pub(super) fn neighbors(file: &IdentityFile) -> Vec<IdentityFile> {
     paths.filter(|path| is_account_file(path)).map(IdentityFile::new).collect()
 }
 
-/// Whether a path ends in `.id`, or in the `.before`, `.before2` and so on of a backup.
+/// Whether a path names an account file (`.id`) or a backup (`.before`, `.before2` and so on). A
+/// login makes a backup when it replaces another account's file.
 fn is_account_file(path: &Path) -> bool {
     let extension = path.extension().and_then(|extension| extension.to_str());
     extension.is_some_and(|extension| extension == "id" || extension.starts_with("before"))

@@ -1,4 +1,5 @@
-//! Administrators, and what they can read: the list of accounts and the audit log.
+//! The [`Chat`] methods that appoint and list administrators, and that read what only they and the
+//! cluster's owner may see: the list of accounts and the audit log.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::admin::account_list::{
@@ -10,7 +11,8 @@ use chatty_protocol::features::admin::audit::{AuditPage, ReadAuditLog};
 use super::Chat;
 
 impl Chat {
-    /// Appoints or removes an administrator. Only the owner can do this.
+    /// Makes a user an administrator, or takes that role away if `is_administrator` is false. Only
+    /// the cluster's owner can do this.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -28,20 +30,18 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn administrators(&self) -> Result<Vec<AccountInfo>, Failure> {
-        let mut all = Vec::new();
+        let mut administrators = Vec::new();
         let mut after = None;
         loop {
-            let page = self
-                .list_accounts(ListAccounts::new(
-                    String::new(),
-                    AccountFilter::Administrators,
-                    after,
-                ))
-                .await?;
-            all.extend(page.accounts);
+            // An empty search text matches every account.
+            let search_text = String::new();
+            let request = ListAccounts::new(search_text, AccountFilter::Administrators, after);
+            let page = self.list_accounts(request).await?;
+            administrators.extend(page.accounts);
+
             after = page.next;
             if after.is_none() {
-                return Ok(all);
+                return Ok(administrators);
             }
         }
     }

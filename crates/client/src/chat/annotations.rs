@@ -1,4 +1,8 @@
-//! Editing, deleting and reacting to messages, and announcing that the user is typing.
+//! The [`Chat`] methods that edit, delete and react to messages, and that announce that the user is
+//! typing. [`parse_emoji`] reads the emoji for a reaction.
+//!
+//! An [`Identity`] here identifies a message, not a user: it holds the message's room, sender and
+//! ID. The crate exports it as `MessageId`.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::event::Identity;
@@ -11,15 +15,16 @@ use chatty_protocol::types::annotation::check_emoji;
 
 use super::{Chat, invalid};
 
-/// The fully qualified form of an emoji, given as itself or as `:name:`. Reactions are counted
-/// together only if they have the same form.
+/// Parses an emoji that is given as itself or as `:name:`, and returns the form that Unicode calls
+/// fully qualified. Some emoji can be encoded in several ways, and reactions are only counted
+/// together if they have the same form.
 ///
 /// # Errors
-/// A description of what is wrong.
+/// The text is neither one emoji nor a known name. The error is a message for the user.
 pub fn parse_emoji(text: &str) -> Result<String, String> {
     match chatty_view::emoji::lookup(text) {
         Some(emoji) => Ok(emoji.to_owned()),
-        // It may be newer than the table.
+        // The text looks like an emoji, which may be newer than this program's table of them.
         None if check_emoji(text).is_ok() => Ok(text.to_owned()),
         None if text.starts_with(':') => {
             Err(format!("no emoji is named {text}; try :thumbsup: or paste one"))
@@ -53,30 +58,31 @@ impl Chat {
     /// See [`Failure`].
     pub async fn react(&self, message: Identity, emoji: &str) -> Result<(), Failure> {
         let emoji = parse_emoji(emoji).map_err(invalid)?;
-        self.request_feature(React::new(message, emoji, true)).await.map(drop)
+        let add = true;
+        self.request_feature(React::new(message, emoji, add)).await.map(drop)
     }
 
-    /// Removes this account's reaction, if it has one.
+    /// Removes this account's reaction with this emoji from a message, if there is one.
     ///
     /// # Errors
     /// See [`Failure`].
     pub async fn remove_reaction(&self, message: Identity, emoji: &str) -> Result<(), Failure> {
         let emoji = parse_emoji(emoji).map_err(invalid)?;
-        self.request_feature(React::new(message, emoji, false)).await.map(drop)
+        let add = false;
+        self.request_feature(React::new(message, emoji, add)).await.map(drop)
     }
 
-    /// Removes everyone's reactions with an emoji.
+    /// Removes everyone's reactions with this emoji from a message.
     ///
     /// # Errors
     /// See [`Failure`]. Only moderators can do this.
     pub async fn clear_reaction(&self, message: Identity, emoji: &str) -> Result<(), Failure> {
-        self.request_feature(ClearReaction::new(message, parse_emoji(emoji).map_err(invalid)?))
-            .await
-            .map(drop)
+        let emoji = parse_emoji(emoji).map_err(invalid)?;
+        self.request_feature(ClearReaction::new(message, emoji)).await.map(drop)
     }
 
     /// Shows for five seconds that this account is typing in a room or an existing direct
-    /// conversation. Repeat it every three seconds for longer.
+    /// conversation. To show it for longer, call this every three seconds.
     ///
     /// # Errors
     /// See [`Failure`].

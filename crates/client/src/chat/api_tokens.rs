@@ -1,4 +1,5 @@
-//! The account's tokens for the HTTP API.
+//! The [`Chat`] methods that create, list and revoke the account's API tokens. A program presents
+//! such a token to use the HTTP API on the account's behalf.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::account::api_tokens::{
@@ -8,8 +9,8 @@ use chatty_protocol::features::account::api_tokens::{
 use super::Chat;
 
 impl Chat {
-    /// Creates an API token. It works until it is revoked, the password is changed, or this device
-    /// is revoked.
+    /// Creates an API token, which is listed under `name`. The token works until it is revoked, the
+    /// account's password is changed, or the device that created it is revoked.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -17,7 +18,7 @@ impl Chat {
         self.query(CreateApiToken::new(name.to_owned())).await
     }
 
-    /// The account's working API tokens, newest first.
+    /// Lists the account's API tokens that still work, newest first.
     ///
     /// # Errors
     /// See [`Failure`].

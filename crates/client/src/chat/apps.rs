@@ -1,4 +1,8 @@
-//! Administering apps.
+//! The [`Chat`] methods that administer apps.
+//!
+//! An *app* is an account that a program uses through a Slack-compatible API, so an [`AccountId`]
+//! identifies it. Its [`AppSetup`] lists its slash commands and its request URL, to which servers
+//! send users' commands and clicks. The user who creates an app is responsible for it.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::apps::{
@@ -11,7 +15,8 @@ use chatty_protocol::id::AccountId;
 use super::Chat;
 
 impl Chat {
-    /// Creates an app, as an administrator.
+    /// Creates an app, and returns its secrets, which are never shown again. Only an administrator
+    /// can do this.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -19,7 +24,7 @@ impl Chat {
         self.query(CreateApp::new(name.to_owned(), setup)).await
     }
 
-    /// The apps, by name.
+    /// Lists the apps, sorted by name. Only administrators get their details.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -27,7 +32,7 @@ impl Chat {
         Ok(self.query(ListApps::default()).await?.apps)
     }
 
-    /// Replaces the commands and the request URL of one's own app.
+    /// Replaces the commands and the request URL of an app that this user is responsible for.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -40,12 +45,12 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn add_app(&self, app: AccountId, room: &str) -> Result<(), Failure> {
-        self.request_feature(AddMember::new(self.room_id(room).await?, UserRef::Account(app)))
-            .await
-            .map(drop)
+        let room_id = self.room_id(room).await?;
+        self.request_feature(AddMember::new(room_id, UserRef::Account(app))).await.map(drop)
     }
 
-    /// Replaces the tokens of one's own app.
+    /// Revokes the tokens and the signing secret of an app that this user is responsible for, and
+    /// returns new ones.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -53,7 +58,7 @@ impl Chat {
         self.query(ReplaceAppTokens::new(app)).await
     }
 
-    /// Removes an app, as an administrator.
+    /// Deletes an app's account. Its messages stay. Only an administrator can do this.
     ///
     /// # Errors
     /// See [`Failure`].

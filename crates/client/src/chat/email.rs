@@ -1,4 +1,5 @@
-//! The account's email address.
+//! The [`Chat`] method that sets or removes the account's email address. Servers use the address
+//! for password resets, and to tell the user what they have missed.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::account::email::SetEmail;
@@ -7,7 +8,11 @@ use chatty_protocol::types::secret::Secret;
 use super::Chat;
 
 impl Chat {
-    /// Sends a confirmation link to an address, or removes the account's address. `language` is a tag such as `de`.
+    /// Starts setting the account's email address: a server sends a confirmation link to `address`.
+    /// If `address` is `None`, the current address is removed.
+    ///
+    /// `password` is the account's password. `language` is the language for emails, as a tag such
+    /// as `de`.
     ///
     /// # Errors
     /// See [`Failure`].

@@ -1,7 +1,11 @@
 //! The [`Chat`] methods that upload and download the file attached to a message.
 //!
-//! An upload has two steps: the message is sent first, and the file's bytes follow. Each transfer
-//! needs a ticket, a string from a server that grants access to one message's file.
+//! An upload has two steps: the message is sent first, and the file's bytes follow. The message has
+//! an [`Attachment`], which describes the file, and a [`Source`] supplies the bytes.
+//!
+//! The bytes don't pass through the session. [`FileServers`] transfers them with a *file ticket*, a
+//! string from a server that grants access to one message's file. It is unrelated to the `Ticket`
+//! that numbers a request. An [`Identity`] here identifies a message: its room, sender and ID.
 
 use std::io::Write;
 
@@ -22,8 +26,8 @@ impl Chat {
     /// Sends a file with a caption, which may be empty. Returns its message's ID once the file is
     /// replicated.
     ///
-    /// This is [`Self::send_file`] followed by [`Self::upload_file`]. Call those to send a reply,
-    /// or to resume or delete an upload that has failed.
+    /// This is [`Self::send_file`] followed by [`Self::upload_file`]. Call them separately to send
+    /// the file as a reply, or to have the message's ID for resuming or deleting a failed upload.
     ///
     /// # Errors
     /// See [`TransferFailure`].
@@ -34,21 +38,23 @@ impl Chat {
         caption: &str,
         progress: impl FnMut(Progress),
     ) -> Result<Identity, TransferFailure> {
-        let message = self.send_file(to, source.attachment(), caption, None).await?;
+        let no_reply = None;
+        let message = self.send_file(to, source.attachment(), caption, no_reply).await?;
         self.upload_file(message, source, progress).await?;
         Ok(message)
     }
 
-    /// Checks whether the limits allow a file of this size, before the work of hashing it.
+    /// Asks whether the limits allow a file of `size` bytes. This saves the work of hashing a file
+    /// that would be refused.
     ///
     /// # Errors
-    /// See [`Failure`].
+    /// [`Failure::Refused`] if they don't. See also [`Failure`].
     pub async fn check_upload(&self, size: u64) -> Result<(), Failure> {
         self.request_feature(CheckUpload::new(size)).await.map(drop)
     }
 
     /// Sends a file's message, which shows as unfinished until [`Self::upload_file`] has sent the
-    /// bytes. Returns its ID when [`Self::send`] would return.
+    /// bytes. Waits as long as [`Self::send`] does, and returns the message's ID.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -59,6 +65,7 @@ impl Chat {
         caption: &str,
         reply: Option<Reply>,
     ) -> Result<Identity, Failure> {
+        // `send_file_with` adds the file to the extras.
         self.send_file_with(to, file, caption, Extras::new(reply, None)).await
     }
 
@@ -74,8 +81,10 @@ impl Chat {
         mut extras: Extras,
     ) -> Result<Identity, Failure> {
         extras.file = Some(Box::new(file.clone()));
+        // The text starts with a label that names the file, for clients that can't show files.
         let text = file.text_with(caption);
         let sent = self.say_with(to.clone(), &text, Level::Replicated, extras).await?;
+
         let room = match sent.room {
             Some(room) => room,
             None => self.conversation_id(&to).await?,
@@ -117,8 +126,8 @@ impl Chat {
         self.file_servers().await?.download(&ticket, file, sink, progress).await
     }
 
-    /// A ticket for a message's file, which works on every server for at least 12 hours. The file
-    /// is also at `/files/TICKET` on each server's web address.
+    /// Requests a ticket for a message's file. The ticket works on every server for at least 12
+    /// hours. With it, the file is also available at `/files/TICKET` on each server's web address.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -126,17 +135,18 @@ impl Chat {
         self.file_access(message).await.map(|access| access.ticket)
     }
 
-    /// Like [`Self::file_ticket`], with the file's state.
+    /// Like [`Self::file_ticket`], but also returns the state of the file's upload.
     ///
     /// # Errors
     /// See [`Failure`].
     pub async fn file_access(&self, message: Identity) -> Result<FileAccess, Failure> {
-        let mut tickets =
-            self.query(GetFileTickets::new(message.room, vec![message.into()])).await?;
-        tickets.files.pop().ok_or_else(unexpected_answer)
+        let request = GetFileTickets::new(message.room, vec![message.into()]);
+        let mut response = self.query(request).await?;
+        response.files.pop().ok_or_else(unexpected_answer)
     }
 
-    /// The servers for transfers with a ticket.
+    /// Returns a handle to the servers that uploads or downloads a file, given its ticket. A
+    /// transfer gives up if it makes no progress within the session's timeout.
     ///
     /// # Errors
     /// The session has ended.

@@ -1,16 +1,23 @@
-//! Creating, listing and revoking invitations, and the chat's name that they show.
+//! The [`Chat`] methods that create, list and revoke invitations. An invitation is a link that
+//! admits new users to the chat, and optionally to one room. `admin.rs` has the method that accepts
+//! an invitation.
+//!
+//! Invitations show the chat's name, so the methods that read and set that name are here too.
 
 use chatty_protocol::client::Failure;
 use chatty_protocol::features::admin::chat_name::{ChatInfo, GetChatInfo, SetChatName};
+use chatty_protocol::features::admin::external::InviteExternal;
 use chatty_protocol::features::invite::{
     CreatedInvitation, InvitationInfo, Invite, ListInvitations, RevokeInvitations,
 };
 
 use super::Chat;
-use chatty_protocol::features::admin::external::InviteExternal;
 
 impl Chat {
-    /// Like [`Self::invite`], but also returns the invitation's ID and whom it admits.
+    /// Creates an invitation that admits up to `people` users to the chat, and to `room` if one is
+    /// given. It expires at `until_ms`, in Unix milliseconds.
+    ///
+    /// Unlike [`Self::invite`], this also returns the invitation's ID and whom it admits.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -27,7 +34,8 @@ impl Chat {
         self.query(Invite { room, until_ms, people }).await
     }
 
-    /// Like [`Self::create_invitation`], for external members.
+    /// Like [`Self::create_invitation`], but the new users become external members, who see only
+    /// the rooms that they are added to.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -41,19 +49,21 @@ impl Chat {
         self.query(request).await
     }
 
-    /// The active invitations that this user can revoke, newest first: their own, and those to the rooms that they
-    /// moderate. The owner gets all.
+    /// Lists the active invitations that this user can revoke, newest first: their own, and those
+    /// to the rooms that they moderate. The cluster's owner gets all invitations.
     ///
     /// # Errors
     /// See [`Failure`].
     pub async fn invitations(&self) -> Result<Vec<InvitationInfo>, Failure> {
-        let pieces = self.query_all(ListInvitations {}).await?;
-        // After a failover, the next server sends the list from its start.
-        let start = pieces.iter().rposition(|piece| piece.is_first).unwrap_or(0);
-        Ok(pieces.into_iter().skip(start).flat_map(|piece| piece.invitations).collect())
+        let chunks = self.query_all(ListInvitations {}).await?;
+        // The list arrives in chunks. After a failover, the next server starts again with a first
+        // chunk, so ignore everything before the latest such chunk.
+        let start = chunks.iter().rposition(|chunk| chunk.is_first).unwrap_or(0);
+        Ok(chunks.into_iter().skip(start).flat_map(|chunk| chunk.invitations).collect())
     }
 
-    /// Revokes one invitation or all of [`Self::invitations`], permanently. People who have joined stay.
+    /// Permanently revokes one invitation, or all that [`Self::invitations`] lists. Users who have
+    /// already joined stay.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -69,7 +79,8 @@ impl Chat {
         self.query(GetChatInfo {}).await
     }
 
-    /// Sets the chat's name, or removes it if `name` is empty. Only the owner can.
+    /// Sets the chat's name, or removes it if `name` is empty. Only the cluster's owner can do
+    /// this.
     ///
     /// # Errors
     /// See [`Failure`].

@@ -1,4 +1,14 @@
-//! The methods of [`Chat`] that join and leave rooms, send messages, and read history.
+//! The [`Chat`] methods that join and leave rooms, send messages, read history, and mark messages
+//! as shown.
+//!
+//! There are two families of methods for sending:
+//!
+//! - [`Chat::say`] and its variants wait until the message has reached a [`Level`]: stored on one
+//!   server, or replicated. `send`, `dm` and `reply` are shortcuts for common cases.
+//! - [`Chat::submit`] and its variants only queue the message. They return a [`Ticket`], and the
+//!   outcome arrives later as an event with that ticket.
+//!
+//! History is read in pages, from the newest message backwards.
 
 use std::collections::BTreeSet;
 
@@ -17,12 +27,13 @@ use super::{Chat, invalid};
 use crate::activity::DetailedMessage;
 use crate::events::Message;
 
-/// A part of a timeline.
+/// The most recent messages of a room or a direct conversation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct History {
     /// The messages, oldest first.
     pub messages: Vec<Message>,
-    /// Whether this includes everything that any server had on disk a few seconds ago.
+    /// Whether the answering server had everything that any server had on disk a few seconds ago.
+    /// If not, messages may be missing.
     pub complete: bool,
     /// The servers that the answering server cannot reach.
     pub unreachable: Vec<ServerName>,
@@ -34,14 +45,16 @@ pub struct History {
 pub struct DetailedHistory {
     /// The messages, oldest first.
     pub messages: Vec<DetailedMessage>,
-    /// Whether this includes everything that any server had on disk a few seconds ago.
+    /// Whether the answering server had everything that any server had on disk a few seconds ago.
+    /// If not, messages may be missing.
     pub complete: bool,
     /// The servers that the answering server cannot reach.
     pub unreachable: Vec<ServerName>,
 }
 
 impl Chat {
-    /// Joins a room as a member, and returns its `last` most recent entries.
+    /// Joins a room as a member, and starts receiving its messages. The result includes the room's
+    /// newest entries. `last` is how many, up to one page.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -49,7 +62,8 @@ impl Chat {
         self.open(room, last, Mode::Join).await
     }
 
-    /// Watches a room for the duration of this session.
+    /// Like [`Self::join`], but only receives the room's messages while this session lasts, without
+    /// becoming a member.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -57,6 +71,7 @@ impl Chat {
         self.open(room, last, Mode::Watch).await
     }
 
+    /// Starts receiving a room's messages in this session. `mode` says whether to join the room.
     async fn open(&self, room: &str, last: u32, mode: Mode) -> Result<RoomOpened, Failure> {
         check_room_ref(room)?;
         let room = room.to_owned();
@@ -64,7 +79,7 @@ impl Chat {
         self.query_legacy(ClientRequest::Open { room, last, mode }).await
     }
 
-    /// Stops receiving a room's messages in this session, and stays a member.
+    /// Stops receiving a room's messages in this session. The account stays a member.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -94,7 +109,7 @@ impl Chat {
         self.say(Target::Room(room.to_owned()), text, Level::Replicated).await
     }
 
-    /// Sends a direct message. Returns like [`Self::send`].
+    /// Sends a direct message. Waits as long as [`Self::send`] does.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -102,7 +117,8 @@ impl Chat {
         self.say(Target::Nick(nick.to_owned()), text, Level::Replicated).await
     }
 
-    /// Sends a message. Returns once it has reached `level`, or once it is stored if that is slow.
+    /// Sends a message, and returns once it has reached `level`. If replication is slow, this
+    /// returns once the message is stored. The result has the level that was reached.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -110,7 +126,8 @@ impl Chat {
         self.say_with(to, text, level, Extras::default()).await
     }
 
-    /// Replies to a message in its room or direct conversation. Returns like [`Self::send`].
+    /// Replies to a message in its room or direct conversation. Waits as long as [`Self::send`]
+    /// does.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -134,12 +151,16 @@ impl Chat {
         level: Level,
         reply: Reply,
     ) -> Result<MessageState, Failure> {
-        self.say_with(to, text, level, Extras::new(Some(reply), None)).await
+        let no_file = None;
+        let extras = Extras::new(Some(reply), no_file);
+        self.say_with(to, text, level, extras).await
     }
 
     /// Sends a message without waiting for the response, which arrives as [`Event::State`] or
-    /// [`Event::Failed`] with the returned ticket. Waits while 256 messages are unacknowledged, or
-    /// 4096 with an outbox.
+    /// [`Event::Failed`] with the returned ticket.
+    ///
+    /// This only waits while too many earlier messages are unanswered. The limit is 256, or 4096 if
+    /// the outbox is stored in a file.
     ///
     /// [`Event::State`]: crate::view::Event::State
     /// [`Event::Failed`]: crate::view::Event::Failed
@@ -147,7 +168,7 @@ impl Chat {
     /// # Errors
     /// See [`Failure`].
     pub async fn submit(&self, to: Target, text: &str, level: Level) -> Result<Ticket, Failure> {
-        self.enqueue(to, text, level, Extras::default(), None).await
+        self.submit_with(to, text, level, Extras::default()).await
     }
 
     /// Like [`Self::submit`], as a reply: see [`DetailedMessage::as_parent`].
@@ -161,7 +182,9 @@ impl Chat {
         level: Level,
         reply: Reply,
     ) -> Result<Ticket, Failure> {
-        self.enqueue(to, text, level, Extras::new(Some(reply), None), None).await
+        let no_file = None;
+        let extras = Extras::new(Some(reply), no_file);
+        self.submit_with(to, text, level, extras).await
     }
 
     /// Like [`Self::submit`], with any extras: see [`Self::say_with`].
@@ -178,8 +201,8 @@ impl Chat {
         self.enqueue(to, text, level, extras, None).await
     }
 
-    /// Like [`Self::say`], for a message that is [urgent](Extras::is_urgent), or a reply that
-    /// [stays in its thread](Extras::is_thread_only).
+    /// Like [`Self::say`], with any extras. For example, they can make a message
+    /// [urgent](Extras::is_urgent), or a reply that [stays in its thread](Extras::is_thread_only).
     ///
     /// # Errors
     /// See [`Failure`]. An urgent message to a room must mention a member with `@`.
@@ -190,36 +213,37 @@ impl Chat {
         level: Level,
         extras: Extras,
     ) -> Result<MessageState, Failure> {
-        let (reply, answer) = oneshot::channel();
-        self.enqueue(to, text, level, extras, Some(reply)).await?;
-        answer.await.unwrap_or(Err(Failure::Ended))
+        let (outcome_sender, outcome) = oneshot::channel();
+        self.enqueue(to, text, level, extras, Some(outcome_sender)).await?;
+        outcome.await.unwrap_or(Err(Failure::Ended))
     }
 
-    /// Hands a message to the client's task. `reply` receives the outcome, if the caller waits.
+    /// Hands a message to the session's task. A caller that waits for the outcome passes
+    /// `outcome_sender`. Otherwise the outcome is only reported as an event.
     async fn enqueue(
         &self,
         to: Target,
         text: &str,
         level: Level,
         extras: Extras,
-        reply: Option<oneshot::Sender<Result<MessageState, Failure>>>,
+        outcome_sender: Option<oneshot::Sender<Result<MessageState, Failure>>>,
     ) -> Result<Ticket, Failure> {
         check_text(text).map_err(invalid)?;
 
-        // The window limits the number of unanswered messages. The permit outlives this call, and
-        // is returned when the message is answered.
+        // The window limits the number of unanswered messages. The permit must outlive this call,
+        // so it is forgotten here. The task adds it back when the message is answered.
         let permit = self.window.acquire().await.map_err(|_| Failure::Ended)?;
         permit.forget();
 
         let ticket = self.ticket();
         let text = text.to_owned();
-        let call = Call::Send { ticket, to, text, level, extras, reply };
+        let call = Call::Send { ticket, to, text, level, extras, reply: outcome_sender };
         self.calls.send(call).await.map_err(|_| Failure::Ended)?;
         Ok(ticket)
     }
 
-    /// The `last` most recent messages of a room or direct conversation, fetched in as many pages
-    /// as needed.
+    /// Fetches the newest messages of the room or direct conversation `of`, in as many pages as
+    /// needed. `last` is the maximum number of messages.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -239,44 +263,52 @@ impl Chat {
         of: Target,
         last: u64,
     ) -> Result<DetailedHistory, Failure> {
-        let room = self.name_if_room(&of).await?;
-        let read = |before, limit| self.page(of.clone(), before, limit);
-        self.read_backwards(room.as_deref(), last, read).await
+        let room_name = self.name_if_room(&of).await?;
+        let read_page = |before, limit| self.page(of.clone(), before, limit);
+        self.read_backwards(room_name.as_deref(), last, read_page).await
     }
 
-    /// The room's name, or `None` if the target is a direct conversation.
-    pub(super) async fn name_if_room(&self, of: &Target) -> Result<Option<String>, Failure> {
-        match of {
+    /// Looks up a room's name. Returns `None` if the conversation is a direct one.
+    pub(super) async fn name_if_room(
+        &self,
+        conversation: &Target,
+    ) -> Result<Option<String>, Failure> {
+        match conversation {
             Target::Room(name) => self.room_name(name).await.map(Some),
             Target::Nick(_) | Target::Account(_) => Ok(None),
         }
     }
 
-    /// The messages among these entries. `room` is the room's name.
-    pub(super) fn decode(&self, messages: &[Line], room: Option<&str>) -> Vec<DetailedMessage> {
-        let me = self.state.borrow().account.unwrap_or_default();
-        messages
+    /// Decodes the messages among these timeline entries, and skips other entries such as joins.
+    /// `room_name` is `None` for a direct conversation.
+    pub(super) fn decode(&self, entries: &[Line], room_name: Option<&str>) -> Vec<DetailedMessage> {
+        let own_account = self.state.borrow().account.unwrap_or_default();
+        // Only a message that is delivered live can be late.
+        let is_late = false;
+        entries
             .iter()
-            .filter_map(|message| DetailedMessage::of(message, false, room, me))
+            .filter_map(|entry| DetailedMessage::of(entry, is_late, room_name, own_account))
             .collect()
     }
 
-    /// Collects the `last` most recent messages. `read` fetches the page before a position.
+    /// Collects up to `count` of the newest messages, page by page, and returns them oldest first.
+    /// `read_page(before, limit)` must behave like [`Self::page`].
     pub(super) async fn read_backwards<F: Future<Output = Result<Page, Failure>>>(
         &self,
-        room: Option<&str>,
-        last: u64,
-        read: impl Fn(Option<Key>, u32) -> F,
+        room_name: Option<&str>,
+        count: u64,
+        read_page: impl Fn(Option<Key>, u32) -> F,
     ) -> Result<DetailedHistory, Failure> {
+        // The messages are collected newest first, and reversed at the end.
         let mut history = DetailedHistory { messages: vec![], complete: true, unreachable: vec![] };
         let mut before = None;
-        let mut remaining = last;
-        let mut seen = BTreeSet::new();
+        let mut remaining = count;
+        let mut collected_ids = BTreeSet::new();
 
-        // One page is read even if `last` is zero, to learn `complete` and `unreachable`.
+        // One page is read even if `count` is zero, to learn `complete` and `unreachable`.
         loop {
             let limit = u32::try_from(remaining).unwrap_or(u32::MAX).min(PAGE_LINES_MAX);
-            let page = read(before, limit).await?;
+            let page = read_page(before, limit).await?;
             history.complete &= page.complete;
             for server_name in page.unreachable {
                 if !history.unreachable.contains(&server_name) {
@@ -284,16 +316,21 @@ impl Chat {
                 }
             }
 
+            // The next page ends before this page's oldest entry.
             before = page.lines.first().map(|entry| entry.key());
-            for message in self.decode(&page.lines, room).into_iter().rev() {
-                // A message may have moved to an earlier position between two pages.
-                if remaining > 0 && seen.insert((message.account, message.mid)) {
+            for message in self.decode(&page.lines, room_name).into_iter().rev() {
+                if remaining == 0 {
+                    break;
+                }
+                // A message comes twice if it moved to an earlier position between two requests.
+                let is_new = collected_ids.insert((message.account, message.mid));
+                if is_new {
                     history.messages.push(message);
                     remaining -= 1;
                 }
             }
 
-            if remaining == 0 || !page.more || before.is_none() {
+            if remaining == 0 || !page.more || page.lines.is_empty() {
                 break;
             }
         }
@@ -302,7 +339,8 @@ impl Chat {
         Ok(history)
     }
 
-    /// Fetches one page of a timeline.
+    /// Fetches one page of the timeline of `of`: up to `limit` entries that precede the position
+    /// `before`, or the newest entries if `before` is `None`. The page lists them oldest first.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -310,9 +348,12 @@ impl Chat {
         self.query_legacy(ClientRequest::History { of, before, limit }).await
     }
 
-    /// Marks messages as shown, so that direct messages are no longer pending. If this client is a
-    /// program ([`Self::start_unattended`]), they stay pending for the user. In a room, everything
-    /// up to the mark counts as read if a user saw it.
+    /// Tells the server that messages have been shown. Each pair is a conversation and the position
+    /// of a message in it.
+    ///
+    /// A direct message is *pending*, and so delivered to new sessions, until it is marked. In a
+    /// room, everything up to the marked message counts as read. The marks of a program that no
+    /// user watches ([`Self::start_unattended`]) leave messages pending and unread for the user.
     ///
     /// # Errors
     /// See [`Failure`].
