@@ -1,4 +1,12 @@
-//! Prints results to standard output and everything else to standard error.
+//! Prints the output of `chatty`'s commands, and words the lines that several commands share.
+//!
+//! Results go to standard output. [`Printer`] prints each result as text or, with `--json`, as one
+//! JSON object. Errors and notes, such as "switching servers", go to standard error, so that they
+//! don't disturb a script that parses the results. [`Paint`] adds colours. The functions named
+//! `…_line` only return a text, which their caller prints.
+//!
+//! Names and texts come from other users, so they pass through `sanitize`. It replaces line breaks
+//! and control characters, which could forge output or control the terminal.
 
 use std::collections::BTreeSet;
 use std::io::{ErrorKind, IsTerminal as _, Write as _};
@@ -24,18 +32,17 @@ use crate::output::json::{ClosedObject, EventObject, MessageObject};
 /// Prints results as text or JSON.
 #[derive(Clone, Copy, Debug)]
 pub struct Printer {
-    form: OutputFormat,
+    format: OutputFormat,
     paint: Paint,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum OutputFormat {
     Json,
-    Plain,
+    Text,
 }
 
-/// Whether to use colours. They are on for a terminal unless the user opts out
-/// (<https://no-color.org>).
+/// Whether text is printed with colours.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Paint {
     Colours,
@@ -43,13 +50,15 @@ pub enum Paint {
 }
 
 impl Paint {
+    /// Uses colours if standard output is a terminal, unless the user has opted out
+    /// (<https://no-color.org>).
     pub fn of_stdout() -> Self {
-        let unwanted = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
-        if !unwanted && std::io::stdout().is_terminal() { Self::Colours } else { Self::None }
+        let has_opted_out = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
+        if !has_opted_out && std::io::stdout().is_terminal() { Self::Colours } else { Self::None }
     }
 
-    /// Styles text with an SGR parameter, the number in an ANSI colour sequence. An empty parameter
-    /// leaves it unchanged.
+    /// Styles `text` with an SGR parameter, which is the number in an ANSI colour sequence, such as
+    /// `31` for red. An empty parameter leaves the text unchanged.
     pub fn text(self, sgr: &str, text: &str) -> String {
         match self {
             Self::Colours if !sgr.is_empty() => format!("\x1b[{sgr}m{text}\x1b[0m"),
@@ -57,14 +66,15 @@ impl Paint {
         }
     }
 
-    /// A name in its own colour.
+    /// Sanitises a nickname, and gives it its colour (see [`colour_of`]).
     pub fn nick(self, nick: &str) -> String {
         self.text(colour_of(nick), &sanitize::one_line(nick))
     }
 
-    /// Dims text that is not part of a message.
+    /// Dims `text`. This is for secondary text, such as a message's time.
     pub fn dim(self, text: &str) -> String {
-        self.text("2", text)
+        const DIM: &str = "2";
+        self.text(DIM, text)
     }
 }
 
@@ -72,6 +82,7 @@ impl Paint {
 pub fn colour_of(nick: &str) -> &'static str {
     // Red, green, yellow, blue, magenta and cyan.
     const COLOURS: [&str; 6] = ["31", "32", "33", "34", "35", "36"];
+    // The hash only has to spread the names over the colours.
     let hash = nick.bytes().fold(7u32, |hash, byte| hash.wrapping_mul(31) ^ u32::from(byte));
     COLOURS[hash as usize % COLOURS.len()]
 }
@@ -79,42 +90,45 @@ pub fn colour_of(nick: &str) -> &'static str {
 impl Printer {
     pub fn new(json: bool) -> Self {
         Self {
-            form: if json { OutputFormat::Json } else { OutputFormat::Plain },
+            format: if json { OutputFormat::Json } else { OutputFormat::Text },
             paint: Paint::of_stdout(),
         }
     }
 
-    /// Prints an object as JSON, or a line of text, and flushes.
+    /// Prints one result: `object` if the format is JSON, and otherwise the line that `as_text`
+    /// returns.
     pub fn print<T: serde::Serialize>(
         self,
         object: &T,
-        plain: impl FnOnce(Paint) -> String,
+        as_text: impl FnOnce(Paint) -> String,
     ) -> Result<(), Trouble> {
-        let line = match self.form {
+        let line = match self.format {
             OutputFormat::Json => sanitize::json(object)?,
-            OutputFormat::Plain => plain(self.paint),
+            OutputFormat::Text => as_text(self.paint),
         };
         print(&line)
     }
 
-    /// Prints an object that has no text form.
+    /// Prints `object` if the format is JSON, and otherwise nothing.
     pub fn print_json<T: serde::Serialize>(self, object: &T) -> Result<(), Trouble> {
-        match self.form {
+        match self.format {
             OutputFormat::Json => self.print(object, |_| String::new()),
-            OutputFormat::Plain => Ok(()),
+            OutputFormat::Text => Ok(()),
         }
     }
 
-    /// The authors to label as external. A failure must not keep the messages from being printed.
+    /// Looks up which authors of `messages` are external members, whom text output labels with
+    /// `(external)`. The list is empty for JSON, and also if the lookup fails, because that must
+    /// not keep the messages from being printed.
     pub async fn external_authors(
         self,
         chat: &Chat,
         messages: impl Iterator<Item = &DetailedMessage>,
     ) -> Vec<AccountId> {
         let authors: BTreeSet<_> = messages.map(|message| message.account).collect();
-        match self.form {
+        match self.format {
             OutputFormat::Json => Vec::new(),
-            OutputFormat::Plain => {
+            OutputFormat::Text => {
                 external_among(chat, authors.into_iter()).await.unwrap_or_default()
             }
         }
@@ -130,29 +144,33 @@ impl Printer {
         Ok(())
     }
 
+    /// Prints a pinned message.
     pub fn pinned(self, message: &DetailedMessage) -> Result<(), Trouble> {
         self.print(&MessageObject::pinned(message), |paint| {
             format!("{} {}", paint.dim("pinned"), marked_line(paint, message, &[], &[]))
         })
     }
 
-    /// Prints a message for `tail`. As text it has no marks, because scripts match these lines.
+    /// Prints a message for `chatty tail`, which follows a conversation. The text form has no marks
+    /// such as `(edited)`, because scripts match these lines.
     pub fn followed(self, message: &DetailedMessage) -> Result<(), Trouble> {
         self.print(&MessageObject::followed(message), |paint| message_line(paint, message))
     }
 
+    /// Prints a room event, such as a join. With `is_ban`, a kick is described as a ban.
     pub fn room_event(self, room_event: &Happening, is_ban: bool) -> Result<(), Trouble> {
         let object = EventObject::of(room_event, is_ban);
         self.print(&object, |paint| paint.dim(&room_event_line(room_event, is_ban)))
     }
 
+    /// Prints that the user is no longer in a room, and why.
     pub fn closed(self, closed: &RoomClosed, rejoin: Rejoin) -> Result<(), Trouble> {
         let object = ClosedObject::of(closed, rejoin == Rejoin::Banned);
         self.print(&object, |paint| paint.dim(&closed_line(closed, rejoin)))
     }
 }
 
-/// Prints a line to standard output and flushes.
+/// Prints a line to standard output and flushes. The error is meant to end the program.
 pub fn print(line: &str) -> Result<(), Trouble> {
     let mut stdout = std::io::stdout().lock();
     let written = writeln!(stdout, "{line}").and_then(|()| stdout.flush());
@@ -164,6 +182,7 @@ pub fn print(line: &str) -> Result<(), Trouble> {
 }
 
 /// Formats a message as `23:31:07 lobby ann: hello`. The date is added unless it is today's.
+/// `(late)` marks a message that arrived after newer ones.
 pub fn message_line(paint: Paint, message: &Message) -> String {
     let time = paint.dim(&format_time(message.time_ms));
     let late = if message.late { paint.dim("(late) ") } else { String::new() };
@@ -173,35 +192,44 @@ pub fn message_line(paint: Paint, message: &Message) -> String {
     format!("{time} {room} {late}{nick}: {text}")
 }
 
-/// Like [`message_line`], but summarises a poll, forward or call, and labels an author who is among
-/// `external`.
+/// Like [`message_line`], but summarises a poll, alert, forward or call, and labels an author who
+/// is among the `external` members.
 pub fn summary_line(paint: Paint, message: &DetailedMessage, external: &[AccountId]) -> String {
-    let summary = summarize(&message.content(), None, usize::MAX);
-    let text = match message.content() {
-        Content::Text(text) => text.to_owned(),
-        Content::Poll(_) => summary.into(),
-        Content::Alert { .. } => plain(&message.text),
-        // The text ends with a link, which here is the only way to reach the original or the call.
-        Content::Forward { .. } | Content::Call => {
-            // A call that has ended needs no link.
-            match Ending::split(&message.text) {
-                Some((_, ending)) => ending.added_to(&String::from(summary)),
-                None => {
-                    let link = message.text.split_whitespace().last().unwrap_or_default();
-                    format!("{summary} {link}")
-                }
-            }
-        }
-    };
+    let mut shown = Message { text: summary_text(message), ..message.message.clone() };
 
-    let mut shown = Message { text, ..message.message.clone() };
-    if external.contains(&shown.account) && !shown.account.is_imported() {
-        shown.nick = labelled_name(shown.account, &shown.nick, true).into();
+    // `message_line` already labels an imported author.
+    let is_external = external.contains(&shown.account);
+    if is_external && !shown.account.is_imported() {
+        shown.nick = labelled_name(shown.account, &shown.nick, is_external).into();
     }
     message_line(paint, &shown)
 }
 
-/// Like [`summary_line`], followed by the message's [`marks`], such as `(edited)`.
+/// The text that stands for a message in [`summary_line`].
+fn summary_text(message: &DetailedMessage) -> String {
+    // The summary names no file, and is not shortened.
+    let summary = summarize(&message.content(), None, usize::MAX);
+    match message.content() {
+        Content::Text(text) => text.to_owned(),
+        Content::Poll(_) => summary.into(),
+        // An alert keeps its whole text, without the markup.
+        Content::Alert { .. } => plain(&message.text),
+        Content::Forward { .. } | Content::Call => match Ending::split(&message.text) {
+            // The call is over, and a server has appended how it ended, such as `(3 min 5 s)`.
+            Some((_, ending)) => ending.added_to(&String::from(summary)),
+            // The last word is a link. In a terminal, it is the only way to reach the forwarded
+            // message or the call.
+            None => {
+                let link = message.text.split_whitespace().last().unwrap_or_default();
+                format!("{summary} {link}")
+            }
+        },
+    }
+}
+
+/// Like [`summary_line`], followed by the message's [`marks`], such as `(edited)`. `listed` has the
+/// messages that are printed along with it. A reply's mark takes the name of the parent's author
+/// from them.
 fn marked_line(
     paint: Paint,
     message: &DetailedMessage,
@@ -218,32 +246,38 @@ fn marked_line(
 /// Describes a room event, such as a join. With `is_ban`, a kick is described as a ban.
 pub fn room_event_line(room_event: &Happening, is_ban: bool) -> String {
     let nick = sanitize::one_line(&author_label(room_event.account, &room_event.nick));
-    let what = match &room_event.what {
+    let description = match &room_event.what {
         What::Joined => format!("{nick} joined"),
         What::Left => format!("{nick} left"),
-        What::Kicked { nick: user, reason, .. } => {
+        What::Kicked { nick: target, reason, .. } => {
             let verb = if is_ban { "banned" } else { "kicked" };
-            format!("{nick} {verb} {}{}", sanitize::one_line(user), because(reason))
+            format!("{nick} {verb} {}{}", sanitize::one_line(target), reason_suffix(reason))
         }
-        What::Role { nick: user, rank } => {
-            format!("{nick} made {} {rank}", sanitize::one_line(user))
+        What::Role { nick: target, rank } => {
+            format!("{nick} made {} {rank}", sanitize::one_line(target))
         }
         What::Topic(topic) if topic.is_empty() => format!("{nick} cleared the topic"),
         What::Topic(topic) => format!("{nick} set the topic: {}", sanitize::one_line(topic)),
-        What::Kept(keep) => format!("{nick} set what is kept: {}", describe_retention(*keep)),
+        What::Kept(retention) => {
+            format!("{nick} set what is kept: {}", describe_retention(*retention))
+        }
         What::Created => "the room was made".to_owned(),
         What::Renamed { before } => format!("{} is now {nick}", sanitize::one_line(before)),
     };
 
     match &room_event.room {
-        Some(room) => format!("{}: {what}", sanitize::one_line(room)),
-        None => what,
+        Some(room) => format!("{}: {description}", sanitize::one_line(room)),
+        None => description,
     }
 }
 
-/// Describes why a room was closed.
+/// Describes why a room was closed for this session, which means that the user is no longer in it.
+/// `rejoin` tells a ban from a kick.
 pub fn closed_line(closed: &RoomClosed, rejoin: Rejoin) -> String {
     let room = sanitize::one_line(&closed.name);
+
+    // Servers report every removal as `Kicked`, even the deletion of the room, which only its
+    // English reason identifies. `by` is the nickname of the user who acted, or empty.
     match &closed.why {
         ClosedWhy::Kicked { by, reason }
             if Cause::from_english(reason) == Some(Cause::RoomDeleted) && !by.is_empty() =>
@@ -251,31 +285,31 @@ pub fn closed_line(closed: &RoomClosed, rejoin: Rejoin) -> String {
             format!("{} deleted {room}", sanitize::one_line(by))
         }
         ClosedWhy::Kicked { by, reason } if by.is_empty() => {
-            format!("you are out of {room}{}", because(reason))
+            format!("you are out of {room}{}", reason_suffix(reason))
         }
         ClosedWhy::Kicked { by, reason } if rejoin == Rejoin::Banned => {
-            format!("{} banned you from {room}{}", sanitize::one_line(by), because(reason))
+            format!("{} banned you from {room}{}", sanitize::one_line(by), reason_suffix(reason))
         }
         ClosedWhy::Kicked { by, reason } => {
-            format!("{} kicked you out of {room}{}", sanitize::one_line(by), because(reason))
+            format!("{} kicked you out of {room}{}", sanitize::one_line(by), reason_suffix(reason))
         }
         ClosedWhy::Left => format!("you left {room}"),
     }
 }
 
-/// The reason in parentheses, or nothing if there is none.
-fn because(reason: &str) -> String {
+/// Formats a reason as ` (reason)`. An empty reason stays empty.
+fn reason_suffix(reason: &str) -> String {
     if reason.is_empty() { String::new() } else { format!(" ({})", sanitize::one_line(reason)) }
 }
 
 /// Formats a count with its singular or plural noun.
-pub fn count(count: u64, one: &str, many: &str) -> String {
-    format!("{count} {}", if count == 1 { one } else { many })
+pub fn count(count: u64, singular: &str, plural: &str) -> String {
+    format!("{count} {}", if count == 1 { singular } else { plural })
 }
 
-/// Formats a number of messages.
-pub fn messages(many: u64) -> String {
-    count(many, "message", "messages")
+/// Formats a number of messages, such as `2 messages`.
+pub fn messages(number: u64) -> String {
+    count(number, "message", "messages")
 }
 
 /// Prints an error to standard error.
@@ -289,15 +323,16 @@ pub fn note(text: &str) {
     let _ = writeln!(std::io::stderr().lock(), "{}", sanitize::one_line(text));
 }
 
-/// Reports the session events that the user of a command should know about.
+/// Prints a note on standard error if the user of a command should know about this session event.
 pub fn note_event(event: &Event) {
     match event {
-        // This was already reported as `Event::Held`.
+        // The client is looking for a server that accepts messages. `Event::Held` has said so.
         Event::Lost { why: LostWhy::Looking, .. } => {}
         Event::Lost { server, why: reason } => {
             note(&format!("{server}: {reason}; switching servers"))
         }
         Event::Attached(attached) => {
+            // The first connection has no outage before it, and needs no note.
             if attached.outage.is_some() {
                 note(&format!("connected to {}", attached.server));
             }
@@ -317,14 +352,15 @@ pub fn note_event(event: &Event) {
     }
 }
 
-/// Explains why messages can't be sent right now.
+/// Explains why `server` accepts no messages right now. The client holds them and retries.
 pub fn held_line(server: &ServerName, reason: &LostWhy) -> String {
     chatty_view::connection::held(server.as_str(), reason)
 }
 
-/// Warns that a server lacks events that the client has seen elsewhere.
+/// Warns that the newly attached server lacks events that the client has seen elsewhere. Returns
+/// `None` if it lacks none.
 pub fn stale_line(attached: &Attached) -> Option<String> {
-    let missing: u64 = attached.stale.iter().map(|(_, missing)| missing).sum();
+    let missing: u64 = attached.stale.iter().map(|(_origin, missing)| missing).sum();
     let server = &attached.server;
     match missing {
         0 => None,
@@ -339,7 +375,8 @@ pub fn stale_line(attached: &Attached) -> Option<String> {
     }
 }
 
-/// Explains why an answer may be incomplete.
+/// Explains why a server's response may be incomplete, or returns `None` if it is complete. Both
+/// arguments are fields of that response.
 pub fn incomplete_line(complete: bool, unreachable: &[ServerName]) -> Option<String> {
     if !unreachable.is_empty() {
         let names: Vec<_> = unreachable.iter().map(|server_name| server_name.as_str()).collect();
@@ -351,7 +388,7 @@ pub fn incomplete_line(complete: bool, unreachable: &[ServerName]) -> Option<Str
     Some("incomplete: this server may be missing data that the others have".into())
 }
 
-/// Warns on standard error if an answer may be incomplete.
+/// Warns on standard error if a server's response may be incomplete. See [`incomplete_line`].
 pub fn note_complete(complete: bool, unreachable: &[ServerName]) {
     if let Some(reason) = incomplete_line(complete, unreachable) {
         note(&reason);
@@ -361,31 +398,33 @@ pub fn note_complete(complete: bool, unreachable: &[ServerName]) {
 /// Explains what happens to `count` unacknowledged messages, of which `saved` are in the outbox.
 pub fn unacknowledged(count: usize, saved: usize) -> String {
     let lost = count.saturating_sub(saved);
-    let next = if saved == 0 {
+    let outlook = if saved == 0 {
         String::new()
     } else if lost == 0 {
         "; they are sent at the next start".to_owned()
     } else {
         format!("; all but {lost} are sent at the next start, resend the last {lost}")
     };
-    format!("{count} of your messages were not acknowledged{next}")
+    format!("{count} of your messages were not acknowledged{outlook}")
 }
 
-/// Describes a retention policy.
+/// Describes a retention policy, such as `2 days, and the last 50 messages at most`.
 pub fn describe_retention(retention: Retention) -> String {
     const DAY_MS: u64 = 86_400_000;
-    let age = match retention.age_ms {
+
+    // In both limits, 0 means that there is no limit.
+    let age_limit = match retention.age_ms {
         0 => None,
         ms if ms % DAY_MS == 0 => Some(count(ms / DAY_MS, "day", "days")),
         ms => Some(format!("{} s", ms / 1000)),
     };
 
-    let count = match retention.messages {
+    let count_limit = match retention.messages {
         0 => None,
         1 => Some("the last message".into()),
         many => Some(format!("the last {many} messages")),
     };
-    match (age, count) {
+    match (age_limit, count_limit) {
         (None, None) => "everything".into(),
         (Some(age), Some(count)) => format!("{age}, and {count} at most"),
         (Some(limit), None) | (None, Some(limit)) => limit,
@@ -398,15 +437,15 @@ mod tests {
 
     #[test]
     fn counts_use_singular_for_one() {
-        let keep = |days: u64, messages| {
+        let describe = |days: u64, messages| {
             describe_retention(Retention { age_ms: days * 86_400_000, messages })
         };
         assert_eq!(
             [messages(0), messages(1), messages(2)],
             ["0 messages", "1 message", "2 messages"]
         );
-        assert_eq!(keep(1, 1), "1 day, and the last message at most");
-        assert_eq!(keep(2, 2), "2 days, and the last 2 messages at most");
+        assert_eq!(describe(1, 1), "1 day, and the last message at most");
+        assert_eq!(describe(2, 2), "2 days, and the last 2 messages at most");
     }
 
     #[test]
