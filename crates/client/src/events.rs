@@ -1,4 +1,12 @@
-//! The events that a program receives, with their bodies decoded.
+//! The events that a program, such as a bot, receives from its session through
+//! [`Events`](crate::Events).
+//!
+//! The client state machine emits [`ClientEvent`]s, in which a timeline entry (a [`Line`]) is still
+//! encoded. [`Event::of`] converts them to [`Event`]s. It decodes each entry into either a chat
+//! [`Message`] or a [`Happening`], which is any other entry, such as a join or a new topic.
+//!
+//! A room is *open* if the session receives its new entries. A [`Ticket`] is the number by which
+//! the program recognizes a message that it has sent.
 
 use chatty_protocol::client::{
     Attached, Client, ClientEvent, Failure, LostWhy, MessageState, Ticket,
@@ -8,7 +16,8 @@ use chatty_protocol::id::{AccountId, Mid, RoomId, ServerName};
 use chatty_protocol::session::{Line, RoomClosed};
 use chatty_protocol::time::Key;
 
-/// An event of a session.
+/// Something that has happened in a session: to its connection, in a timeline, or to a message that
+/// it has sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// The client has attached to a server.
@@ -22,12 +31,12 @@ pub enum Event {
     },
     /// Attaching to a server failed. The next one is tried.
     Unreachable {
-        /// host:port.
+        /// The server's address, as host:port.
         addr: String,
         /// The reason.
         why: LostWhy,
     },
-    /// No known server accepts writes right now. Messages are held and retried on this server.
+    /// No known server accepts writes right now. The client holds its messages and keeps retrying.
     Held {
         /// The current server.
         server: ServerName,
@@ -38,14 +47,17 @@ pub enum Event {
     Message(Message),
     /// A direct message, received or sent.
     Direct(Message),
-    /// Any other timeline event.
+    /// A timeline entry that is not a message.
     Happened(Happening),
-    /// One of this client's messages reached a new durability level.
+    /// One of this client's messages reached a new durability level: it is now stored, or
+    /// replicated.
     State(MessageState),
     /// One of this client's messages was refused.
     ///
-    /// This can follow a [`Self::State`] or a receipt of [`Level::Stored`](crate::Level::Stored), with [`Failure::Unsure`]:
-    /// the message relied on a change of access that the next server lacks, so it was not sent there.
+    /// This can happen even after the message was reported as
+    /// [`Level::Stored`](crate::Level::Stored), by [`Self::State`] or by the call that sent it. The
+    /// failure is then [`Failure::Unsure`]: the message relied on a change of access, such as a
+    /// ban, which the client's next server lacks. So the client did not resend it there.
     Failed {
         /// The message's ticket.
         ticket: Ticket,
@@ -54,11 +66,11 @@ pub enum Event {
     },
     /// The session was removed from a room that it had open.
     RoomClosed(RoomClosed),
-    /// The account's name is now this.
+    /// The account's name was changed from outside this session.
     Named {
-        /// The name.
+        /// The account's name from now on.
         nick: String,
-        /// The requested name, if someone else has it.
+        /// The name that was requested, if the account did not get it because someone else has it.
         taken: Option<String>,
     },
     /// A notice for the user.
@@ -66,10 +78,11 @@ pub enum Event {
     /// These messages are persisted in the outbox. They are sent even if this process dies now and
     /// another starts with the same file.
     Kept(Vec<Ticket>),
-    /// The outbox cannot be written, for this reason. It was emptied, and the session continues
-    /// without it.
+    /// The outbox file cannot be written, for the given reason. The file was emptied, and the
+    /// session continues without it.
     Unkept(String),
-    /// The last event: `None` after detaching, otherwise why the client cannot continue.
+    /// The session has ended, and no event follows. The value is why the client cannot continue, or
+    /// `None` if the program ended the session itself.
     Ended(Option<Failure>),
 }
 
@@ -94,7 +107,8 @@ pub struct Message {
     pub text: String,
     /// The time in Unix milliseconds, by the clock of the server that accepted it.
     pub time_ms: u64,
-    /// Whether it is more than a second older than the newest entry delivered before it.
+    /// Whether the message arrived out of order: it is more than a second older than the newest
+    /// entry delivered before it.
     pub late: bool,
 }
 
@@ -104,18 +118,21 @@ impl Message {
         Identity { room: self.room_id, account: self.account, mid: self.mid }
     }
 
-    /// Decodes a timeline entry. Returns `None` if it is not a message. `room` is the room's name,
-    /// if known.
-    pub fn of(message: &Line, late: bool, room: Option<&str>, me: AccountId) -> Option<Self> {
-        let event = &message.event;
+    /// Decodes a timeline entry. Returns `None` if it is not a message.
+    ///
+    /// `late` becomes [`Self::late`]. `room_name` is the name of the entry's room; if that is
+    /// unknown, the room's ID takes its place. `me` is this session's account, which decides who
+    /// the other user of a direct message is.
+    pub fn of(entry: &Line, late: bool, room_name: Option<&str>, me: AccountId) -> Option<Self> {
+        let event = &entry.event;
         let (nick, text, to, room) = match event.body()? {
             Body::Msg(body) => {
-                let room = room.map_or_else(|| event.room.to_string(), str::to_owned);
+                let room = room_name.map_or_else(|| event.room.to_string(), str::to_owned);
                 (body.nick, body.text, None, room)
             }
             Body::Direct(body) => {
-                let other = if event.actor == me { &body.to_nick } else { &body.nick };
-                let room = format!("@{other}");
+                let other_nick = if event.actor == me { &body.to_nick } else { &body.nick };
+                let room = format!("@{other_nick}");
                 (body.nick, body.text, Some(body.to_nick), room)
             }
             _ => return None,
@@ -125,7 +142,7 @@ impl Message {
             room,
             room_id: event.room,
             mid: event.mid,
-            key: message.key(),
+            key: entry.key(),
             account: event.actor,
             nick,
             to,
@@ -136,20 +153,20 @@ impl Message {
     }
 }
 
-/// A timeline event other than a message.
+/// A timeline entry other than a message, such as a join or a new topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Happening {
     /// The room's name. `None` for a user's name change, which belongs to no room.
     pub room: Option<String>,
     /// Its position in the timeline.
     pub key: Key,
-    /// The actor.
+    /// The actor: the user who caused the entry.
     pub account: AccountId,
-    /// The actor's name at the time.
+    /// The actor's name at the time. It is empty for [`What::Created`].
     pub nick: String,
     /// The time in Unix milliseconds.
     pub time_ms: u64,
-    /// As in [`Message`].
+    /// Whether the entry arrived out of order: see [`Message::late`].
     pub late: bool,
     /// The kind of event and its details.
     pub what: What,
@@ -168,7 +185,7 @@ pub enum What {
         account: AccountId,
         /// Their name at the time.
         nick: String,
-        /// May be empty.
+        /// The reason that the actor gave, which may be empty.
         reason: String,
     },
     /// The actor granted or revoked a user's moderator role.
@@ -192,15 +209,20 @@ pub enum What {
 }
 
 impl Happening {
-    fn of(message: &Line, late: bool, room: Option<&str>) -> Option<Self> {
-        let event = &message.event;
-        let (nick, what) = match event.body()? {
+    /// Decodes a timeline entry. Returns `None` if it is a message, or of a kind that is unknown or
+    /// is not reported to programs.
+    fn of(entry: &Line, late: bool, room_name: Option<&str>) -> Option<Self> {
+        let event = &entry.event;
+        let (actor_nick, what) = match event.body()? {
             Body::Join(body) => (body.nick, What::Joined),
             Body::Leave(body) => (body.nick, What::Left),
             Body::Kick(body) => {
-                let account = body.account;
-                let nick = body.account_nick;
-                (body.nick, What::Kicked { account, nick, reason: body.reason })
+                let kicked = What::Kicked {
+                    account: body.account,
+                    nick: body.account_nick,
+                    reason: body.reason,
+                };
+                (body.nick, kicked)
             }
             Body::Role(body) => {
                 (body.nick, What::Role { nick: body.account_nick, rank: body.role })
@@ -209,16 +231,16 @@ impl Happening {
             Body::RoomCreate(_) => (String::new(), What::Created),
             Body::Nick(body) => (body.nick, What::Renamed { before: body.before }),
             Body::Keep(body) => (body.nick, What::Kept(body.keep)),
-            Body::Boot(_) | Body::Msg(_) | Body::Direct(_) | Body::Mark(_) | Body::Floor(_) => {
-                return None;
-            }
+            Body::Msg(_) | Body::Direct(_) => return None,
+            // A server's start, a read marker and a retention cutoff are only bookkeeping.
+            Body::Boot(_) | Body::Mark(_) | Body::Floor(_) => return None,
         };
 
         Some(Self {
-            room: room.map(str::to_owned),
-            key: message.key(),
+            room: room_name.map(str::to_owned),
+            key: entry.key(),
             account: event.actor,
-            nick,
+            nick: actor_nick,
             time_ms: event.wall_ms,
             late,
             what,
@@ -227,23 +249,25 @@ impl Happening {
 }
 
 impl Event {
-    /// Converts an event of the client state machine. Returns `None` for events from a newer
-    /// version, and for answers, which go to their caller.
+    /// Converts an event that `client` has emitted.
+    ///
+    /// Returns `None` for a timeline entry that is neither a [`Message`] nor a [`Happening`], such
+    /// as one from a newer version. It also returns `None` for the answer to a request, which goes
+    /// to the caller that made the request.
     pub fn of(event: ClientEvent, client: &Client) -> Option<Self> {
         let me = client.account().unwrap_or_default();
         Some(match event {
             ClientEvent::Attached(attached) => Self::Attached(attached),
-            ClientEvent::Lost { server, why: reason } => Self::Lost { server, why: reason },
-            ClientEvent::Unreachable { addr, why: reason } => {
-                Self::Unreachable { addr, why: reason }
-            }
-            ClientEvent::Held { server, why: reason } => Self::Held { server, why: reason },
+            ClientEvent::Lost { server, why } => Self::Lost { server, why },
+            ClientEvent::Unreachable { addr, why } => Self::Unreachable { addr, why },
+            ClientEvent::Held { server, why } => Self::Held { server, why },
             ClientEvent::Line { line: entry, late } => {
-                // The event that removes the user from a room arrives after the room is closed.
-                let room = client.known_room_name(entry.event.room);
-                match Message::of(&entry, late, room, me) {
+                // The entry that removes the user from a room arrives after the room is closed.
+                // `known_room_name` still has the name then.
+                let room_name = client.known_room_name(entry.event.room);
+                match Message::of(&entry, late, room_name, me) {
                     Some(message) => Self::Message(message),
-                    None => Self::Happened(Happening::of(&entry, late, room)?),
+                    None => Self::Happened(Happening::of(&entry, late, room_name)?),
                 }
             }
             ClientEvent::Direct { line: entry, late } => {

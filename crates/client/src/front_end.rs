@@ -1,5 +1,15 @@
-//! The first released interface for front ends: a wrapper around [`ViewSession`] that uses the frozen types of
-//! [`chatty_view::released`]. It gains no features; new front ends use [`ViewSession`] directly.
+//! The first released interface for front ends, which remains so that programs written for it still
+//! compile. It gains no features: new front ends use [`ViewSession`] directly.
+//!
+//! [`Face`] wraps a `ViewSession`. Each method forwards its call, and converts between the frozen
+//! types of [`chatty_view::released`] and their successors:
+//!
+//! - [`Act`] is now `Action`: something that the user did.
+//! - [`Screen`] is now `Snapshot`: everything that a front end draws.
+//! - [`Look`] is now `Viewport`: the part of the timeline that a snapshot is to contain.
+//! - [`Sees`] is now `Visibility`: whether the user can see the front end.
+//! - [`Call`] is now `Notification`. It is not a voice call.
+//! - [`LineId`] is now `EntryId`: the ID of a timeline entry.
 
 use chatty_view::{Act, Call, LineId, Look, Screen, Sees};
 
@@ -7,7 +17,7 @@ use crate::chat::{ConnectError, Options};
 use crate::cluster::Cluster;
 use crate::session::{Update, ViewSession};
 
-/// See [`Update`].
+/// An event that a front end reacts to. It is the first release's form of [`Update`].
 #[derive(Clone, Debug, PartialEq)]
 pub enum News {
     /// The screen has changed.
@@ -32,7 +42,7 @@ impl From<Update> for News {
 pub struct Face(ViewSession);
 
 impl Face {
-    /// See [`ViewSession::start`].
+    /// Starts connecting: see [`ViewSession::start`].
     ///
     /// # Errors
     /// Any [`ConnectError`] except [`ConnectError::NoServer`].
@@ -40,72 +50,75 @@ impl Face {
         ViewSession::start(cluster, options).await.map(Self)
     }
 
-    /// See [`ViewSession::act`].
+    /// Handles something that the user did.
     pub fn act(&mut self, act: Act) {
         self.0.act(act.into());
     }
 
-    /// See [`ViewSession::show_info`].
+    /// Shows a text to the user alone, in the active conversation.
     pub fn answer(&mut self, text: String) {
         self.0.show_info(text);
     }
 
-    /// See [`ViewSession::set_visibility`].
+    /// Reports whether the user can see the front end.
     pub fn sees(&mut self, sees: Sees) {
         self.0.set_visibility(sees.into());
     }
 
-    /// See [`ViewSession::snapshot`].
+    /// Returns everything that a front end draws.
     pub fn show(&self, look: &Look) -> Screen {
-        self.0.snapshot(&(*look).into()).into()
+        let viewport = (*look).into();
+        self.0.snapshot(&viewport).into()
     }
 
-    /// See [`ViewSession::draft`].
+    /// The text that the user has typed but not sent yet.
     pub fn draft(&self) -> &str {
         self.0.draft()
     }
 
-    /// See [`ViewSession::tick`].
+    /// Advances the clock, so that the times on the next screen are current.
     pub fn tick(&mut self) {
         self.0.tick();
     }
 
-    /// See [`ViewSession::below`].
+    /// The entry that is `by` entries after `from`: see [`ViewSession::below`].
     pub fn below(&self, from: Option<LineId>, by: usize) -> Option<LineId> {
         self.0.below(from, by)
     }
 
-    /// See [`ViewSession::complete`].
+    /// Completions for the word at the end of `before`, which is the text before the cursor.
     pub fn complete(&self, before: &str) -> Vec<String> {
         self.0.complete(before)
     }
 
-    /// See [`ViewSession::outstanding`].
+    /// Returns two counts of messages: those that no server has acknowledged, and those that are
+    /// not yet known to be replicated.
     pub fn outstanding(&self) -> (usize, usize) {
         self.0.outstanding()
     }
 
-    /// See [`ViewSession::is_all_sent`].
+    /// Whether every message has been sent and acknowledged: see [`ViewSession::is_all_sent`].
     pub fn is_all_said(&self) -> bool {
         self.0.is_all_sent()
     }
 
-    /// See [`ViewSession::unacknowledged`].
+    /// Returns the number of unacknowledged messages, and how many of them the next session will
+    /// send: see [`ViewSession::unacknowledged`].
     pub fn unanswered(&self) -> (usize, usize) {
         self.0.unacknowledged()
     }
 
-    /// See [`ViewSession::next`].
+    /// Waits for the next event. Cancel-safe.
     pub async fn next(&mut self) -> News {
         self.0.next().await.into()
     }
 
-    /// See [`ViewSession::next_ready`].
+    /// Returns the next event if one is ready.
     pub fn next_ready(&mut self) -> Option<News> {
         self.0.next_ready().map(News::from)
     }
 
-    /// See [`ViewSession::close`].
+    /// Saves the drafts and closes the session: see [`ViewSession::close`].
     pub async fn settle(self) {
         self.0.close().await;
     }

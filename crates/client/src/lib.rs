@@ -29,14 +29,19 @@
 //! }
 //! ```
 //!
-//! [`Events::next_activity`] also reports edits, deletions, reactions and typing. Answer with
-//! [`Chat::reply`] or [`Chat::react`]. [`Chat::upload`] and [`Chat::download`] transfer files.
-//! [`Chat::list_activity`] lists the account's mentions and threads.
+//! To also receive edits, deletions, reactions and typing, call [`Events::next_activity`] instead
+//! of [`Events::next`]. Respond to a message with [`Chat::reply`] or [`Chat::react`].
+//! [`Chat::upload`] and [`Chat::download`] transfer files. [`Chat::list_activity`] is unrelated to
+//! `next_activity`: it lists the account's mentions and threads.
 //!
 //! With [`Options::outbox`], messages that are not yet replicated survive the process. The next
-//! process that uses the same file resends them with the same IDs, and [`Chat::left`] lists them.
+//! process that uses the same file resends them with the same IDs, and [`Chat::left`] lists those
+//! left-over messages.
 //!
-//! In reading order:
+//! [`Chat`] is meant for bots and scripts. An interactive front end uses [`session::ViewSession`]
+//! instead, which also maintains everything that is shown on screen.
+
+// The modules are listed in the order in which they are best read.
 
 mod private_files;
 pub mod cluster;
@@ -52,7 +57,7 @@ pub mod front_end;
 pub mod query;
 pub mod sanitize;
 
-// The released paths of renamed modules.
+// Earlier releases had these names for the modules, so programs may still use them.
 #[doc(hidden)]
 pub use events as view;
 #[doc(hidden)]
@@ -62,6 +67,7 @@ pub use query as ask;
 #[doc(hidden)]
 pub use sanitize as safe;
 
+// What a program needs most often, including the types of other crates that `Chat` uses.
 pub use activity::{Activity, DetailedMessage, MessageChange};
 pub use chat::{ActivityEntries, ActivityEntry};
 pub use chat::{Chat, ConnectError, Events, History, Left, Options, Start};
@@ -87,6 +93,7 @@ pub use chatty_protocol::features::timeline::plans::{NotSent, Scheduled, Schedul
 pub use chatty_protocol::features::timeline::search::Search;
 pub use chatty_protocol::features::timeline::typing::Typing;
 pub use chatty_protocol::id::{AccountId, Mid, RoomId};
+// `Why` is the name that earlier releases had for `ErrorReason`.
 #[doc(hidden)]
 pub use chatty_protocol::session::ErrorReason as Why;
 pub use chatty_protocol::session::{Code, Direct, ErrorReason, Level, Mode, Target};

@@ -1,5 +1,11 @@
-//! The connections that are open beside the session's, while the state machine looks for a nearer server or for one
-//! with a majority. It may ask them a question, and then either hangs up or attaches there.
+//! The driver's side connections: those that are open in addition to the session's connection.
+//!
+//! The state machine dials them while it looks for a better server, which is a nearer one or one
+//! that is part of a majority. It may send a request on such a connection, and then either hangs up
+//! or attaches there. If it attaches, the driver takes the connection out of [`SideConnections`]
+//! and makes it the session's.
+//!
+//! A [`Conn`] is the number by which the state machine refers to a connection.
 
 use std::task::Poll;
 
@@ -14,61 +20,77 @@ pub(super) struct SideConnections {
     open: Vec<SideConnection>,
 }
 
+/// An open connection that does not carry the session.
 struct SideConnection {
-    link: Box<ServerConnection>,
-    /// Its address, as it was dialled.
+    connection: Box<ServerConnection>,
+    /// The server's address, as it was dialled.
     addr: String,
 }
 
 impl SideConnections {
-    pub(super) fn add(&mut self, link: Box<ServerConnection>, addr: String) {
-        self.open.push(SideConnection { link, addr });
+    pub(super) fn add(&mut self, connection: Box<ServerConnection>, addr: String) {
+        self.open.push(SideConnection { connection, addr });
     }
 
     pub(super) fn get_mut(&mut self, conn: Conn) -> Option<&mut ServerConnection> {
-        self.open.iter_mut().map(|side| &mut *side.link).find(|link| link.conn == conn)
+        self.open
+            .iter_mut()
+            .map(|side| &mut *side.connection)
+            .find(|connection| connection.conn == conn)
     }
 
-    /// Removes a connection, and returns it with its address.
+    /// Removes a connection without closing it. Returns it together with the server's address.
     pub(super) fn take(&mut self, conn: Conn) -> Option<(Box<ServerConnection>, String)> {
-        let index = self.open.iter().position(|side| side.link.conn == conn)?;
-        let SideConnection { link, addr } = self.open.remove(index);
-        Some((link, addr))
+        let index = self.open.iter().position(|side| side.connection.conn == conn)?;
+        let SideConnection { connection, addr } = self.open.remove(index);
+        Some((connection, addr))
     }
 
+    /// Removes and closes a connection, if it is a side connection.
     pub(super) fn close(&mut self, conn: Conn, reason: &str) {
-        if let Some((link, _)) = self.take(conn) {
-            link.close(reason);
+        if let Some((connection, _)) = self.take(conn) {
+            connection.close(reason);
         }
     }
 
-    /// Sends the waiting requests, and returns the next frame of any connection, or why that has ended. Cancel-safe.
+    /// Sends the queued requests of all connections, and waits for a frame on any of them. Returns
+    /// that connection's number, and either the frame or the reason why the connection has ended.
+    ///
+    /// Without connections, this waits forever. Cancel-safe.
     pub(super) async fn next_frame(&mut self) -> (Conn, Result<RawFrame, String>) {
-        let waits = self.open.iter_mut().map(|side| Box::pin(side.next_frame()));
-        let mut waits: Vec<_> = waits.collect();
+        let mut futures: Vec<_> =
+            self.open.iter_mut().map(|side| Box::pin(side.next_frame())).collect();
+
+        // This is `select!` for a list of futures: the first one that is ready wins.
         std::future::poll_fn(|context| {
-            let mut polled = waits.iter_mut().map(|wait| wait.as_mut().poll(context));
-            polled.find(Poll::is_ready).unwrap_or(Poll::Pending)
+            for future in &mut futures {
+                if let Poll::Ready(result) = future.as_mut().poll(context) {
+                    return Poll::Ready(result);
+                }
+            }
+            Poll::Pending
         })
         .await
     }
 }
 
 impl SideConnection {
+    /// Like [`SideConnections::next_frame`], for this connection alone.
     async fn next_frame(&mut self) -> (Conn, Result<RawFrame, String>) {
-        let link = &mut *self.link;
+        let connection = &mut *self.connection;
 
-        // The requests are too short to wait for the server to read them, so nothing is read meanwhile.
-        if link.writer.waiting() > 0
-            && let Err(error) = link.writer.flush().await
-        {
-            return (link.conn, Err(error.to_string()));
+        // Nothing is read during the flush. That is safe, because the requests are so short that
+        // the flush never has to wait for the server to read them.
+        let has_queued_requests = connection.writer.waiting() > 0;
+        let flushed = if has_queued_requests { connection.writer.flush().await } else { Ok(()) };
+        if let Err(error) = flushed {
+            return (connection.conn, Err(error.to_string()));
         }
 
-        let frame = match link.reader.next().await {
+        let frame = match connection.reader.next().await {
             Ok(Some(frame)) => Ok(frame),
-            last => Err(link.describe_close(last)),
+            end_or_error => Err(connection.describe_close(end_or_error)),
         };
-        (link.conn, frame)
+        (connection.conn, frame)
     }
 }
