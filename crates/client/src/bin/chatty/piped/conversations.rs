@@ -1,7 +1,14 @@
-//! Tracks a piped session's open rooms, and its active conversation, to which messages are sent.
+//! Tracks a piped session's open rooms and its active conversation.
 //!
-//! Only a command changes the active conversation. A room that closed or could not be joined stays
-//! active, so that messages for it are rejected and never go elsewhere.
+//! A room is *open* while the session has joined it and receives its messages. The *active*
+//! conversation is the room or user to which typed messages are sent. Only a command changes it. A
+//! room that closed or could not be joined stays active, so that messages for it are rejected and
+//! never go elsewhere.
+//!
+//! Commands refer to rooms by name, but a room can be renamed without this session being told, and
+//! another room can take the old name. So requests use a *qualified* name, `#ID name`, which
+//! servers resolve by the ID. A room's ID is normally *derived* from its first name by
+//! [`RoomId::public`]. If that ID is taken, the room gets the ID's [`RoomId::successor`].
 
 use chatty_client::{Failure, Target, sanitize};
 use chatty_protocol::id::{AccountId, RoomId};
@@ -15,9 +22,17 @@ const NO_ROOM: &str = "you are in no room; /join ROOM first";
 #[derive(Debug)]
 enum Active {
     None,
-    Room(String, Access),
-    /// The other user's current nickname, and their account once the lookup has finished.
-    Direct(String, Option<Result<AccountId, Failure>>),
+    Room {
+        /// The name as it was typed, until the room is open and its real name is known.
+        name: String,
+        access: Access,
+    },
+    Direct {
+        /// The other user's current nickname.
+        nick: String,
+        /// The result of looking up their account. `None` while the lookup is in progress.
+        lookup: Option<Result<AccountId, Failure>>,
+    },
 }
 
 /// Whether messages can be sent to a room.
@@ -25,6 +40,7 @@ enum Active {
 enum Access {
     /// Open, or being joined.
     Open,
+    /// Closed, but the user can try to join again.
     Closed,
     /// Closed, and the user can't rejoin.
     Forbidden,
@@ -37,24 +53,32 @@ pub enum Membership {
     MustJoin,
 }
 
+/// A room that the session has joined.
+#[derive(Debug)]
+struct OpenRoom {
+    id: RoomId,
+    /// The name that a server last reported for the room.
+    name: String,
+}
+
 /// The conversations of a session.
 #[derive(Debug)]
 pub struct Conversations {
     active: Active,
-    /// The open rooms with their canonical names, most recently active last.
-    rooms: Vec<(RoomId, String)>,
+    /// The open rooms, most recently active last.
+    open_rooms: Vec<OpenRoom>,
 }
 
 impl Conversations {
     pub const fn new() -> Self {
-        Self { active: Active::None, rooms: Vec::new() }
+        Self { active: Active::None, open_rooms: Vec::new() }
     }
 
-    /// The active room, open or not.
+    /// The name of the active room, open or not. `None` if the active conversation is not a room.
     pub fn room(&self) -> Option<&str> {
         match &self.active {
-            Active::Room(name, _) => Some(name),
-            Active::None | Active::Direct(..) => None,
+            Active::Room { name, .. } => Some(name),
+            Active::None | Active::Direct { .. } => None,
         }
     }
 
@@ -62,41 +86,43 @@ impl Conversations {
         self.room().is_some_and(|name| self.id_of(name) == room)
     }
 
-    /// The ID of the room with this name, which may differ from the ID derived from the name.
+    /// The ID of the open room with this name. For any other name, returns a derived ID that no
+    /// open room has.
     pub fn id_of(&self, name: &str) -> RoomId {
         if let Some(room) = self.find_open(name) {
             return room;
         }
-        let mut room = RoomId::public(name);
 
-        // The derived ID may belong to an open room that was renamed.
+        // The derived ID may belong to an open room that once had this name.
+        let mut room = RoomId::public(name);
         while self.is_open(room) {
             room = room.successor();
         }
         room
     }
 
-    /// The open room known by this name. Of two, the more recently active wins: the other must have
-    /// been renamed.
+    /// Finds the open room with this name. If two have it, one was renamed without the session
+    /// being told, and the more recently active room is chosen.
     fn find_open(&self, name: &str) -> Option<RoomId> {
-        // Prefer a name from which the same ID is derived, as in the first release.
+        // First compare names as the first release does: by their derived IDs, which ignore case.
         let derived = RoomId::public(name);
         if let Some(room) = self.latest_open(|known| RoomId::public(known) == derived) {
             return Some(room);
         }
 
+        // Then compare them in their canonical form, which also normalises Unicode.
         let folded = fold(name);
         self.latest_open(|known| fold(known) == folded)
     }
 
     /// The most recently active of the open rooms whose names match.
     fn latest_open(&self, is_match: impl Fn(&str) -> bool) -> Option<RoomId> {
-        let (id, _) = self.rooms.iter().rev().find(|(_, name)| is_match(name))?;
-        Some(*id)
+        let room = self.open_rooms.iter().rev().find(|room| is_match(&room.name))?;
+        Some(room.id)
     }
 
-    /// The name to send to servers. An open room is qualified with its ID, because it may have been
-    /// renamed and another room may have its old name.
+    /// The name to send to servers: the qualified name if the room is open, and otherwise `name`
+    /// itself.
     pub fn qualified(&self, name: &str) -> String {
         match self.find_open(name) {
             Some(room) => by_id(room, name),
@@ -107,62 +133,63 @@ impl Conversations {
     /// Records the new name of an open room.
     pub fn rename_room(&mut self, room: RoomId, name: &str) {
         let is_active = self.is_active(room);
-        let Some((_, known)) = self.rooms.iter_mut().find(|(open, _)| *open == room) else {
+        let Some(renamed) = self.open_rooms.iter_mut().find(|open| open.id == room) else {
             return;
         };
 
-        name.clone_into(known);
-        if let Active::Room(active, _) = &mut self.active
+        name.clone_into(&mut renamed.name);
+        if let Active::Room { name: active_name, .. } = &mut self.active
             && is_active
         {
-            name.clone_into(active);
+            name.clone_into(active_name);
         }
     }
 
-    /// Replaces the name that was typed with the name of the room that was joined.
+    /// If the room that was requested as `typed` is still active, gives it the `name` that the
+    /// server reported on joining. The two differ if the room was renamed, for example.
     pub fn set_joined_name(&mut self, typed: &str, name: &str) {
-        if let Active::Room(active, _) = &mut self.active
-            && active == typed
+        if let Active::Room { name: active_name, .. } = &mut self.active
+            && active_name == typed
         {
-            name.clone_into(active);
+            name.clone_into(active_name);
         }
     }
 
-    /// The account of the active direct conversation, once known.
+    /// The other user's account, if a direct conversation is active and its lookup has succeeded.
     pub fn account(&self) -> Option<AccountId> {
         match &self.active {
-            Active::Direct(_, Some(Ok(account))) => Some(*account),
-            Active::None | Active::Room(..) | Active::Direct(..) => None,
+            Active::Direct { lookup: Some(Ok(account)), .. } => Some(*account),
+            Active::None | Active::Room { .. } | Active::Direct { .. } => None,
         }
     }
 
-    /// The nickname of the active direct conversation.
+    /// The other user's nickname, if a direct conversation is active.
     pub fn nick(&self) -> Option<&str> {
         match &self.active {
-            Active::Direct(nick, _) => Some(nick),
-            Active::None | Active::Room(..) => None,
+            Active::Direct { nick, .. } => Some(nick),
+            Active::None | Active::Room { .. } => None,
         }
     }
 
-    /// Whether the user is in no room and no direct conversation.
+    /// Whether no conversation is active.
     pub const fn is_nowhere(&self) -> bool {
         matches!(self.active, Active::None)
     }
 
-    /// Where messages go, or an error that says what to do.
+    /// Where typed messages go. The error tells the user why they can go nowhere, and what to do.
     pub fn target(&self) -> Result<Target, String> {
         match &self.active {
             Active::None => Err(NO_ROOM.to_owned()),
-            Active::Room(name, Access::Open) => Ok(Target::Room(name.clone())),
-            Active::Room(name, Access::Closed) => {
+            Active::Room { name, access: Access::Open } => Ok(Target::Room(name.clone())),
+            Active::Room { name, access: Access::Closed } => {
                 let name = sanitize::one_line(name);
                 Err(format!("you are not in {name}; /join {name} to go back, or another room"))
             }
-            Active::Room(name, Access::Forbidden) => Err(format!(
+            Active::Room { name, access: Access::Forbidden } => Err(format!(
                 "you are not in {}; go to another room first",
                 sanitize::one_line(name)
             )),
-            Active::Direct(nick, found) => match found {
+            Active::Direct { nick, lookup } => match lookup {
                 Some(Ok(account)) => Ok(Target::Account(*account)),
                 Some(Err(reason)) => Err(format!("{reason} (/dm {nick} asks again)")),
                 None => Ok(Target::Nick(nick.clone())),
@@ -170,17 +197,19 @@ impl Conversations {
         }
     }
 
-    /// Makes a room active.
+    /// Makes the room with this name active, and returns whether the caller still has to join it.
     pub fn switch_to(&mut self, room: &str) -> Membership {
         let id = self.id_of(room);
-        match self.remove(id) {
+
+        // An open room is removed and pushed again, which makes it the most recently active.
+        match self.remove_open(id) {
             Some(name) => {
-                self.active = Active::Room(name.clone(), Access::Open);
-                self.rooms.push((id, name));
+                self.active = Active::Room { name: name.clone(), access: Access::Open };
+                self.open_rooms.push(OpenRoom { id, name });
                 Membership::Joined
             }
             None => {
-                self.active = Active::Room(room.to_owned(), Access::Open);
+                self.active = Active::Room { name: room.to_owned(), access: Access::Open };
                 Membership::MustJoin
             }
         }
@@ -188,23 +217,23 @@ impl Conversations {
 
     /// Makes a direct conversation active.
     pub fn open_direct(&mut self, nick: &str) {
-        self.active = Active::Direct(nick.to_owned(), None);
+        self.active = Active::Direct { nick: nick.to_owned(), lookup: None };
     }
 
     /// Stores the result of the lookup that follows [`Self::open_direct`].
     pub fn set_account(&mut self, result: Result<AccountId, Failure>) {
-        if let Active::Direct(_, found) = &mut self.active {
-            *found = Some(result);
+        if let Active::Direct { lookup, .. } = &mut self.active {
+            *lookup = Some(result);
         }
     }
 
-    /// Records a user's new nickname.
+    /// Records a user's new nickname, if the active conversation is with that user.
     pub fn renamed(&mut self, account: AccountId, nick: &str) {
         if self.account() == Some(account)
-            && let Active::Direct(name, _) = &mut self.active
-            && name != nick
+            && let Active::Direct { nick: known_nick, .. } = &mut self.active
+            && known_nick != nick
         {
-            nick.clone_into(name);
+            nick.clone_into(known_nick);
         }
     }
 
@@ -213,39 +242,46 @@ impl Conversations {
         self.active = Active::None;
     }
 
-    /// Leaves a room and reactivates the previous one. Returns whether the room was open.
+    /// Forgets the room with this name, which the user wants to leave. If the room was active, the
+    /// most recently active open room takes its place. Returns whether the room was open or being
+    /// joined.
     pub fn leave(&mut self, room: &str) -> bool {
-        self.leave_room(self.id_of(room))
+        self.leave_by_id(self.id_of(room))
     }
 
-    fn leave_room(&mut self, id: RoomId) -> bool {
+    /// Like [`Self::leave`], for a room that is given by its ID.
+    fn leave_by_id(&mut self, id: RoomId) -> bool {
         let is_active = self.is_active(id);
-        let mut was_open = self.remove(id).is_some();
+        let mut was_open = self.remove_open(id).is_some();
         if is_active {
-            // A room that is still being joined is not in `rooms` yet, but counts as open.
-            was_open |= matches!(self.active, Active::Room(_, Access::Open));
-            self.active = match self.rooms.last() {
-                Some((_, name)) => Active::Room(name.clone(), Access::Open),
+            // A room that is still being joined is not in `open_rooms` yet, but counts as open.
+            was_open |= matches!(self.active, Active::Room { access: Access::Open, .. });
+            self.active = match self.open_rooms.last() {
+                Some(previous) => {
+                    Active::Room { name: previous.name.clone(), access: Access::Open }
+                }
                 None => Active::None,
             };
         }
         was_open
     }
 
-    /// Records that a room is open, without making it active.
+    /// Records that a room has been joined. This doesn't change which conversation is active.
     pub fn opened(&mut self, id: RoomId, name: &str) {
+        // The name is compared too, because until now the active room's ID could only be derived,
+        // and its real ID may differ.
         let is_active = self.is_active(id) || self.room() == Some(name);
-        self.remove(id);
-        let room = (id, name.to_owned());
+        self.remove_open(id);
+        let room = OpenRoom { id, name: name.to_owned() };
         if is_active {
-            self.active = Active::Room(name.to_owned(), Access::Open);
-            self.rooms.push(room);
+            self.active = Active::Room { name: name.to_owned(), access: Access::Open };
+            self.open_rooms.push(room);
         } else {
-            self.rooms.insert(0, room);
+            self.open_rooms.insert(0, room);
         }
     }
 
-    /// Records that a room closed or could not be opened.
+    /// Records that the session was removed from a room, or could not join it.
     pub fn closed(&mut self, id: RoomId) {
         self.close_with(id, Access::Closed);
     }
@@ -255,32 +291,33 @@ impl Conversations {
         self.close_with(id, Access::Forbidden);
     }
 
-    fn close_with(&mut self, id: RoomId, state: Access) {
+    /// Removes a room from the open ones. If the room is active, it stays active with `new_access`.
+    fn close_with(&mut self, id: RoomId, new_access: Access) {
         let is_active = self.is_active(id);
-        self.remove(id);
-        if let Active::Room(_, access) = &mut self.active
+        self.remove_open(id);
+        if let Active::Room { access, .. } = &mut self.active
             && is_active
         {
-            *access = state;
+            *access = new_access;
         }
     }
 
-    /// Leaves a room by ID, if it is open.
+    /// Records that the user has left a room, like [`Self::leave`]. Does nothing unless the room is
+    /// open.
     pub fn left(&mut self, id: RoomId) {
         if self.is_open(id) {
-            self.leave_room(id);
+            self.leave_by_id(id);
         }
     }
 
     pub fn is_open(&self, id: RoomId) -> bool {
-        self.rooms.iter().any(|(room, _)| *room == id)
+        self.open_rooms.iter().any(|room| room.id == id)
     }
 
-    /// Removes a room from the open ones, and returns its name.
-    fn remove(&mut self, id: RoomId) -> Option<String> {
-        let at = self.rooms.iter().position(|(room, _)| *room == id)?;
-        let (_, name) = self.rooms.remove(at);
-        Some(name)
+    /// Removes a room from the open ones. Returns its name, or `None` if it was not open.
+    fn remove_open(&mut self, id: RoomId) -> Option<String> {
+        let index = self.open_rooms.iter().position(|room| room.id == id)?;
+        Some(self.open_rooms.remove(index).name)
     }
 }
 
@@ -288,6 +325,7 @@ impl Conversations {
 mod tests {
     use super::*;
 
+    /// Switches to a room and completes the join.
     fn open(conversations: &mut Conversations, room: &str) {
         conversations.switch_to(room);
         conversations.opened(RoomId::public(room), room);
@@ -321,10 +359,10 @@ mod tests {
         let mut conversations = Conversations::new();
         open(&mut conversations, "lobby");
         assert_eq!(conversations.switch_to("work"), Membership::MustJoin);
-        assert_eq!(target(&conversations), room("work"), "also before the answer");
+        assert_eq!(target(&conversations), room("work"), "it is the target while being joined");
         conversations.closed(RoomId::public("work"));
         assert!(conversations.target().is_err());
-        assert_eq!(conversations.switch_to("work"), Membership::MustJoin, "it can be tried again");
+        assert_eq!(conversations.switch_to("work"), Membership::MustJoin, "joining can be retried");
     }
 
     #[test]
@@ -334,11 +372,11 @@ mod tests {
         conversations.switch_to("lobby");
         conversations.opened(RoomId::public("lobby"), "Lobby");
         conversations.opened(RoomId::public("work"), "work");
-        assert_eq!(target(&conversations), room("Lobby"), "as its founder wrote it");
+        assert_eq!(target(&conversations), room("Lobby"), "the server's spelling is used");
         conversations.leave("lobby");
         conversations.leave("work");
         conversations.opened(RoomId::public("tea"), "tea");
-        assert!(conversations.target().is_err(), "nobody went there");
+        assert!(conversations.target().is_err(), "the user never switched to tea");
     }
 
     #[test]
@@ -358,7 +396,7 @@ mod tests {
         let mut conversations = Conversations::new();
         let id = RoomId::new(7);
         conversations.switch_to("tea");
-        assert_eq!(conversations.qualified("tea"), "tea", "servers find it");
+        assert_eq!(conversations.qualified("tea"), "tea", "the ID is not known yet");
         conversations.opened(id, "tea");
         assert_eq!(
             ["tea", "Tea"].map(|name| conversations.qualified(name)),
@@ -372,7 +410,7 @@ mod tests {
         conversations.opened(RoomId::public("tea"), "soup");
         assert_eq!(conversations.switch_to("tea"), Membership::MustJoin);
         conversations.closed(conversations.id_of("tea"));
-        assert_eq!(conversations.switch_to("soup"), Membership::Joined, "it stays open");
+        assert_eq!(conversations.switch_to("soup"), Membership::Joined, "soup stays open");
     }
 
     #[test]

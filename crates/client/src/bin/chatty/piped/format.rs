@@ -1,4 +1,13 @@
-//! Formats output lines as coloured spans.
+//! Builds the output lines of piped mode.
+//!
+//! A line is a `Vec<Span>`, in which each [`Span`] is a piece of text in one colour. The colours
+//! are applied when the line is printed, and only on a terminal. There are three kinds of line:
+//!
+//! ```text
+//! 23:31:07 lobby ann: hello    a message
+//! · you are in tea             information
+//! ! not said: …                an error
+//! ```
 
 use chatty_client::{Failure, Message, sanitize};
 use chatty_protocol::session::id_and_name;
@@ -6,12 +15,19 @@ use chatty_protocol::session::id_and_name;
 use crate::output::clock::{format_time, now_ms};
 use crate::output::printer::colour_of;
 
+// Colours are SGR parameters, the numbers in ANSI colour sequences.
 pub const DIM: &str = "2";
 const RED: &str = "31";
+const CYAN: &str = "36";
+const DEFAULT_COLOUR: &str = "";
 
-/// Text in one colour, given as an SGR parameter. An empty one means the default colour.
+/// How many characters of a text [`excerpt`] keeps.
+const EXCERPT_CHARS: usize = 30;
+
+/// A piece of a line, in one colour.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Span {
+    /// An SGR parameter, or an empty string for the terminal's default colour.
     pub colour: &'static str,
     pub text: String,
 }
@@ -22,11 +38,12 @@ impl Span {
     }
 }
 
-/// An informational line.
+/// An informational line. The caller must sanitise `text`.
 pub fn info(text: impl Into<String>) -> Vec<Span> {
     vec![Span::new(DIM, format!("· {}", text.into()))]
 }
 
+/// An error line. The caller must sanitise `text`.
 pub fn error(text: impl Into<String>) -> Vec<Span> {
     vec![Span::new(RED, format!("! {}", text.into()))]
 }
@@ -36,21 +53,24 @@ pub fn name(nick: &str) -> Span {
     Span::new(colour_of(nick), sanitize::one_line(nick))
 }
 
-/// The display name of a room, without the ID that may qualify it.
+/// The name to print for a room. `room` is a plain name, or a name that is qualified with the
+/// room's ID as `#ID name`.
 pub fn room_name(room: &str) -> String {
-    sanitize::one_line(id_and_name(room).1)
+    let (_, name) = id_and_name(room);
+    sanitize::one_line(name)
 }
 
-/// How an error about a message starts.
+/// The first words of the error for a message that failed. After some failures, such as a timeout,
+/// the message may have been sent after all.
 pub const fn failure_prefix(failure: &Failure) -> &'static str {
     if failure.is_certain() { "not said" } else { "perhaps not said" }
 }
 
-/// The start of a text.
+/// The sanitised start of a message's text, by which an error identifies the message.
 pub fn excerpt(text: &str) -> String {
     let text = sanitize::one_line(text);
-    match text.char_indices().nth(30) {
-        Some((at, _)) => format!("{}…", text.get(..at).unwrap_or_default()),
+    match text.char_indices().nth(EXCERPT_CHARS) {
+        Some((end, _)) => format!("{}…", text.get(..end).unwrap_or_default()),
         None => text,
     }
 }
@@ -62,24 +82,26 @@ pub enum RoomLabel {
     Hidden,
 }
 
+/// The line for a message that a server delivered.
 pub fn message(message: &Message, label: RoomLabel) -> Vec<Span> {
     let mut line = vec![Span::new(DIM, format_time(message.time_ms) + " ")];
     if label == RoomLabel::Shown {
-        line.push(Span::new("36", format!("{} ", sanitize::one_line(&message.room))));
+        line.push(Span::new(CYAN, format!("{} ", sanitize::one_line(&message.room))));
     }
     line.push(name(&chatty_view::author_label(message.account, &message.nick)));
-    line.push(Span::new("", format!(": {}", sanitize::one_line(&message.text))));
+    line.push(Span::new(DEFAULT_COLOUR, format!(": {}", sanitize::one_line(&message.text))));
     line
 }
 
-/// An outgoing message. The nickname is empty until a server has responded.
+/// The line for a message that the user has just typed. `nick` is the user's nickname, which is
+/// empty until a server has responded. `recipient` is given for a direct message.
 pub fn own_message(nick: &str, recipient: Option<&str>, text: &str) -> Vec<Span> {
     let mut line = vec![Span::new(DIM, format_time(now_ms()) + " ")];
-    line.extend(
-        recipient.map(|recipient| Span::new("36", format!("@{} ", sanitize::one_line(recipient)))),
-    );
+    if let Some(recipient) = recipient {
+        line.push(Span::new(CYAN, format!("@{} ", sanitize::one_line(recipient))));
+    }
     line.push(name(if nick.is_empty() { "you" } else { nick }));
-    line.push(Span::new("", format!(": {}", sanitize::one_line(text))));
+    line.push(Span::new(DEFAULT_COLOUR, format!(": {}", sanitize::one_line(text))));
     line
 }
 
@@ -91,6 +113,7 @@ mod tests {
     fn an_outgoing_message_is_from_you_until_the_nickname_is_known() {
         let shown = |nick, recipient| -> String {
             let line = own_message(nick, recipient, "soup?");
+            // The first span is the time.
             line.iter().skip(1).map(|span| span.text.as_str()).collect()
         };
         assert_eq!(shown("", None), "you: soup?");

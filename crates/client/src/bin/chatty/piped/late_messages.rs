@@ -1,39 +1,46 @@
-//! Batches messages that belong before ones already printed. They are printed in order once no more arrive.
+//! Collects the late messages of a piped session, so that they are printed together and in order.
+//!
+//! A message is *late* if it belongs before messages that are already printed, for example because
+//! the servers lost contact with each other for a while. The session prints the batch once it is
+//! full, or once it has not grown between two ticks of the session's timer.
 
 use chatty_protocol::time::Key;
 
 use super::format::Span;
 
-/// The largest batch.
+/// The number of lines at which a batch is full.
 const BATCH_MAX: usize = 1000;
 
-/// The current batch.
+/// The batch of late messages that are not printed yet.
 #[derive(Default)]
 pub struct LateMessages {
+    /// Each message's position in its timeline, and its output line, in order of arrival.
     lines: Vec<(Key, Vec<Span>)>,
-    /// The size of the batch at the last tick.
-    before: usize,
+    /// The number of lines at the previous call of [`Self::is_settled`].
+    previous_count: usize,
 }
 
 impl LateMessages {
     /// Adds a line. Returns whether the batch is full and must be printed.
-    pub fn push(&mut self, key: Key, message: Vec<Span>) -> bool {
-        self.lines.push((key, message));
+    pub fn push(&mut self, key: Key, line: Vec<Span>) -> bool {
+        self.lines.push((key, line));
         self.lines.len() >= BATCH_MAX
     }
 
-    /// Call on each tick. Returns whether the batch has lines and has stopped growing.
+    /// Records the batch's size, and returns whether the batch has lines and has not grown since
+    /// the previous call. Call this exactly once per tick.
     pub fn is_settled(&mut self) -> bool {
         let count = self.lines.len();
-        let before = std::mem::replace(&mut self.before, count);
-        count > 0 && count == before
+        let is_unchanged = count == self.previous_count;
+        self.previous_count = count;
+        count > 0 && is_unchanged
     }
 
-    /// Takes the batch, in timeline order.
+    /// Returns the lines in timeline order, and starts a new batch.
     pub fn take(&mut self) -> Vec<Vec<Span>> {
-        let mut messages = std::mem::take(self).lines;
-        messages.sort_by_key(|(key, _)| *key);
-        messages.into_iter().map(|(_, message)| message).collect()
+        let mut lines = std::mem::take(self).lines;
+        lines.sort_by_key(|(key, _)| *key);
+        lines.into_iter().map(|(_, line)| line).collect()
     }
 }
 
@@ -56,9 +63,9 @@ mod tests {
         let mut late = LateMessages::default();
         assert!(!late.is_settled(), "there is nothing to show");
         assert!(!late.push(key(20), line("second")));
-        assert!(!late.is_settled(), "more may come");
+        assert!(!late.is_settled(), "the batch has just started");
         assert!(!late.push(key(10), line("first")));
-        assert!(!late.is_settled(), "another one has come since");
+        assert!(!late.is_settled(), "the batch grew since the last tick");
         assert!(late.is_settled());
         assert_eq!(late.take(), [line("first"), line("second")]);
         assert!(!late.is_settled(), "they are printed once");
@@ -69,8 +76,8 @@ mod tests {
     #[test]
     fn a_full_batch_is_released() {
         let mut late = LateMessages::default();
-        let full = (1..=BATCH_MAX as u64).position(|ms| late.push(key(ms), line("one of many")));
-        assert_eq!(full, Some(BATCH_MAX - 1));
+        let full_at = (1..=BATCH_MAX as u64).position(|ms| late.push(key(ms), line("one of many")));
+        assert_eq!(full_at, Some(BATCH_MAX - 1));
         assert_eq!(late.take().len(), BATCH_MAX);
     }
 }

@@ -1,4 +1,8 @@
-//! Reports why no server is responding, each reason once per outage.
+//! Tells the user of a piped session why no server is responding.
+//!
+//! An *outage* is a time during which the client is connected to no server. The client keeps
+//! trying, and records why each attempt failed, such as `a:1: its process has exited`. Each of
+//! these reasons is reported once per outage.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -7,25 +11,34 @@ use chatty_client::chat::State;
 
 /// An outage is reported after this long. Most failovers are quicker.
 const REPORT_AFTER: Duration = Duration::from_secs(2);
-/// The most reasons reported in one outage. Reasons that contain a number could be endless.
+/// The most reasons reported in one outage. Without a limit, a reason that contains a changing
+/// number would be reported again and again.
 const REASONS_MAX: usize = 32;
 
 /// What has been reported about the current outage.
 #[derive(Default)]
 pub struct Outage {
+    /// When the outage was first noticed. `None` if there is no outage.
     since: Option<Instant>,
+    /// The reasons that have been reported.
     reported: BTreeSet<String>,
+    /// Whether the user has been told about the outage at all, with or without a reason.
     is_announced: bool,
 }
 
 impl Outage {
-    /// Call periodically. Returns anything not yet reported. `tried` lists the servers, for when no reason is known.
+    /// Checks the client's `state`, and returns a line to print if there is something new to
+    /// report. Call this periodically.
+    ///
+    /// `tried_addresses` lists the servers that the client is trying. They are named if no reason
+    /// is known yet.
     pub fn poll(
         &mut self,
         now: Instant,
         state: &State,
-        tried: impl FnOnce() -> String,
+        tried_addresses: impl FnOnce() -> String,
     ) -> Option<String> {
+        // There is no outage while the client is connected, or after it has ended.
         if state.server.is_some() || state.ended.is_some() {
             *self = Self::default();
             return None;
@@ -41,13 +54,14 @@ impl Outage {
         unreported.truncate(REASONS_MAX.saturating_sub(self.reported.len()));
         self.reported.extend(unreported.iter().cloned());
 
-        let first = !std::mem::replace(&mut self.is_announced, true);
-        match unreported.as_slice() {
-            [] if first => Some(format!("no server has answered yet; trying {}", tried())),
-            [] => None,
-            unreported => {
-                Some(format!("no server answers, still trying: {}", unreported.join("; ")))
-            }
+        let was_announced = self.is_announced;
+        self.is_announced = true;
+        if !unreported.is_empty() {
+            Some(format!("no server answers, still trying: {}", unreported.join("; ")))
+        } else if !was_announced {
+            Some(format!("no server has answered yet; trying {}", tried_addresses()))
+        } else {
+            None
         }
     }
 }
@@ -58,6 +72,7 @@ mod tests {
     use chatty_client::LostWhy;
     use chatty_protocol::id::ServerName;
 
+    /// The state of a disconnected client that has found these servers dead.
     fn failing(servers: &[&str]) -> State {
         let error = |server: &&str| ((*server).to_owned(), LostWhy::Dead);
         State { troubles: servers.iter().map(error).collect(), ..State::default() }
@@ -76,7 +91,7 @@ mod tests {
         let reported = |reason: &str| Some(format!("no server answers, still trying: {reason}"));
 
         assert_eq!(poll(0, &failing(&["a:1"])), None);
-        assert_eq!(poll(1, &failing(&["a:1"])), None, "a fail-over may take as long");
+        assert_eq!(poll(1, &failing(&["a:1"])), None, "too early: this may be a normal failover");
         assert_eq!(poll(2, &failing(&["a:1"])), reported("a:1: its process has exited"));
         assert_eq!(poll(3, &failing(&["a:1"])), None);
         assert_eq!(poll(4, &failing(&["b:1", "a:1"])), reported("b:1: its process has exited"));
@@ -87,7 +102,7 @@ mod tests {
         assert_eq!(
             poll(8, &failing(&["a:1"])),
             reported("a:1: its process has exited"),
-            "another outage"
+            "a new outage repeats the reason"
         );
     }
 

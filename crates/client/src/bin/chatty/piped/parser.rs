@@ -1,8 +1,11 @@
 //! Parses an input line of piped mode into a command or a message.
 //!
-//! This is the released grammar that scripts depend on, and it differs from `chatty_view::grammar`:
-//! a lone `#tea` is a message, `/etc` is an unknown command, trailing spaces are kept, and
-//! `/history` exists.
+//! A line that starts with one slash is a command, and any other line is a message. A message that
+//! should start with a slash is written with two.
+//!
+//! Scripts depend on this grammar, so it stays separate from that of the interactive front ends
+//! (`chatty_view::commands::grammar`). It differs in that a lone `#tea` is a message, `/etc` is an
+//! unknown command, a message keeps its trailing spaces, and `/history` exists.
 
 use chatty_view::commands::grammar::split;
 
@@ -12,11 +15,15 @@ use super::messages::{Action, Which};
 /// A parsed input line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
+    /// A message for the active conversation.
     Text(String),
+    /// `/join`, with the room's name.
     Join(String),
+    /// `/leave`, with the room's name, or `None` for the active room.
     Leave(Option<String>),
     /// `/dm`, with the nickname and the text, if any.
     Direct(String, Option<String>),
+    /// `/who`, with the room's name, or `None` for the active room.
     Who(Option<String>),
     Pins,
     /// A command that acts on one message, such as `/reply`.
@@ -24,21 +31,26 @@ pub enum Command {
     Upload(Upload),
     Search(String),
     Rooms,
+    /// `/history`, with the number of messages.
     History(u64),
     Nick(String),
+    /// `/topic`, with the new topic, or `None` to show the current one.
     Topic(Option<String>),
     /// `/kick`, with the nickname and the reason, which may be empty.
     Kick(String, String),
+    /// `/op`, which makes the user with this nickname a moderator.
     Op(String),
+    /// `/deop`, which takes the moderator's role away again.
     Deop(String),
     Status,
     Help,
     Quit,
+    /// A blank line.
     Empty,
     /// An invalid command, with the error message.
     Invalid(String),
-    /// `/join` or `/dm` without an argument. The following lines must not go to the previous
-    /// conversation.
+    /// `/join` or `/dm` without an argument, with the error message. Unlike [`Self::Invalid`], it
+    /// ends the active conversation, because the following messages were meant for another one.
     MissingTarget(String),
 }
 
@@ -74,6 +86,7 @@ pub const USAGE_COLUMNS: usize = 24;
 /// The default argument of `/history`.
 const HISTORY_DEFAULT: u64 = 20;
 
+/// Parses one input line, without its line break.
 pub fn parse(line: &str) -> Command {
     let Some(command) = line.strip_prefix('/') else {
         return if line.trim().is_empty() {
@@ -83,6 +96,7 @@ pub fn parse(line: &str) -> Command {
         };
     };
     if command.starts_with('/') {
+        // The line starts with two slashes, and the message keeps one of them.
         return Command::Text(command.to_owned());
     }
 
@@ -91,45 +105,51 @@ pub fn parse(line: &str) -> Command {
 
 /// Parses what follows the slash.
 fn parse_command(text: &str) -> Command {
-    // `rest` is everything after the command's name, and `more` everything after its first
-    // argument.
-    let (command, rest) = split(text);
-    let (first, more) = split(rest);
+    // For `kick bob too loud`, `arguments` is `bob too loud`, `first_argument` is `bob` and
+    // `after_first` is `too loud`. A missing part is empty.
+    let (command, arguments) = split(text);
+    let (first_argument, after_first) = split(arguments);
 
-    let missing = |what: &str| format!("/{command} wants {what}; see /help");
-    let invalid = |what: &str| Command::Invalid(missing(what));
-    let on_message = |action: Option<Action>, usage: &str| match Which::parse(first).zip(action) {
-        Some((which, action)) => Command::OnMessage(which, action),
-        None => Command::Invalid(format!("usage: /{command} MID|last{usage}")),
-    };
+    let wants = |expected: &str| format!("/{command} wants {expected}; see /help");
+    let invalid = |expected: &str| Command::Invalid(wants(expected));
+    // Builds a command whose first argument selects a message. `action` is `None` if the argument
+    // after that is missing, and `usage_suffix` describes that argument in the error.
+    let on_message =
+        |action: Option<Action>, usage_suffix: &str| match (Which::parse(first_argument), action) {
+            (Some(which), Some(action)) => Command::OnMessage(which, action),
+            _ => Command::Invalid(format!("usage: /{command} MID|last{usage_suffix}")),
+        };
 
-    let emoji = non_empty(more.trim_end());
-    match (command, first) {
-        ("join" | "j", name) => match room(name) {
-            "" => Command::MissingTarget(missing("a room")),
+    let emoji = non_empty(after_first.trim_end());
+    match (command, first_argument) {
+        ("join" | "j", name) => match strip_hash(name) {
+            "" => Command::MissingTarget(wants("a room")),
             room => Command::Join(room.to_owned()),
         },
         ("leave" | "part", name) => {
-            Command::Leave(non_empty(name).map(|name| room(&name).to_owned()))
+            Command::Leave(non_empty(name).map(|name| strip_hash(&name).to_owned()))
         }
-        ("dm" | "msg", "" | "@") => Command::MissingTarget(missing("a nick")),
-        ("dm" | "msg", nick) => {
-            Command::Direct(nick.strip_prefix('@').unwrap_or(nick).to_owned(), non_empty(more))
+        ("dm" | "msg", "" | "@") => Command::MissingTarget(wants("a nick")),
+        ("dm" | "msg", nick) => Command::Direct(
+            nick.strip_prefix('@').unwrap_or(nick).to_owned(),
+            non_empty(after_first),
+        ),
+        ("who" | "names", name) => {
+            Command::Who(non_empty(name).map(|name| strip_hash(&name).to_owned()))
         }
-        ("who" | "names", name) => Command::Who(non_empty(name).map(|name| room(&name).to_owned())),
         ("search", "") => invalid("words"),
-        ("search", _) => Command::Search(rest.to_owned()),
-        ("reply", _) => on_message(non_empty(more).map(Action::Reply), " TEXT"),
-        ("edit", _) => on_message(non_empty(more).map(Action::Edit), " TEXT"),
+        ("search", _) => Command::Search(arguments.to_owned()),
+        ("reply", _) => on_message(non_empty(after_first).map(Action::Reply), " TEXT"),
+        ("edit", _) => on_message(non_empty(after_first).map(Action::Edit), " TEXT"),
         ("delete-message", _) => on_message(Some(Action::Delete), ""),
         ("react", _) => on_message(emoji.map(Action::React), " EMOJI"),
         ("unreact", _) => on_message(emoji.map(Action::RemoveReaction), " EMOJI"),
-        ("upload", _) => match Upload::parse(rest) {
+        ("upload", _) => match Upload::parse(arguments) {
             Some(upload) => Command::Upload(upload),
             None => Command::Invalid("usage: /upload [--original] PATH [TEXT]".into()),
         },
         ("save", _) => {
-            let path = non_empty(more.trim_end().trim_matches('"')).map(Into::into);
+            let path = non_empty(after_first.trim_end().trim_matches('"')).map(Into::into);
             on_message(Some(Action::Save(path)), " [PATH]")
         }
         ("pins", _) => Command::Pins,
@@ -141,9 +161,9 @@ fn parse_command(text: &str) -> Command {
         },
         ("nick", "") => invalid("a name"),
         ("nick", nick) => Command::Nick(nick.to_owned()),
-        ("topic", _) => Command::Topic(non_empty(rest)),
+        ("topic", _) => Command::Topic(non_empty(arguments)),
         ("kick", "") => invalid("a nick"),
-        ("kick", nick) => Command::Kick(nick.to_owned(), more.to_owned()),
+        ("kick", nick) => Command::Kick(nick.to_owned(), after_first.to_owned()),
         ("op" | "deop", "") => invalid("a nick"),
         ("op", nick) => Command::Op(nick.to_owned()),
         ("deop", nick) => Command::Deop(nick.to_owned()),
@@ -158,8 +178,8 @@ fn non_empty(text: &str) -> Option<String> {
     if text.is_empty() { None } else { Some(text.to_owned()) }
 }
 
-/// Strips a leading `#`, which no room name has.
-fn room(name: &str) -> &str {
+/// Strips any leading `#` from a room's name. Users may type it, but it is never part of the name.
+fn strip_hash(name: &str) -> &str {
     name.trim_start_matches('#')
 }
 
@@ -199,14 +219,18 @@ mod tests {
         assert!(
             matches!(parse("/join #"), Command::MissingTarget(reason) if reason.contains("a room"))
         );
-        assert_eq!(parse("/leave #"), Command::Leave(Some(String::new())), "not the active room");
+        assert_eq!(
+            parse("/leave #"),
+            Command::Leave(Some(String::new())),
+            "a lone # must not mean the active room"
+        );
     }
 
     #[test]
     fn help_fits_in_80_columns() {
-        for (usage, what) in HELP {
+        for (usage, description) in HELP {
             assert!(usage.chars().count() < USAGE_COLUMNS, "{usage}");
-            assert!(USAGE_COLUMNS + what.chars().count() <= 80, "{what}");
+            assert!(USAGE_COLUMNS + description.chars().count() <= 80, "{description}");
         }
     }
 
@@ -215,6 +239,7 @@ mod tests {
         let words = HELP.iter().flat_map(|(usage, _)| usage.split([' ', ',', '[']));
         let commands = words.filter(|word| word.starts_with('/') && !word.starts_with("//"));
         for command in commands.chain(["/help"]) {
+            // Some commands need a number as their first argument, and others a message.
             let parsed = ["1", "last"].map(|first| parse(&format!("{command} {first} 2")));
             let is_valid =
                 |parsed: &Command| !matches!(parsed, Command::Invalid(_) | Command::Text(_));

@@ -1,5 +1,11 @@
-//! Resolves room names. Piped sessions aren't notified of renames, so they ask a server: a name may now belong to
-//! another room, or be the new name of an open one.
+//! Asks a server what a room's name means now, for `/join` and `/leave` in piped mode.
+//!
+//! A piped session is not notified when a room is renamed. Suppose that it has joined `tea`, which
+//! is then renamed to `soup`, and that someone creates a new `tea`. Now `/join tea` must go to the
+//! new room, and `/leave soup` must leave the old one.
+//!
+//! A *qualified* name has the form `#ID name`, and means the room with that ID whatever it is
+//! called by now. [`by_id`] builds such a name, and [`id_and_name`] splits it.
 
 use chatty_client::{Chat, Failure};
 use chatty_protocol::id::RoomId;
@@ -9,26 +15,34 @@ use chatty_protocol::types::strings::name::fold;
 /// A room's ID and current name.
 pub type RoomName = (RoomId, String);
 
-/// The new name of an open room, if it was renamed. `room` is qualified with its ID.
-async fn refresh(chat: &Chat, room: &str) -> Option<RoomName> {
-    // Without a response, keep the old name.
-    let now = chat.room_name(room).await.ok()?;
-    if fold(&now) == fold(id_and_name(room).1) {
+/// Checks whether another room has taken the name of an open room, given by its `qualified` name.
+/// If so, returns the open room's ID and new name.
+///
+/// Returns `None` if the old name still leads to the open room, which it does even after a rename
+/// until another room takes it. Also returns `None` if a request fails.
+pub async fn refresh_if_replaced(chat: &Chat, qualified: &str) -> Option<RoomName> {
+    let (open_id, known_name) = id_and_name(qualified);
+    let id_with_that_name = chat.room_id(known_name).await.ok()?;
+    if Some(id_with_that_name) == open_id {
         return None;
     }
-    // Joining again keeps the room open and updates the name in the client.
-    let now = chat.join(room, 0).await.ok()?.room;
-    Some((now.id, now.name))
+
+    // `fold` ignores differences such as case.
+    let current_name = chat.room_name(qualified).await.ok()?;
+    if fold(&current_name) == fold(known_name) {
+        return None;
+    }
+
+    // Joining again keeps the room open, and updates its name in `chat`.
+    let entries_to_fetch = 0;
+    let renamed = chat.join(qualified, entries_to_fetch).await.ok()?.room;
+    Some((renamed.id, renamed.name))
 }
 
-/// Like [`refresh`], but only if another room has taken the old name. Until then, the old name still works.
-pub async fn refresh_if_replaced(chat: &Chat, room: &str) -> Option<RoomName> {
-    let (id, name) = id_and_name(room);
-    let found = chat.room_id(name).await.ok()?;
-    if Some(found) == id { None } else { refresh(chat, room).await }
-}
-
-/// Qualifies a name with the ID of the room that has it now.
+/// Qualifies a name with the ID of the room that has the name now. A name that is already qualified
+/// keeps its ID.
 pub async fn resolve(chat: &Chat, room: &str) -> Result<String, Failure> {
-    Ok(by_id(chat.room_id(room).await?, id_and_name(room).1))
+    let id = chat.room_id(room).await?;
+    let (_, name) = id_and_name(room);
+    Ok(by_id(id, name))
 }

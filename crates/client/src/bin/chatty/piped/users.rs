@@ -1,5 +1,10 @@
-//! Tracks the current nickname of each account that a piped session has seen. A nickname can move
-//! from one account to another.
+//! Keeps track of which account has which nickname, for the direct conversations of piped mode.
+//!
+//! Users can change their nicknames, and a nickname can move from one account to another. `/dm bob`
+//! therefore looks up bob's account once, with [`find`], and the conversation stays with that
+//! account. [`Users`] supplies the nickname to print for it. It learns nicknames from the messages
+//! and room events that arrive. These can arrive out of order, so their timeline positions
+//! ([`Key`]) decide which nickname is the newest.
 
 use std::collections::BTreeMap;
 
@@ -9,60 +14,69 @@ use chatty_protocol::id::AccountId;
 use chatty_protocol::session::Line;
 use chatty_protocol::time::Key;
 
-/// The most users that are remembered.
+/// The most users that are remembered. Beyond that, the user with the lowest account ID is
+/// forgotten.
 const USERS_MAX: usize = 2000;
 
-/// The latest known nickname of each user, and the timeline position where it was seen.
+/// The newest known nickname of each account. No two accounts have the same one.
 #[derive(Debug, Default)]
 pub struct Users(BTreeMap<AccountId, KnownName>);
 
 #[derive(Debug)]
 struct KnownName {
     nick: String,
-    /// `None` if the user is only known from a lookup.
+    /// The newest timeline position at which the user was seen. `None` if the user is only known
+    /// from a lookup, which compares as older than any position.
     seen_at: Option<Key>,
 }
 
 impl Users {
-    /// Records a nickname seen at position `at`, or a current one if `None`. Older information is
-    /// ignored.
-    pub fn learn(&mut self, account: AccountId, at: Option<Key>, nick: &str) {
+    /// Records that `account` has the nickname `nick`, unless something newer is known.
+    ///
+    /// `seen_at` is the position of the timeline entry that has the nickname. It is `None` for the
+    /// result of a lookup, which is current and therefore always accepted.
+    pub fn learn(&mut self, account: AccountId, seen_at: Option<Key>, nick: &str) {
+        let is_from_timeline = seen_at.is_some();
         if let Some(known) = self.0.get_mut(&account) {
-            if at.is_some() && at < known.seen_at {
+            if is_from_timeline && seen_at < known.seen_at {
                 return;
             }
-            known.seen_at = at.or(known.seen_at);
+            if is_from_timeline {
+                known.seen_at = seen_at;
+            }
             if known.nick == nick {
                 return;
             }
         }
 
-        if at.is_some() && self.has_later_holder(account, at, nick) {
+        if is_from_timeline && self.has_later_holder(account, seen_at, nick) {
             return;
         }
 
-        // Forget the previous holder, because their new nickname is unknown.
+        // Forget the previous holder of the nickname, because their new nickname is unknown.
         self.0.retain(|other, known| *other == account || known.nick != nick);
         if self.0.len() >= USERS_MAX && !self.0.contains_key(&account) {
             self.0.pop_first();
         }
-        let known = self.0.entry(account).or_insert(KnownName { nick: String::new(), seen_at: at });
+
+        let known = self.0.entry(account).or_insert(KnownName { nick: String::new(), seen_at });
         known.nick = nick.to_owned();
     }
 
-    /// Whether another account was seen with this nickname after position `at`.
-    fn has_later_holder(&self, account: AccountId, at: Option<Key>, nick: &str) -> bool {
-        self.0
-            .iter()
-            .any(|(other, known)| *other != account && known.nick == nick && known.seen_at > at)
+    /// Whether another account was seen with this nickname after the position `seen_at`.
+    fn has_later_holder(&self, account: AccountId, seen_at: Option<Key>, nick: &str) -> bool {
+        self.0.iter().any(|(other, known)| {
+            *other != account && known.nick == nick && known.seen_at > seen_at
+        })
     }
 
+    /// The newest known nickname of an account.
     pub fn name(&self, account: AccountId) -> Option<&str> {
         self.0.get(&account).map(|known| known.nick.as_str())
     }
 }
 
-/// The result of a lookup.
+/// The user whom [`find`] has found.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct User {
     pub account: AccountId,
@@ -73,30 +87,35 @@ pub struct User {
 pub async fn find(chat: &Chat, nick: &str) -> Result<User, Failure> {
     match chat.person(nick).await {
         Ok(found) => Ok(User { account: found.account, nick: found.nick }),
+        // A server of the first release has no lookup, and rejects the request as invalid.
         Err(Failure::Refused(Code::Invalid, _)) => find_in_history(chat, nick).await,
         Err(failure) => Err(failure),
     }
 }
 
-/// Servers of the first release have no lookup, so take the account from an earlier direct message.
+/// Finds a user's account in the newest direct message between them and this session's user.
 async fn find_in_history(chat: &Chat, nick: &str) -> Result<User, Failure> {
-    let page = chat.page(Target::Nick(nick.to_owned()), None, 1).await?;
+    let before = None;
+    let limit = 1;
+    let page = chat.page(Target::Nick(nick.to_owned()), before, limit).await?;
+
     let me = chat.state().account.unwrap_or_default();
-    let Some(account) = page.lines.last().and_then(|message| other(message, me)) else {
+    let Some(account) = page.lines.last().and_then(|entry| other_participant(entry, me)) else {
         let reason = format!(
-            "nothing was said between {nick} and you yet, and this server is too old to tell who that \
-             is; begin with /dm {nick} TEXT"
+            "nothing was said between {nick} and you yet, and this server is too old to tell who \
+             that is; begin with /dm {nick} TEXT"
         );
         return Err(Failure::Refused(Code::Unknown, reason));
     };
     Ok(User { account, nick: nick.to_owned() })
 }
 
-/// The other participant of a direct message.
-fn other(message: &Line, me: AccountId) -> Option<AccountId> {
-    match message.event.body()? {
-        Body::Direct(direct) if message.event.actor == me => Some(direct.to),
-        Body::Direct(_) => Some(message.event.actor),
+/// The participant of a direct message who is not `me`. `None` if the entry is not a direct
+/// message.
+fn other_participant(entry: &Line, me: AccountId) -> Option<AccountId> {
+    match entry.event.body()? {
+        Body::Direct(direct) if entry.event.actor == me => Some(direct.to),
+        Body::Direct(_) => Some(entry.event.actor),
         _ => None,
     }
 }
