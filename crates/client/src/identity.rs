@@ -1,11 +1,20 @@
-//! The file that stores an account between runs.
+//! The account file, which stores a user's account between runs. It holds the account's ID and its
+//! token, the secret with which a client attaches as that account. "Identity" in the names here
+//! means such a stored account.
 //!
-//! Several processes may share the file. It is replaced atomically. While the account is first
-//! being created, a lock file admits one process at a time, so two processes that find no account
-//! end up with the same one.
+//! By default, each cluster has a folder within the user's state folder, with one `NICK.id` file
+//! for each nick. Several processes may share a file, so it is replaced atomically. If there is no
+//! account yet, a lock admits one process at a time to create it, so that all end up with the same
+//! account.
 //!
-//! By default, each cluster has a folder with one `NICK.id` file for each nick. This module also chooses the nick of a
-//! user who gives none.
+//! These files may appear beside `ann.id`:
+//!
+//! - `ann.id.lock` is that lock.
+//! - `ann.id.room` reserves disk space while the account is being created.
+//! - `ann.id.before`, `ann.id.before2` and so on back up the accounts that a login has replaced.
+//! - `ann.device` holds a random tag for this installation.
+//!
+//! The last part of this module chooses the nick of a user who gives none.
 
 use std::fs::File;
 use std::io::{self, Write as _};
@@ -28,7 +37,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const RESERVATION_SUFFIX: &str = "room";
 /// The number of random bytes in a device tag. Each is written as two hexadecimal digits.
 const DEVICE_TAG_BYTES: usize = 3;
-/// How many digits of the authority's fingerprint name a cluster's state folder.
+/// The length of the name of a cluster's folder. The name is the start of the fingerprint of the
+/// cluster's certificate authority.
 const FOLDER_NAME_DIGITS: usize = 32;
 
 /// Where the account is stored.
@@ -43,7 +53,7 @@ pub enum IdentityAt {
     Nowhere,
 }
 
-/// The contents of an account's file.
+/// A stored account: the contents of an account file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Kept {
     /// The account's ID.
@@ -65,7 +75,7 @@ impl Kept {
         is_token_valid.then_some(stored)
     }
 
-    /// The token.
+    /// The token, decoded to bytes.
     pub fn token(&self) -> Vec<u8> {
         hex::decode(&self.token).unwrap_or_default()
     }
@@ -108,16 +118,18 @@ pub enum IdentityError {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IdentityFile(PathBuf);
 
-/// The result of looking for an account.
+/// The result of [`IdentityFile::find`].
 #[derive(Debug)]
 pub enum Found {
     /// The stored account.
     Account(Kept),
-    /// There is no account, and this process is to create one. Hold the lock until it is saved.
+    /// There is no account, and this process is to create one. It must hold the lock until it has
+    /// saved the account.
     None(Minting),
 }
 
-/// The lock that entitles a process to create the account.
+/// The lock that entitles a process to create the account. Dropping it releases the lock and the
+/// reserved disk space.
 #[derive(Debug)]
 pub struct Minting {
     _lock: File,
@@ -138,7 +150,7 @@ impl IdentityFile {
         Self(file)
     }
 
-    /// The path of the account file for a nickname and cluster, in the user's state folder.
+    /// The account file for a nick and cluster, in the user's state folder. It need not exist yet.
     ///
     /// # Errors
     /// [`IdentityError::NoHome`].
@@ -152,7 +164,7 @@ impl IdentityFile {
         &self.0
     }
 
-    fn error(&self, source: io::Error) -> IdentityError {
+    fn io_error(&self, source: io::Error) -> IdentityError {
         IdentityError::File { file: self.0.clone(), source }
     }
 
@@ -164,7 +176,7 @@ impl IdentityFile {
         let text = match std::fs::read_to_string(&self.0) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(self.error(error)),
+            Err(error) => return Err(self.io_error(error)),
         };
         match Kept::parse(&text) {
             Some(stored) => Ok(Some(stored)),
@@ -172,7 +184,8 @@ impl IdentityFile {
         }
     }
 
-    /// Returns the account, or the lock to create one. Waits if another process is creating it.
+    /// Returns the stored account, or else the lock to create one. If another process is creating
+    /// the account, waits for it for up to `timeout`.
     ///
     /// # Errors
     /// See [`IdentityError`].
@@ -204,7 +217,7 @@ impl IdentityFile {
 
     /// Takes the lock for creating the account. Returns `None` if another process holds it.
     fn try_lock(&self) -> Result<Option<File>, IdentityError> {
-        private_files::lock(&self.beside("lock")).map_err(|error| self.error(error))
+        private_files::lock(&self.beside("lock")).map_err(|error| self.io_error(error))
     }
 
     /// Reserves disk space for [`Self::save`]. An account that cannot be saved is lost along with
@@ -214,7 +227,7 @@ impl IdentityFile {
             file.write_all(&[b' '; ACCOUNT_BYTES_MAX])?;
             file.sync_all()
         });
-        written.map_err(|error| self.error(error))
+        written.map_err(|error| self.io_error(error))
     }
 
     /// This file's path, with a dot and `suffix` appended.
@@ -232,10 +245,10 @@ impl IdentityFile {
         // The reservation exists only before the first save.
         let _ = std::fs::remove_file(self.beside(RESERVATION_SUFFIX));
         private_files::write(&self.0, format!("{text}\n").as_bytes())
-            .map_err(|error| self.error(error))
+            .map_err(|error| self.io_error(error))
     }
 
-    /// Copies the account to another nick's file, unless that file exists.
+    /// Copies the stored account to `other`, the file of another nick, unless that file exists.
     pub fn copy_to(&self, other: &Self) {
         if let Ok(Some(stored)) = self.load()
             && !other.exists()
@@ -245,12 +258,13 @@ impl IdentityFile {
         }
     }
 
-    /// The backup file to which this account is moved on the first login to another account.
+    /// The first backup file. A login that replaces the stored account moves that account there.
     pub fn before(&self) -> Self {
         Self(self.beside("before"))
     }
 
-    /// The backup file for this account: the first one that holds no other account.
+    /// The file in which to back up `account`: the first of `.before`, `.before2`, `.before3` and
+    /// so on that holds no other account.
     pub fn before_for(&self, account: AccountId) -> Self {
         let numbered = (2..u32::MAX).map(|nth| Self(self.beside(&format!("before{nth}"))));
         let mut candidates = std::iter::once(self.before()).chain(numbered);
@@ -259,10 +273,14 @@ impl IdentityFile {
             .unwrap_or_else(|| self.before())
     }
 
-    /// Backs up the stored account before `next` replaces it, because a guest account is lost with its file. Returns
-    /// the backup's path, or `None` if the file holds no account or already holds `next`.
-    pub(crate) fn back_up(&self, next: AccountId) -> Result<Option<PathBuf>, IdentityError> {
-        let Some(stored) = self.load()?.filter(|stored| stored.account != next) else {
+    /// Backs up the stored account before `next_account` replaces it, because a guest account is
+    /// lost with its file. Returns the backup's path, or `None` if the file holds no account or
+    /// already holds `next_account`.
+    pub(crate) fn back_up(
+        &self,
+        next_account: AccountId,
+    ) -> Result<Option<PathBuf>, IdentityError> {
+        let Some(stored) = self.load()?.filter(|stored| stored.account != next_account) else {
             return Ok(None);
         };
         let backup = self.before_for(stored.account);
@@ -270,24 +288,25 @@ impl IdentityFile {
         Ok(Some(backup.0))
     }
 
-    /// Writes this file's token to the neighbouring files that store the same account under other
-    /// names.
+    /// Writes this file's token to its copies: the files in the same folder that store the same
+    /// account under other nicks. A rename leaves such a copy.
     pub(crate) fn renew_copies(&self) {
         let Ok(Some(stored)) = self.load() else { return };
         let Some(folder) = self.0.parent() else { return };
 
         for entry in readable_entries(folder) {
-            let file = Self(entry.path());
-            let is_account_file = file.0.extension().is_some_and(|extension| extension == "id");
-            if file != *self && is_account_file && file.stores_account(stored.account) {
+            let other = Self(entry.path());
+            let is_account_file = other.0.extension().is_some_and(|extension| extension == "id");
+            if other != *self && is_account_file && other.stores_account(stored.account) {
                 // A copy that can't be written keeps its old token.
-                let _ = file.save(&stored);
+                let _ = other.save(&stored);
             }
         }
     }
 
-    /// A short random tag that tells this installation from others with the same hostname. It is made on first use and
-    /// stored beside the account. Returns `None` if it cannot be stored.
+    /// Returns a short random tag that tells this installation from others with the same hostname.
+    /// The first call creates the tag and stores it beside the account. Returns `None` if that
+    /// fails.
     pub(crate) fn device_tag(&self) -> Option<String> {
         let file = self.0.with_extension("device");
         if let Ok(tag) = std::fs::read_to_string(&file)
@@ -297,13 +316,13 @@ impl IdentityFile {
             return Some(tag);
         }
 
-        let random = crate::chat::seed().ok()?.to_be_bytes();
-        let tag = hex::encode(&random[..DEVICE_TAG_BYTES]);
+        let random_bytes = crate::chat::seed().ok()?.to_be_bytes();
+        let tag = hex::encode(&random_bytes[..DEVICE_TAG_BYTES]);
         private_files::write(&file, tag.as_bytes()).ok()?;
         Some(tag)
     }
 
-    /// Whether the file exists. It may have been deleted in the meantime.
+    /// Whether the file exists right now.
     pub fn exists(&self) -> bool {
         self.0.exists()
     }
@@ -312,7 +331,7 @@ impl IdentityFile {
         matches!(self.load(), Ok(Some(stored)) if stored.account == account)
     }
 
-    /// Whether the file stores a different account than this one.
+    /// Whether the file stores an account other than `account`. A missing or invalid file does not.
     pub(crate) fn stores_other_account(&self, account: AccountId) -> bool {
         matches!(self.load(), Ok(Some(stored)) if stored.account != account)
     }
@@ -320,35 +339,40 @@ impl IdentityFile {
 
 /// Whether the token `newer` is for the same account as `older`, from a later login or password.
 pub(crate) fn supersedes(newer: &[u8], older: &[u8]) -> bool {
-    let tokens = Token::unverified(newer).zip(Token::unverified(older));
-    tokens.is_some_and(|(newer, older)| newer.supersedes(&older))
+    // Only servers can verify a token's signature, so the tokens are just decoded.
+    match (Token::unverified(newer), Token::unverified(older)) {
+        (Some(newer), Some(older)) => newer.supersedes(&older),
+        _ => false,
+    }
 }
 
 /// The folder for the user's accounts in a cluster. `None` if the user has no home.
 pub(crate) fn state_folder_of(cluster: &Cluster) -> Option<PathBuf> {
-    let authority = cluster.authority.to_string();
-    let name = authority.get(..FOLDER_NAME_DIGITS).unwrap_or(&authority);
+    let fingerprint = cluster.authority.to_string();
+    let name = fingerprint.get(..FOLDER_NAME_DIGITS).unwrap_or(&fingerprint);
     Some(private_files::state_folder()?.join("chatty").join(name))
 }
 
-/// The file of a nick in this folder. Nicks that differ only in case share one file with a
-/// lowercase name. An existing file with another spelling is still found.
+/// The path of a nick's account file in `folder`.
+///
+/// Nicks that differ only in case share one file, and a new file gets a lowercase name. Among
+/// existing files, the exact spelling is preferred, then the lowercase one, then any other.
 fn find_in(folder: &Path, nick: &str) -> PathBuf {
     let exact_file = folder.join(file_name(nick));
     if exact_file.exists() {
         return exact_file;
     }
 
-    let default_name = file_name(&nick.to_lowercase());
-    let default_file = folder.join(&default_name);
-    if default_file.exists() {
-        return default_file;
+    let lowercase_name = file_name(&nick.to_lowercase());
+    let lowercase_file = folder.join(&lowercase_name);
+    if lowercase_file.exists() {
+        return lowercase_file;
     }
 
     let other_spelling = readable_entries(folder)
         .filter_map(|entry| entry.file_name().into_string().ok())
-        .find(|name| name.to_lowercase() == default_name.to_lowercase());
-    other_spelling.map_or(default_file, |name| folder.join(name))
+        .find(|name| name.to_lowercase() == lowercase_name.to_lowercase());
+    other_spelling.map_or(lowercase_file, |name| folder.join(name))
 }
 
 /// The entries of a folder. Errors are skipped, so a missing folder has none.
@@ -356,18 +380,18 @@ fn readable_entries(folder: &Path) -> impl Iterator<Item = std::fs::DirEntry> {
     std::fs::read_dir(folder).into_iter().flatten().flatten()
 }
 
-/// A unique file name for each name. Characters that could escape the folder, and `%` itself, are
-/// percent-encoded.
-fn file_name(name: &str) -> String {
-    let mut file = String::with_capacity(name.len() + 3);
-    for (index, c) in name.chars().enumerate() {
+/// The name of a nick's account file, which differs for each nick. Characters that could escape the
+/// folder or hide the file, and `%` itself, are percent-encoded: `a/b` gives `a%2Fb.id`.
+fn file_name(nick: &str) -> String {
+    let mut encoded = String::with_capacity(nick.len() + ".id".len());
+    for (index, c) in nick.chars().enumerate() {
         match c {
-            '/' | '\0' | '%' => file.push_str(&format!("%{:02X}", u32::from(c))),
-            '.' if index == 0 => file.push_str("%2E"),
-            c => file.push(c),
+            '/' | '\0' | '%' => encoded.push_str(&format!("%{:02X}", u32::from(c))),
+            '.' if index == 0 => encoded.push_str("%2E"),
+            c => encoded.push(c),
         }
     }
-    file + ".id"
+    encoded + ".id"
 }
 
 /// The nick of a user who has no name at all.
@@ -378,51 +402,54 @@ pub fn default_nick() -> String {
     known_nick().unwrap_or_else(|| GUEST.into())
 }
 
-/// `$CHATTY_NICK`, else the login name, adjusted to be a valid nick. `None` if the user has no name
-/// on this system.
+/// The user's name on this system, adjusted to be a valid nick: `$CHATTY_NICK`, else their login
+/// name. Returns `None` if they have neither.
 pub fn known_nick() -> Option<String> {
-    nick_of_environment().or_else(nick_of_user)
+    nick_from_environment().or_else(nick_from_user_database)
 }
 
-/// The default nick in this cluster. If no variable names the user and they have an account as
-/// `guest`, they keep using it until they have one under their login name.
+/// The default nick in this cluster.
+///
+/// This is [`default_nick`], with one exception for a user whom no environment variable names. If
+/// they have an account stored as `guest` and none under their login name, they stay `guest`.
 pub fn nick_in(cluster: &Cluster) -> String {
-    if let Some(nick) = nick_of_environment() {
+    if let Some(nick) = nick_from_environment() {
         return nick;
     }
 
     let has_account = |nick: &str| IdentityFile::of(cluster, nick).is_ok_and(|file| file.exists());
-    match nick_of_user() {
+    match nick_from_user_database() {
         Some(login_name) if has_account(&login_name) || !has_account(GUEST) => login_name,
         _ => GUEST.into(),
     }
 }
 
 /// The nick from the first environment variable that yields a valid one.
-fn nick_of_environment() -> Option<String> {
+fn nick_from_environment() -> Option<String> {
     let variables = ["CHATTY_NICK", "USER", "LOGNAME"];
     let mut names = variables.iter().filter_map(|variable| std::env::var(variable).ok());
     names.find_map(|name| fit_nick(&name))
 }
 
-/// The nick from the system's user database. Services, containers and `env -i` set no `$USER`, but still have a login
-/// name.
-fn nick_of_user() -> Option<String> {
+/// The login name in the system's user database, as a nick. Services, containers and `env -i` set
+/// no `$USER`, but still have a login name.
+fn nick_from_user_database() -> Option<String> {
     let user = nix::unistd::User::from_uid(nix::unistd::getuid()).ok()??;
     fit_nick(&user.name)
 }
 
-/// The closest valid nick, if there is one.
+/// Turns a name into a valid nick, by replacing or removing the characters that a nick can't have
+/// and by shortening it. Returns `None` if the result is still invalid, for example empty.
 fn fit_nick(name: &str) -> Option<String> {
     let replaced = name.trim().chars().map(|c| match c {
         '~' => '-',
         c if c.is_whitespace() || c.is_control() => '_',
         c => c,
     });
-    let name: String = replaced.take(chatty_protocol::session::NICK_CHARS_MAX).collect();
-    let name = name.trim_start_matches(['#', '@', '/', '-']);
-    chatty_protocol::session::check_nick(name).ok()?;
-    Some(name.to_owned())
+    let shortened: String = replaced.take(chatty_protocol::session::NICK_CHARS_MAX).collect();
+    let nick = shortened.trim_start_matches(['#', '@', '/', '-']);
+    chatty_protocol::session::check_nick(nick).ok()?;
+    Some(nick.to_owned())
 }
 
 #[cfg(test)]
@@ -430,7 +457,8 @@ mod tests {
     use super::*;
     use std::os::unix::fs::PermissionsExt as _;
 
-    fn file(name: &str) -> IdentityFile {
+    /// An account file in a temporary folder that does not exist yet. `name` is unique to the test.
+    fn temporary_file(name: &str) -> IdentityFile {
         let folder = std::env::temp_dir().join(format!("chatty-id-{}-{name}", std::process::id()));
         let _ = std::fs::remove_dir_all(&folder);
         IdentityFile::new(folder.join("ann.id"))
@@ -438,7 +466,7 @@ mod tests {
 
     #[tokio::test]
     async fn account_round_trips_and_file_is_private() {
-        let file = file("again");
+        let file = temporary_file("again");
         let timeout = Duration::from_secs(1);
         let Found::None(minting) = file.find(timeout).await.unwrap() else { panic!() };
         let stored = Kept::new(AccountId::new(5), &[0, 1, 254, 255]);
@@ -451,7 +479,7 @@ mod tests {
 
     #[tokio::test]
     async fn second_process_waits_and_gets_first_account() {
-        let file = file("second");
+        let file = temporary_file("second");
         let Found::None(minting) = file.find(Duration::ZERO).await.unwrap() else { panic!() };
         let busy = file.find(Duration::from_millis(30)).await;
         assert!(matches!(busy, Err(IdentityError::Busy { .. })), "{busy:?}");
@@ -468,7 +496,7 @@ mod tests {
 
     #[test]
     fn a_broken_file_is_named() {
-        let file = file("broken");
+        let file = temporary_file("broken");
         std::fs::create_dir_all(file.path().parent().unwrap()).unwrap();
         std::fs::write(file.path(), "{}").unwrap();
         assert!(matches!(file.load(), Err(IdentityError::Broken { .. })));
@@ -489,16 +517,24 @@ mod tests {
 
     #[test]
     fn one_nick_in_two_cases_is_one_account_and_old_files_are_found() {
-        let old = file("cases");
-        let folder = old.path().parent().unwrap().to_owned();
-        assert_eq!(find_in(&folder, "Ann"), folder.join("ann.id"), "none yet");
+        let file = temporary_file("cases");
+        let folder = file.path().parent().unwrap().to_owned();
+        assert_eq!(
+            find_in(&folder, "Ann"),
+            folder.join("ann.id"),
+            "a new file has a lowercase name"
+        );
         std::fs::create_dir_all(&folder).unwrap();
         std::fs::write(folder.join("Zoë.id"), "").unwrap();
         for nick in ["Zoë", "zoë", "ZOË"] {
             assert_eq!(find_in(&folder, nick), folder.join("Zoë.id"), "{nick}");
         }
         std::fs::write(folder.join("zoë.id"), "").unwrap();
-        assert_eq!(find_in(&folder, "Zoë"), folder.join("Zoë.id"), "as it was found before");
+        assert_eq!(
+            find_in(&folder, "Zoë"),
+            folder.join("Zoë.id"),
+            "the exact spelling is preferred"
+        );
         assert_eq!(find_in(&folder, "ZOË"), folder.join("zoë.id"));
     }
 

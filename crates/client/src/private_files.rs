@@ -1,34 +1,42 @@
-//! Finds the user's folders, and locks and atomically writes files that only that user can read.
+//! File operations for what the client stores on disk, such as accounts, outboxes and drafts.
+//!
+//! This module finds the user's folders, takes file locks, and replaces files atomically. The files
+//! and folders that it creates are private: only their owner can access them.
 
 use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
 use std::io::{self, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
+/// The Unix permissions of a new file: only the owner can read and write it.
+const PRIVATE_FILE_MODE: u32 = 0o600;
+/// The Unix permissions of a new folder: only the owner can use it.
+const PRIVATE_FOLDER_MODE: u32 = 0o700;
+
 /// The folder for program state, such as accounts. `None` if the user has none.
 pub(crate) fn state_folder() -> Option<PathBuf> {
-    folder("XDG_STATE_HOME", ".local/state")
+    xdg_folder("XDG_STATE_HOME", ".local/state")
 }
 
-/// The folder for user data, such as a cluster. `None` if the user has none.
+/// The folder for user data, such as the folder of a local cluster. `None` if the user has none.
 pub(crate) fn data_folder() -> Option<PathBuf> {
-    folder("XDG_DATA_HOME", ".local/share")
+    xdg_folder("XDG_DATA_HOME", ".local/share")
 }
 
-/// The folder that an environment variable names, or else `in_home` within the home folder.
-fn folder(variable: &str, in_home: &str) -> Option<PathBuf> {
+/// The folder that an environment variable names, or else `default_in_home` within the home folder.
+fn xdg_folder(variable: &str, default_in_home: &str) -> Option<PathBuf> {
     if let Some(folder) = absolute_path_from_env(variable) {
         return Some(folder);
     }
     let home = absolute_path_from_env("HOME")?;
-    Some(home.join(in_home))
+    Some(home.join(default_in_home))
 }
 
 fn absolute_path_from_env(variable: &str) -> Option<PathBuf> {
     std::env::var_os(variable).map(PathBuf::from).filter(|path| path.is_absolute())
 }
 
-/// A file's parent folder, or `None` if the path names none.
+/// A file's parent folder, or `None` if the path is a bare file name or the root.
 fn parent_folder(path: &Path) -> Option<&Path> {
     path.parent().filter(|folder| !folder.as_os_str().is_empty())
 }
@@ -36,7 +44,7 @@ fn parent_folder(path: &Path) -> Option<&Path> {
 /// The options to open a private file for writing, creating it if needed.
 fn private_options() -> OpenOptions {
     let mut options = OpenOptions::new();
-    options.write(true).create(true).mode(0o600);
+    options.write(true).create(true).mode(PRIVATE_FILE_MODE);
     options
 }
 
@@ -51,11 +59,11 @@ pub(crate) fn beside(file: &Path, suffix: &str) -> PathBuf {
 /// Creates a file's parent folders if needed.
 pub(crate) fn create_parent(path: &Path) -> io::Result<()> {
     let Some(folder) = parent_folder(path) else { return Ok(()) };
-    DirBuilder::new().recursive(true).mode(0o700).create(folder)
+    DirBuilder::new().recursive(true).mode(PRIVATE_FOLDER_MODE).create(folder)
 }
 
-/// Opens and locks a file, creating it and its parent folders if needed. Returns `None` if another
-/// process holds the lock.
+/// Opens and locks a file, creating it and its parent folders if needed. The lock lasts until the
+/// returned file is closed. Returns `None` if another process holds the lock.
 pub(crate) fn lock(path: &Path) -> io::Result<Option<File>> {
     create_parent(path)?;
     let file = private_options().read(true).truncate(false).open(path)?;
@@ -66,36 +74,41 @@ pub(crate) fn lock(path: &Path) -> io::Result<Option<File>> {
     }
 }
 
-/// Writes a file atomically: on failure the previous contents remain. Follows a symbolic link to a
-/// file.
+/// Writes a file atomically and durably: on failure the previous contents remain. If `path` is a
+/// symbolic link to a file, that file is replaced and the link stays.
 pub(crate) fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    // A file that doesn't exist yet has no canonical path.
     let path = &path.canonicalize().unwrap_or_else(|_| path.to_owned());
-    if fs::metadata(path).is_ok_and(|found| !found.is_file() && !found.is_dir()) {
+
+    // The rename would replace a special file, such as a device or a socket. On a folder it fails.
+    let is_special_file =
+        fs::metadata(path).is_ok_and(|metadata| !metadata.is_file() && !metadata.is_dir());
+    if is_special_file {
         return Err(io::Error::new(io::ErrorKind::InvalidInput, "it is not a regular file"));
     }
 
-    let draft = beside(path, &format!("{}.tmp", std::process::id()));
-    replace(path, &draft, |file| file.write_all(bytes))?;
+    let temporary = beside(path, &format!("{}.tmp", std::process::id()));
+    replace(path, &temporary, |file| file.write_all(bytes))?;
     sync_parent(path)
 }
 
-/// Writes and syncs the temporary file `draft`, then renames it to `path`. The rename is durable
-/// after [`sync_parent`].
+/// Creates the file `temporary`, lets `write_contents` fill it, syncs it and renames it to `path`.
+/// Returns the new file, still open. The rename is durable only after [`sync_parent`].
 pub(crate) fn replace(
     path: &Path,
-    draft: &Path,
-    write: impl FnOnce(&mut File) -> io::Result<()>,
+    temporary: &Path,
+    write_contents: impl FnOnce(&mut File) -> io::Result<()>,
 ) -> io::Result<File> {
     let write_and_rename = || {
-        let mut file = private_options().truncate(true).open(draft)?;
-        write(&mut file)?;
+        let mut file = private_options().truncate(true).open(temporary)?;
+        write_contents(&mut file)?;
         file.sync_all()?;
-        fs::rename(draft, path)?;
+        fs::rename(temporary, path)?;
         Ok(file)
     };
     write_and_rename().inspect_err(|_: &io::Error| {
         // The temporary file is useless now. Failing to remove it does no harm.
-        let _ = fs::remove_file(draft);
+        let _ = fs::remove_file(temporary);
     })
 }
 

@@ -1,11 +1,19 @@
-//! Sanitizes untrusted text, so that it cannot control the terminal.
+//! Formats values for output in a terminal or a pipe.
+//!
+//! Text from other users is untrusted: its control characters could move the cursor, or reorder the
+//! text around it. [`one_line`] replaces such characters, and [`json`] escapes them. [`rfc3339`]
+//! formats the times that are printed with that text.
 
 use chatty_protocol::types::strings::calendar::civil;
 use chatty_protocol::types::strings::invisible::is_layout_control;
 
-/// Characters that change how the ones around them are read or shown.
+const LINE_SEPARATOR: char = '\u{2028}';
+const PARAGRAPH_SEPARATOR: char = '\u{2029}';
+const MS_PER_DAY: u64 = 24 * 60 * 60 * 1000;
+
+/// Whether a character changes how the characters around it are read or shown.
 fn is_unsafe(c: char) -> bool {
-    c.is_control() || matches!(c, '\u{2028}' | '\u{2029}') || is_layout_control(c)
+    c.is_control() || matches!(c, LINE_SEPARATOR | PARAGRAPH_SEPARATOR) || is_layout_control(c)
 }
 
 /// Puts the text on one line. Line breaks become a symbol and tabs a space. Every other control
@@ -15,36 +23,35 @@ pub fn one_line(text: &str) -> String {
     let mut chars = text.chars().peekable();
     while let Some(c) = chars.next() {
         match c {
+            // CRLF is a single line break, which the next iteration replaces.
             '\r' if chars.peek() == Some(&'\n') => {}
             '\n' => safe.push_str(" ⏎ "),
             '\t' => safe.push(' '),
-            c if is_unsafe(c) => safe.push('\u{fffd}'),
+            c if is_unsafe(c) => safe.push(char::REPLACEMENT_CHARACTER),
             c => safe.push(c),
         }
     }
     safe
 }
 
-/// A JSON formatter that escapes all control characters, even those that JSON allows (U+007F to
-/// U+009F include one-byte escape sequences).
+/// A JSON formatter that escapes every unsafe character, even those that JSON allows in a string.
+/// For example, U+007F to U+009F include one-byte escape sequences.
 #[derive(Clone, Copy, Debug, Default)]
-struct Escaped;
+struct EscapingFormatter;
 
-impl serde_json::ser::Formatter for Escaped {
+impl serde_json::ser::Formatter for EscapingFormatter {
+    /// Writes a part of a string in which JSON itself requires no escapes.
     fn write_string_fragment<W: ?Sized + std::io::Write>(
         &mut self,
         writer: &mut W,
         fragment: &str,
     ) -> std::io::Result<()> {
         let mut rest = fragment;
-        while let Some(at) = rest.find(is_unsafe) {
-            let (plain, tail) = rest.split_at(at);
-            writer.write_all(plain.as_bytes())?;
-            let mut chars = tail.chars();
-            if let Some(c) = chars.next() {
-                write!(writer, "\\u{:04x}", u32::from(c))?;
-            }
-            rest = chars.as_str();
+        while let Some((index, c)) = rest.char_indices().find(|(_, c)| is_unsafe(*c)) {
+            let (safe, from_unsafe) = rest.split_at(index);
+            writer.write_all(safe.as_bytes())?;
+            write!(writer, "\\u{:04x}", u32::from(c))?;
+            rest = &from_unsafe[c.len_utf8()..];
         }
         writer.write_all(rest.as_bytes())
     }
@@ -56,21 +63,22 @@ impl serde_json::ser::Formatter for Escaped {
 /// If the value cannot be written as JSON.
 pub fn json<T: serde::Serialize>(value: &T) -> serde_json::Result<String> {
     let mut bytes = Vec::with_capacity(256);
-    value.serialize(&mut serde_json::Serializer::with_formatter(&mut bytes, Escaped))?;
+    let mut serializer = serde_json::Serializer::with_formatter(&mut bytes, EscapingFormatter);
+    value.serialize(&mut serializer)?;
     String::from_utf8(bytes).map_err(serde::ser::Error::custom)
 }
 
-/// Unix milliseconds as RFC 3339 in UTC: `2026-11-22T23:31:07.042Z`.
+/// Formats Unix milliseconds as RFC 3339 in UTC: `2026-11-22T23:31:07.042Z`.
 pub fn rfc3339(unix_ms: u64) -> String {
-    let (year, month, day) = civil(unix_ms / 86_400_000);
-    let (hour, minute, second) = clock(unix_ms);
+    let days_since_epoch = unix_ms / MS_PER_DAY;
+    let (year, month, day) = civil(days_since_epoch);
+
+    let seconds_of_day = unix_ms % MS_PER_DAY / 1000;
+    let hour = seconds_of_day / 3600;
+    let minute = seconds_of_day / 60 % 60;
+    let second = seconds_of_day % 60;
     let ms = unix_ms % 1000;
     format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{ms:03}Z")
-}
-
-const fn clock(unix_ms: u64) -> (u64, u64, u64) {
-    let seconds = unix_ms / 1000 % 86_400;
-    (seconds / 3600, seconds / 60 % 60, seconds % 60)
 }
 
 #[cfg(test)]

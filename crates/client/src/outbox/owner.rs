@@ -1,82 +1,102 @@
-//! Tracks whose messages an outbox holds.
+//! Tracks whose messages an outbox file holds, so that nobody sends another user's messages as
+//! their own. "Owner" here means that user, not the cluster's owner.
 //!
-//! The account's ID identifies the owner once a server has assigned one. Messages sent before that
-//! belong to whoever looks up their account in the same way. The file format has no record for that
-//! lookup key, so it is written as a message that was sent and completed at once, which every
-//! version of chatty skips.
+//! Normally the account's ID identifies the owner. But a new user can write messages before a
+//! server has assigned them an account. Until then, the owner is identified by a *lookup key*,
+//! which says how they find their account file, such as `nick ann` or `file /home/ann/bot.id`.
+//!
+//! The file format has no record for a lookup key. So the key is disguised as a message to an empty
+//! nick, followed by the record that this message is done. No version of chatty sends it.
 
 use chatty_protocol::client::{Journal, JournalRecord};
 use chatty_protocol::id::AccountId;
 use chatty_protocol::session::{Level, Target};
 
-/// Messages are numbered from 1, so no real message has this number.
-const OWNER_RECORD: u64 = 0;
+/// The number of the pseudo-message whose text is the lookup key. Real messages are numbered from
+/// 1.
+const LOOKUP_KEY_NUMBER: u64 = 0;
 
 /// The user who opens an outbox.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Owner {
     /// Their account, if they already have one.
     pub(crate) account: Option<AccountId>,
-    /// The key by which their account is looked up. It is stable for this user and differs for
-    /// anyone else.
+    /// Their lookup key. It is the same in each of this user's runs, and differs for anyone else.
     pub(crate) found_by: String,
 }
 
-/// What an outbox holds.
+/// What an outbox file holds: the result of replaying its records.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub(super) struct Contents {
+    /// The pending messages, and the owner's account if it is known.
     pub(super) journal: Journal,
-    /// See [`Owner`]. `None` if an older version wrote the file.
-    found_by: Option<String>,
+    /// The owner's lookup key, which matters only while the journal has no account. Files of older
+    /// versions have none.
+    lookup_key: Option<String>,
+}
+
+/// The error for an outbox that holds someone else's messages.
+pub(super) struct OtherOwner {
+    pub(super) pending_messages: usize,
 }
 
 impl Contents {
-    pub(super) fn apply(&mut self, note: JournalRecord) {
-        if let JournalRecord::Said { nth: OWNER_RECORD, to: Target::Nick(nick), text, .. } = &note
+    /// Replays one record. `JournalRecord::Said` records a submitted message, and `nth` is its
+    /// number.
+    pub(super) fn apply(&mut self, record: JournalRecord) {
+        if let JournalRecord::Said { nth: LOOKUP_KEY_NUMBER, to: Target::Nick(nick), text, .. } =
+            &record
             && nick.is_empty()
         {
-            self.found_by = Some(text.clone());
+            self.lookup_key = Some(text.clone());
         }
-        self.journal.apply(note);
+        self.journal.apply(record);
     }
 
-    /// The minimal equivalent records.
-    pub(super) fn notes(&self) -> Vec<JournalRecord> {
-        let mut notes = Vec::new();
-        if let (None, Some(found_by)) = (self.journal.account(), &self.found_by) {
-            let to = Target::Nick(String::new());
-            let text = found_by.clone();
-            notes.push(JournalRecord::Said { nth: OWNER_RECORD, to, text, level: Level::Stored });
-            notes.push(JournalRecord::Done { nth: OWNER_RECORD });
+    /// The shortest list of records that reproduces these contents.
+    pub(super) fn minimal_records(&self) -> Vec<JournalRecord> {
+        let mut records = Vec::new();
+        if self.journal.account().is_none()
+            && let Some(lookup_key) = &self.lookup_key
+        {
+            records.push(JournalRecord::Said {
+                nth: LOOKUP_KEY_NUMBER,
+                to: Target::Nick(String::new()),
+                text: lookup_key.clone(),
+                level: Level::Stored,
+            });
+            records.push(JournalRecord::Done { nth: LOOKUP_KEY_NUMBER });
         }
-        notes.extend(self.journal.notes());
-        notes
+        records.extend(self.journal.notes());
+        records
     }
 
     /// Assigns the contents to this owner.
     ///
     /// # Errors
-    /// The number of pending messages that belong to someone else.
-    pub(super) fn claim(self, owner: &Owner) -> Result<Self, usize> {
+    /// There are pending messages, and they belong to someone else.
+    pub(super) fn claim(self, owner: &Owner) -> Result<Self, OtherOwner> {
         // An empty outbox has no owner, whoever used it before.
-        let mut taken = if self.journal.is_empty() {
-            Self { journal: self.journal.into_unowned(), found_by: None }
+        let mut contents = if self.journal.is_empty() {
+            Self { journal: self.journal.into_unowned(), lookup_key: None }
         } else {
             self
         };
-        let is_own = match (taken.journal.account(), &taken.found_by) {
+
+        let may_claim = match (contents.journal.account(), &contents.lookup_key) {
             (Some(account), _) => owner.account == Some(account),
-            (None, Some(found_by)) => *found_by == owner.found_by,
+            (None, Some(lookup_key)) => *lookup_key == owner.found_by,
+            // No owner is recorded.
             (None, None) => true,
         };
-        if !is_own {
-            return Err(taken.journal.messages().len());
+        if !may_claim {
+            return Err(OtherOwner { pending_messages: contents.journal.messages().len() });
         }
 
         if let Some(account) = owner.account {
-            taken.journal.apply(JournalRecord::Account(account));
+            contents.journal.apply(JournalRecord::Account(account));
         }
-        taken.found_by = Some(owner.found_by.clone());
-        Ok(taken)
+        contents.lookup_key = Some(owner.found_by.clone());
+        Ok(contents)
     }
 }
