@@ -1,6 +1,14 @@
-//! One-off queries to a single server that need no account: its view of the cluster, or the health
-//! of its disk. A server answers these even while it accepts no clients. A query is retried if the
-//! server is busy.
+//! One-off queries that need no account and no session: a server's view of the cluster, its
+//! problems, a verification of its disk, and the checks of a name or an invitation before a user
+//! joins. A server answers queries about itself even while it accepts no clients.
+//!
+//! Each query opens a QUIC connection of its own, sends its requests without attaching, and reads
+//! items until it has the answer. Many answers arrive as updates (`Item::Fact`), which the `read`
+//! function of the expected type decodes, returning `None` for any other update. A direct query is
+//! retried while the server is busy.
+//!
+//! `limit` is always the timeout for connecting, and then again for each item. Errors are texts for
+//! the user.
 
 use std::time::Duration;
 
@@ -22,9 +30,14 @@ use tokio::task::JoinSet;
 
 use crate::cluster::Cluster;
 
-/// How long a name check waits to connect, and then for its answer. A user who is offline waits
-/// this long to start.
-const NAME_CHECK_LIMIT: Duration = Duration::from_secs(1);
+/// The `limit` of a query that goes to all servers at once. It is short, because a user who is
+/// offline waits this long for the name check when they start.
+const ALL_SERVERS_LIMIT: Duration = Duration::from_secs(1);
+/// How long to wait for the connection to close after a query.
+const CLOSE_TIMEOUT: Duration = Duration::from_millis(50);
+/// The IDs of the first and the second request on a connection.
+const FIRST_REQUEST: RequestId = RequestId(1);
+const SECOND_REQUEST: RequestId = RequestId(2);
 
 /// Returns the cluster status as seen by the server at host:port.
 ///
@@ -34,7 +47,8 @@ pub async fn status(cluster: &Cluster, addr: &str, limit: Duration) -> Result<St
     status_with_files(cluster, addr, limit).await.map(|(status, _)| status)
 }
 
-/// Like [`status`], and also counts the server's files if its messages have any.
+/// Like [`status`], and also returns the counts of the server's files. They are `None` if no
+/// message has a file.
 ///
 /// # Errors
 /// A description of why there is no answer.
@@ -53,8 +67,8 @@ pub async fn status_with_files(
 pub enum Route<'a> {
     /// At this host:port.
     Direct(&'a str),
-    /// Through a relay. The fields are the relay's host:port, and the name of the server to query,
-    /// to which the relay is linked.
+    /// Through a relay: another server that has a link to the queried one, and passes the query on.
+    /// The fields are the relay's host:port and the name of the queried server.
     Through(&'a str, &'a str),
 }
 
@@ -64,13 +78,13 @@ pub enum Route<'a> {
 pub struct FullStatus {
     /// The server's view of the cluster.
     pub status: Status,
-    /// The server's files, if its messages have any.
+    /// The counts of the server's files, or `None` if no message has a file.
     pub files: Option<FileStatus>,
-    /// The server's site and the load of its links, from version 0.3.0 on.
+    /// The server's site and the load of its links. It is `None` for a server before version 0.3.0.
     pub network: Option<NetworkStatus>,
 }
 
-/// Like [`status`], with all details.
+/// Like [`status`], with all details and by any route.
 ///
 /// # Errors
 /// A description of why there is no answer.
@@ -80,16 +94,21 @@ pub async fn full_status(
     limit: Duration,
 ) -> Result<FullStatus, String> {
     let mut rooms = Vec::new();
-    let mut files = None;
-    let mut network = None;
-    let request = Request::Status(Plain { request: RequestId(1) });
-    send_request(cluster, route, limit, &[request], |item| {
+    let mut files: Option<FileStatus> = None;
+    let mut network: Option<NetworkStatus> = None;
+    let request = Request::Status(Plain { request: FIRST_REQUEST });
+    run_query(cluster, route, limit, &[request], |item| {
+        // The details arrive as updates, before the status is complete.
         if let Item::Fact(update) = &item {
-            files = FileStatus::read(update).or(files);
-            network = NetworkStatus::read(update).or(network.take());
+            if let Some(received) = FileStatus::read(update) {
+                files = Some(received);
+            }
+            if let Some(received) = NetworkStatus::read(update) {
+                network = Some(received);
+            }
         }
 
-        // The list of rooms may be spread over several parts.
+        // A status with many rooms arrives in several parts, each with some of the rooms.
         let Item::Status(mut part) = item else { return None };
         rooms.append(&mut part.rooms);
         if part.more {
@@ -123,35 +142,40 @@ pub async fn health_with_warnings(
     addr: &str,
     limit: Duration,
 ) -> Result<(HealthReport, HealthWarnings), String> {
-    let mut warnings = None;
-    let request = GetHealth {}.before_attach(RequestId(1));
-    send_request(cluster, Route::Direct(addr), limit, &[request], |item| {
+    let mut warnings: Option<HealthWarnings> = None;
+    let request = GetHealth {}.before_attach(FIRST_REQUEST);
+    run_query(cluster, Route::Direct(addr), limit, &[request], |item| {
         let Item::Fact(update) = item else { return None };
-        warnings = HealthWarnings::read(&update).or(warnings.take());
+
+        // Any warnings arrive before the report, which completes the answer.
+        if let Some(received) = HealthWarnings::read(&update) {
+            warnings = Some(received);
+        }
         let report = HealthReport::read(&update)?;
         Some((report, warnings.take().unwrap_or_default()))
     })
     .await
 }
 
-/// Returns the servers that the one at host:port knows. Servers before 0.3.0 refuse the query.
+/// Returns the roster of the server at host:port. Servers before version 0.3.0 refuse the query.
 pub(crate) async fn roster(
     cluster: &Cluster,
     addr: &str,
     limit: Duration,
 ) -> Result<ServerRoster, String> {
-    let request = GetRoster.before_attach(RequestId(1));
-    send_request(cluster, Route::Direct(addr), limit, &[request], |item| {
+    let request = GetRoster.before_attach(FIRST_REQUEST);
+    run_query(cluster, Route::Direct(addr), limit, &[request], |item| {
         let Item::Fact(update) = item else { return None };
         ServerRoster::read(&update)
     })
     .await
 }
 
-/// Makes the server at host:port reread and verify everything on its disk. Until it finishes,
-/// `progress` is called periodically with the number of events read, and then with the same number
-/// while the events are looked up in their rooms and the files are read. `limit` is the timeout for
-/// each progress report.
+/// Makes the server at host:port reread and verify everything on its disk.
+///
+/// Until the server has finished, `progress` is called periodically with the number of events read
+/// so far. That number stops growing in the last phase, in which the server looks the events up in
+/// their rooms and reads the files. `limit` is the timeout for each progress report.
 ///
 /// # Errors
 /// A description of why there is no answer.
@@ -174,8 +198,8 @@ pub async fn verify_by(
     limit: Duration,
     mut progress: impl FnMut(u64),
 ) -> Result<Verified, String> {
-    let request = Request::Verify(Plain { request: RequestId(1) });
-    send_request(cluster, route, limit, &[request], |item| {
+    let request = Request::Verify(Plain { request: FIRST_REQUEST });
+    run_query(cluster, route, limit, &[request], |item| {
         let Item::Verified(verified) = item else { return None };
         if verified.done {
             return Some(verified);
@@ -187,97 +211,115 @@ pub async fn verify_by(
 }
 
 /// Whether an account has this name, according to the first server that knows. Returns `false` if
-/// none answers in time. `link` is the secret of an invitation, which is presented first.
-pub(crate) async fn is_name_taken(cluster: &Cluster, name: &str, link: Option<&Secret>) -> bool {
+/// none answers in time. `invitation` is the secret of an invitation link, which is presented
+/// before the question.
+pub(crate) async fn is_name_taken(
+    cluster: &Cluster,
+    name: &str,
+    invitation: Option<&Secret>,
+) -> bool {
     let mut requests = Vec::new();
-    if let Some(secret) = link {
-        requests.push(UseInvitation { secret: secret.clone() }.before_attach(RequestId(1)));
+    if let Some(secret) = invitation {
+        requests.push(UseInvitation { secret: secret.clone() }.before_attach(FIRST_REQUEST));
     }
-    requests.push(CheckName { name: name.to_owned() }.before_attach(RequestId(2)));
+    requests.push(CheckName { name: name.to_owned() }.before_attach(SECOND_REQUEST));
 
-    let mut answers =
-        ask_all(cluster, &requests, |item| matches!(item, Item::Done(_)).then_some(()));
-    while let Some(answer) = answers.join_next().await {
+    // A server answers `Done` if the name is free, and refuses the request if it is taken.
+    let mut queries =
+        query_all_servers(cluster, &requests, |item| matches!(item, Item::Done(_)).then_some(()));
+    while let Some(finished) = queries.join_next().await {
+        let Ok(answer) = finished else { continue };
         match answer {
-            Ok(Ok(())) => return false,
-            Ok(Err(reason)) if Cause::from_english(&reason) == Some(Cause::NameInUse) => {
-                return true;
-            }
-            _ => {}
+            Ok(()) => return false,
+            Err(reason) if Cause::from_english(&reason) == Some(Cause::NameInUse) => return true,
+            // This server is unreachable or can't tell, so wait for another.
+            Err(_) => {}
         }
     }
     false
 }
 
-/// Whom an invitation link is for, according to the first server that answers in time. Returns
-/// `None` unless that server knows it as a valid personal invitation.
+/// Returns the imported identity that a personal invitation lets its holder take over, according to
+/// the first server that answers in time. `secret` is from the invitation's link.
+///
+/// Returns `None` if no server answers, or if that server knows no such valid invitation.
 pub async fn identity_offer(cluster: &Cluster, secret: &Secret) -> Option<IdentityOffer> {
-    let request = GetIdentityOffer::new(secret.clone()).before_attach(RequestId(1));
-    let mut answers = ask_all(cluster, &[request], |item| match item {
+    let request = GetIdentityOffer::new(secret.clone()).before_attach(FIRST_REQUEST);
+
+    // A server's answer is itself an `Option`: the offer, or `None` if the response ends without
+    // one.
+    let mut queries = query_all_servers(cluster, &[request], |item| match item {
         Item::Fact(update) => IdentityOffer::read(&update).map(Some),
-        // The response has ended without an offer.
         Item::Done(_) => Some(None),
         _ => None,
     });
 
-    loop {
-        if let Ok(Ok(offer)) = answers.join_next().await? {
-            return offer;
+    while let Some(finished) = queries.join_next().await {
+        if let Ok(Ok(answer)) = finished {
+            return answer;
         }
     }
+    None
 }
 
-/// Runs [`send_request`] on every server at once, with a short time limit.
-fn ask_all<T: Send + 'static>(
+/// Starts [`run_query`] for every known address of the cluster at once, each in its own task.
+/// Dropping the returned set cancels the queries that are still running.
+fn query_all_servers<T: Send + 'static>(
     cluster: &Cluster,
     requests: &[Request],
-    take: fn(Item) -> Option<T>,
+    extract_answer: fn(Item) -> Option<T>,
 ) -> JoinSet<Result<T, String>> {
-    let mut answers = JoinSet::new();
+    let mut queries = JoinSet::new();
     for addr in cluster.servers.iter().map(|server| &server.addr).chain(&cluster.seeds) {
         let cluster = cluster.clone();
         let addr = addr.clone();
         let requests = requests.to_vec();
-        answers.spawn(async move {
-            send_request(&cluster, Route::Direct(&addr), NAME_CHECK_LIMIT, &requests, take).await
+        queries.spawn(async move {
+            run_query(&cluster, Route::Direct(&addr), ALL_SERVERS_LIMIT, &requests, extract_answer)
+                .await
         });
     }
-    answers
+    queries
 }
 
-/// Sends requests over a connection of their own. Each item that the server sends back is passed
-/// to `take`, until that returns the answer.
-async fn send_request<T>(
+/// Runs one query from a new socket, and closes that afterwards.
+///
+/// Each item that the server sends back is passed to `extract_answer`, which returns `Some` with
+/// the answer once that is complete, and `None` to wait for the next item.
+async fn run_query<T>(
     cluster: &Cluster,
     route: Route<'_>,
     limit: Duration,
     requests: &[Request],
-    take: impl FnMut(Item) -> Option<T>,
+    extract_answer: impl FnMut(Item) -> Option<T>,
 ) -> Result<T, String> {
     let endpoint = Endpoint::client().map_err(|error| error.to_string())?;
     let trust = match route {
         Route::Direct(_) => Trust::pinned(cluster.authority),
+        // A relay takes queries over the protocol by which new servers enrol.
         Route::Through(..) => Trust::for_enrolment(cluster.authority),
     };
     let trust = trust.map_err(|error| error.to_string())?;
 
-    let answer = query_at(&endpoint, &trust, route, limit, requests, take).await;
+    let answer =
+        send_and_read_answer(&endpoint, &trust, route, limit, requests, extract_answer).await;
     endpoint.close("");
 
     // A server that misses the close frame times out instead.
-    let _ = endpoint.wait_idle(Duration::from_millis(50)).await;
+    let _ = endpoint.wait_idle(CLOSE_TIMEOUT).await;
     answer
 }
 
-/// Connects and reads items until `take` returns the answer. Repeats a direct query while the
-/// server is busy and there is time left.
-async fn query_at<T>(
+/// Connects, sends the requests, and reads items until `extract_answer` returns the answer. A
+/// refusal becomes the error, except that a direct query is repeated while the server is busy and
+/// there is time left.
+async fn send_and_read_answer<T>(
     endpoint: &Endpoint,
     trust: &Trust,
     route: Route<'_>,
     limit: Duration,
     requests: &[Request],
-    mut take: impl FnMut(Item) -> Option<T>,
+    mut extract_answer: impl FnMut(Item) -> Option<T>,
 ) -> Result<T, String> {
     let timed_out = |_| format!("no answer in {} s", limit.as_secs_f64());
     let began = tokio::time::Instant::now();
@@ -286,37 +328,44 @@ async fn query_at<T>(
     let (connection, mut writer, mut reader) = opened?;
 
     // A path with a long round trip gets more time.
-    let limit = chatty_net::endpoint::patience(connection.min_rtt(), limit);
+    let extended_limit = chatty_net::endpoint::patience(connection.min_rtt(), limit);
     loop {
-        let frame = tokio::time::timeout(limit, reader.next()).await.map_err(timed_out)?;
+        let read = tokio::time::timeout(extended_limit, reader.next()).await.map_err(timed_out)?;
         let frame =
-            frame.map_err(|error| error.to_string())?.ok_or("the server ended the session")?;
+            read.map_err(|error| error.to_string())?.ok_or("the server ended the session")?;
+
         match Item::decode(frame.kind, &frame.body) {
             Ok(Item::Refused(refused)) => {
-                let wait = retry_delay(&refused).filter(|wait| began.elapsed() + *wait < limit);
-                let (Some(wait), Route::Direct(_)) = (wait, route) else {
+                let Some(delay) = retry_delay(&refused) else { return Err(refused.reason) };
+                let has_time_left = began.elapsed() + delay < extended_limit;
+                // The stream to a relay is already finished, so nothing can be resent on it.
+                let can_resend = matches!(route, Route::Direct(_));
+                if !has_time_left || !can_resend {
                     return Err(refused.reason);
-                };
+                }
 
-                tokio::time::sleep(wait).await;
+                tokio::time::sleep(delay).await;
                 push_requests(&mut writer, requests)?;
-                let flushed =
-                    tokio::time::timeout(limit, writer.flush()).await.map_err(timed_out)?;
+                let flushed = tokio::time::timeout(extended_limit, writer.flush())
+                    .await
+                    .map_err(timed_out)?;
                 flushed.map_err(|error| error.to_string())?;
             }
             Ok(item) => {
-                if let Some(answer) = take(item) {
+                if let Some(answer) = extract_answer(item) {
                     return Ok(answer);
                 }
             }
+            // An item from a newer version is skipped.
             Err(DecodeError::Unknown(_)) => {}
             Err(error @ DecodeError::Malformed(_)) => return Err(error.to_string()),
         }
     }
 }
 
-/// Dials the first server of a route and sends it the query. The caller has to keep the writer,
-/// because dropping it would end the session.
+/// Dials the server or its relay, and sends the query. Returns the connection and both halves of
+/// its stream. The caller has to keep the writer, because the server stops answering a direct query
+/// when the stream ends.
 async fn open_query(
     endpoint: &Endpoint,
     trust: &Trust,
@@ -329,7 +378,8 @@ async fn open_query(
     let (_, connection) = dialled.map_err(|error| error.to_string())?;
     let (mut send, receive) = connection.open_bi().await.map_err(|error| error.to_string())?;
 
-    // A relay is sent the name of the query in JSON, instead of the requests.
+    // A relay supports only these two queries. It is sent the query's name in JSON, instead of the
+    // requests.
     if let Route::Through(_, server) = route {
         let query = if let [Request::Verify(_)] = requests { "verify" } else { "status" };
         let relay = serde_json::json!({ "do": "relay", "server": server, "query": query });
@@ -349,13 +399,14 @@ fn push_requests(writer: &mut FrameWriter, requests: &[Request]) -> Result<(), S
     for request in requests {
         let mut body = Vec::new();
         request.encode_body(&mut body);
-        let put = |to: &mut BytesMut| to.put_slice(&body);
-        writer.push(request.kind(), put).map_err(|error| error.to_string())?;
+        let write_body = |buffer: &mut BytesMut| buffer.put_slice(&body);
+        writer.push(request.kind(), write_body).map_err(|error| error.to_string())?;
     }
     Ok(())
 }
 
-/// How long to wait before retrying a refused query, if it can be retried.
+/// How long to wait before retrying a refused query. Returns `None` unless the server was just
+/// busy.
 fn retry_delay(refused: &Refused) -> Option<Duration> {
     (refused.code == Code::Busy).then(|| Duration::from_millis(refused.retry_ms.into()))
 }

@@ -1,7 +1,12 @@
-//! An interactive session: [`chatty_view::View`] connected to the network and to the account's files.
+//! An interactive session, as the terminal front ends use it.
 //!
-//! A front end reports what the user does ([`ViewSession::act`]), waits for updates ([`ViewSession::next`]) and draws
-//! [`ViewSession::snapshot`]. It needs no chat state of its own.
+//! The *view* ([`chatty_view::View`]) is a state machine that holds everything that a front end
+//! shows. It wraps the protocol's client, and does no I/O. [`ViewSession`] connects it to the
+//! network through a [`Driver`], and to three files: the account file with the newest token, the
+//! outbox, and the drafts, which are the texts that the user has typed but not sent.
+//!
+//! A front end reports what the user does ([`ViewSession::act`]), waits for updates
+//! ([`ViewSession::next`]) and draws [`ViewSession::snapshot`]. It needs no chat state of its own.
 
 mod details;
 
@@ -17,6 +22,7 @@ use chatty_view::{
     AccountState, Action, Capability, Destination, EntryId, Notification, Snapshot, Upload, View,
     Viewport, Visibility, view,
 };
+use tokio::task::JoinHandle;
 
 use crate::chat::accounts::device_name;
 use crate::chat::stored_account::Account;
@@ -24,14 +30,13 @@ use crate::chat::{ConnectError, Options, Prepared, prepare, seed};
 use crate::cluster::Cluster;
 use crate::driver::{Driver, Machine, Sockets, Step};
 use crate::private_files;
-use crate::session::details::Details;
+use crate::session::details::RequestedDetails;
 use crate::transfer::FileServers;
-use tokio::task::JoinHandle;
 
-/// The room for a user who is in none.
+/// The room that a user joins if they are in none.
 const DEFAULT_ROOM: &str = "lobby";
-/// The warning for a user who has another session open.
-const NO_OUTBOX: &str =
+/// The warning for a session without an outbox file. Usually another session of the user holds it.
+const NO_OUTBOX_WARNING: &str =
     "another chatty of yours is running: if this one crashes, its unsent messages are lost";
 /// How long to wait for the connection to close.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(200);
@@ -48,6 +53,7 @@ pub enum Update {
     Ended(Option<String>),
 }
 
+// Calls such as `Self::handle` resolve to `View`'s inherent methods, so they don't recurse.
 impl Machine for View {
     type Told = view::Output;
 
@@ -69,11 +75,12 @@ impl Machine for View {
 
     fn poll(&mut self) -> Option<Step<view::Output>> {
         Some(match self.poll_output()? {
-            // The client's events and updates are for the session. Its other outputs are for the driver.
+            // `Net` wraps the outputs of the protocol's client. Its events (`Emit`) and the
+            // server's updates (`Tell`) go to `ViewSession`. The rest are actions for the driver.
             view::Output::Net(output @ (Output::Emit(_) | Output::Tell(_))) => {
                 Step::Tell(view::Output::Net(output))
             }
-            view::Output::Net(output) => Step::Do(output),
+            view::Output::Net(action) => Step::Do(action),
             output => Step::Tell(output),
         })
     }
@@ -82,17 +89,21 @@ impl Machine for View {
 /// An interactive session for a front end.
 pub struct ViewSession {
     driver: Driver<View>,
+    /// The account as it is stored on this device.
     account: Account,
     /// `None` if the account has no file, or once a write has failed.
     drafts: Option<Drafts>,
     /// Whether pending messages are persisted in an outbox file.
     has_outbox: bool,
+    /// Whether [`Self::offer_password`] has shown its suggestion.
     has_offered_password: bool,
+    /// Whether the front end last reported that the user can't see it.
     is_hidden: bool,
-    /// The value of [`View::renewals`] when all copies of the account's file were last updated.
-    renewals: u64,
+    /// How many renewals the account's file and its copies reflect. A renewal is a new password or
+    /// name, and [`View::renewals`] counts them.
+    saved_renewals: u64,
     /// The profiles and quoted messages that were already requested.
-    details: Details,
+    requested_details: RequestedDetails,
 }
 
 /// The drafts file. It is written in the background, so that typing never waits for the disk.
@@ -100,53 +111,58 @@ struct Drafts {
     file: PathBuf,
     /// The write in progress.
     writing: Option<JoinHandle<io::Result<()>>>,
-    /// The contents to write next. Newer ones replace them.
-    next: Option<Vec<u8>>,
+    /// The contents to write next. If newer contents arrive first, they replace these.
+    queued: Option<Vec<u8>>,
 }
 
 impl Drafts {
     const fn new(file: PathBuf) -> Self {
-        Self { file, writing: None, next: None }
+        Self { file, writing: None, queued: None }
     }
 
-    /// What the last session saved. An unreadable file is treated as empty, because losing drafts is not fatal.
+    /// What the last session saved. An unreadable file is treated as empty, because losing drafts
+    /// is not fatal.
     fn read(&self) -> Vec<u8> {
         std::fs::read(&self.file).unwrap_or_default()
     }
 
-    /// Starts the next write, unless one is in progress.
+    /// Starts writing the queued contents, unless a write is in progress.
     fn start_write(&mut self) {
-        if self.writing.is_none()
-            && let Some(next) = self.next.take()
-        {
-            let file = self.file.clone();
-            let write = move || private_files::write(&file, &next);
-            self.writing = Some(tokio::task::spawn_blocking(write));
+        if self.writing.is_some() {
+            return;
         }
+        let Some(contents) = self.queued.take() else { return };
+
+        let file = self.file.clone();
+        let write = move || private_files::write(&file, &contents);
+        self.writing = Some(tokio::task::spawn_blocking(write));
     }
 
-    /// Waits for the write in progress, and starts the next. Without one, it waits forever. Cancel-safe.
-    async fn written(&mut self) -> io::Result<()> {
+    /// Waits for the write in progress, starts the next, and returns the finished write's result.
+    /// If no write is in progress, this waits forever. Cancel-safe.
+    async fn wait_for_write(&mut self) -> io::Result<()> {
         let Some(writing) = &mut self.writing else { return std::future::pending().await };
-        let written = writing.await;
+        let joined = writing.await;
         self.writing = None;
         self.start_write();
-        written.unwrap_or_else(|error| Err(io::Error::other(error)))
+        joined.unwrap_or_else(|task_error| Err(io::Error::other(task_error)))
     }
 
-    /// Writes everything that remains. An error has either been reported already or is ignored.
+    /// Completes the write in progress and writes the queued contents. Errors are ignored, because
+    /// the session is closing.
     async fn finish(self) {
         if let Some(writing) = self.writing {
             let _ = writing.await;
         }
-        if let Some(next) = self.next {
-            let _ = private_files::write(&self.file, &next);
+        if let Some(contents) = self.queued {
+            let _ = private_files::write(&self.file, &contents);
         }
     }
 }
 
 impl ViewSession {
-    /// Starts connecting. Actions wait until a server is reached. Drafts from the last session are restored.
+    /// Starts connecting. Actions wait until a server is reached. Drafts from the last session are
+    /// restored.
     ///
     /// # Errors
     /// Any [`ConnectError`] except [`ConnectError::NoServer`].
@@ -154,8 +170,8 @@ impl ViewSession {
         Self::start_with(cluster, options, |view| view).await
     }
 
-    /// Like [`Self::start`], for a front end that shows Activity, threads and profiles. See [`View::with_activity`]
-    /// and [`View::with_profiles`].
+    /// Like [`Self::start`], for a front end that also shows Activity (the user's mentions and
+    /// threads), profiles, calls and apps. See [`View::with_activity`] and [`View::with_profiles`].
     ///
     /// # Errors
     /// As for [`Self::start`].
@@ -169,7 +185,9 @@ impl ViewSession {
         .await
     }
 
-    /// Like [`Self::start`], with every capability but these. Call [`Self::load_details`] for what is shown.
+    /// Like [`Self::start`], with all of the view's optional capabilities except those in
+    /// `excluded`. The front end should call [`Self::load_details`] with each snapshot that it
+    /// shows.
     ///
     /// # Errors
     /// As for [`Self::start`].
@@ -181,6 +199,8 @@ impl ViewSession {
         Self::start_with(cluster, options, |view| view.with_all_except(excluded)).await
     }
 
+    /// Opens the account's files, and builds the view and its driver. `configure` turns on the
+    /// view's optional capabilities.
     async fn start_with(
         cluster: &Cluster,
         options: Options,
@@ -198,13 +218,17 @@ impl ViewSession {
             kept: saved_drafts,
         });
         let mut view = configure(view).on_device(device_name(account.file().as_ref()));
+
+        // Adopt the restrictions that the account's other processes have left. The driver's clock
+        // doesn't exist yet, and will start at zero.
         if let Some(restrictions) = account.take_new_restrictions() {
             view.adopt_restrictions(Time::default(), &restrictions);
         }
 
         let has_outbox = outbox.is_some();
         if !has_outbox {
-            view.answer(NO_OUTBOX.to_owned());
+            // `answer` shows a text to the user alone.
+            view.answer(NO_OUTBOX_WARNING.to_owned());
         }
 
         let mut driver = Driver::of(view, Sockets::Own, trust)
@@ -222,29 +246,33 @@ impl ViewSession {
             has_outbox,
             has_offered_password: false,
             is_hidden: false,
-            renewals: 0,
-            details: Details::default(),
+            saved_renewals: 0,
+            requested_details: RequestedDetails::default(),
         })
     }
 
     /// Handles something that the user did.
     pub fn act(&mut self, action: Action) {
-        // Restrictions that the account's other programs have left must be adopted before anything else is sent.
+        // Another process of this account may have made a restriction, such as a ban, that is not
+        // replicated yet. This client has to take it along before it sends anything else.
         if let Some(restrictions) = self.account.take_new_restrictions() {
             self.driver.with(|view, now| view.adopt_restrictions(now, &restrictions));
         }
         self.driver.with(|view, now| view.handle(now, view::Input::Action(action)));
     }
 
-    /// Loads the authors' profiles and the quoted messages of a snapshot. Returns whether any are on their way.
+    /// Requests what a snapshot refers to but may not contain yet: the messages that it quotes, and
+    /// the profiles of its authors and of the authors of `notifications`. Returns `true` while any
+    /// of these are still loading.
     pub fn load_details(&mut self, snapshot: &Snapshot, notifications: &[Notification]) -> bool {
-        for action in self.details.missing(snapshot, notifications) {
+        for action in self.requested_details.request_missing(snapshot, notifications) {
             self.act(action);
         }
         self.driver.machine().is_loading_details()
     }
 
-    /// See [`View::label_author`](chatty_view::View::label_author).
+    /// Labels a notification's author as an external member, if their loaded profile says that they
+    /// are one.
     pub fn label_author(&self, notification: &mut Notification) {
         self.driver.machine().label_author(notification);
     }
@@ -259,7 +287,9 @@ impl ViewSession {
         self.driver.with(|view, _| view.trouble(text));
     }
 
-    /// See [`View::take_destination`].
+    /// Returns where a message would be sent now, and ends the reply that the user was composing,
+    /// if any. Call it when the user chooses a file, and pass the result to [`Self::send_file`]
+    /// once the file is prepared.
     ///
     /// # Errors
     /// Why the user can't send a message now.
@@ -270,7 +300,8 @@ impl ViewSession {
         destination
     }
 
-    /// See [`View::send_file`].
+    /// Sends the message that announces a file, to a destination from [`Self::take_destination`].
+    /// The file then appears in [`Self::uploads`].
     pub fn send_file(&mut self, to: Destination, file: Attachment, caption: &str) {
         self.driver.with(|view, now| view.send_file(now, to, file, caption));
     }
@@ -280,17 +311,18 @@ impl ViewSession {
         self.driver.machine().uploads()
     }
 
-    /// Suggests `/register` to a guest who has sent a message or owns the chat, once per session. Call it after each
-    /// update.
+    /// Suggests `/register`, at most once per session, if the user is a guest who has sent a
+    /// message or owns the cluster. Call it after each update.
     pub fn offer_password(&mut self) {
         let view = self.driver.machine();
         if self.has_offered_password || !view.should_offer_password() {
             return;
         }
 
-        // A name with a `~` suffix cannot be registered.
-        let nick = view.client().called();
-        let name = if nick.contains('~') { "NAME" } else { nick };
+        // A user whose name was taken has a `~` suffix. Such a name cannot be registered, so the
+        // suggestion has a placeholder instead.
+        let current_nick = view.client().called();
+        let name = if current_nick.contains('~') { "NAME" } else { current_nick };
         let text =
             format!("To keep your account if you lose this computer: /register {name} PASSWORD");
         self.has_offered_password = true;
@@ -304,13 +336,14 @@ impl ViewSession {
         self.update_background();
     }
 
-    /// Saves traffic while the front end is hidden, at the price of noticing a failed server only after half a
-    /// minute. Call it before the first [`Self::next`].
+    /// Saves traffic while the front end is hidden, at the price of noticing a failed server only
+    /// after half a minute. Call it before the first [`Self::next`].
     pub fn rest_while_hidden(&mut self) {
         self.driver.allow_background();
     }
 
-    /// Puts the view in the background while the front end is hidden, if the current connection allows it.
+    /// Tells the view whether it is in the background, where it pings its server rarely. That is
+    /// the case while the front end is hidden, if the current connection survives rare pings.
     fn update_background(&mut self) {
         let is_background = self.is_hidden && self.driver.can_rest();
         self.driver.with(|view, now| view.set_background(now, is_background));
@@ -326,12 +359,13 @@ impl ViewSession {
         self.driver.machine().account()
     }
 
-    /// The servers for uploading and downloading files, with the tickets that the view provides.
+    /// The servers for uploading and downloading files. A transfer also needs a file ticket, which
+    /// the view provides.
     pub fn file_servers(&self) -> FileServers {
         self.driver.file_servers(self.driver.machine().client())
     }
 
-    /// The composer's text.
+    /// The text that the user has typed in the active conversation, but not sent yet.
     pub fn draft(&self) -> &str {
         self.driver.machine().draft()
     }
@@ -341,46 +375,54 @@ impl ViewSession {
         self.driver.with(View::handle_timeout);
     }
 
-    /// See [`View::below`].
+    /// The active conversation's entry that is `by` entries after `from`, or after the start if
+    /// `from` is `None`. Returns `None` if there are too few entries.
     pub fn below(&self, from: Option<EntryId>, by: usize) -> Option<EntryId> {
         self.driver.machine().below(from, by)
     }
 
-    /// See [`View::is_deleted`].
+    /// Whether the message with this link is known to be deleted, as opposed to merely not loaded.
     pub fn is_deleted(&self, link: &str) -> bool {
         self.driver.machine().is_deleted(link)
     }
 
-    /// See [`View::is_confirming`].
+    /// Whether the user has been asked to confirm the draft by submitting it again.
     pub fn is_confirming(&self) -> bool {
         self.driver.machine().is_confirming()
     }
 
-    /// Completions for the word before the cursor.
+    /// Completions for the word at the end of `before`, which is the text before the cursor.
     pub fn complete(&self, before: &str) -> Vec<String> {
         self.driver.machine().complete(before)
     }
 
-    /// The number of unacknowledged messages, and the number that are not yet known to be replicated.
+    /// Returns two counts of the messages that the client is still sending: those that no server
+    /// has acknowledged, and those that are not yet known to be replicated.
     pub fn outstanding(&self) -> (usize, usize) {
         self.driver.machine().client().outstanding()
     }
 
-    /// Whether every message is acknowledged, including those that waited for a user lookup.
+    /// Whether every message is acknowledged, and no text still waits for its recipient to be
+    /// looked up.
     pub fn is_all_sent(&self) -> bool {
         let (unacknowledged, _) = self.outstanding();
         unacknowledged == 0 && !self.driver.machine().has_more_to_say()
     }
 
-    /// The number of unacknowledged messages, also after the session has ended, and how many of them the next session
-    /// will send.
+    /// Returns the number of messages that no server has acknowledged, and how many of them are in
+    /// the outbox file for the next session to send.
+    ///
+    /// Unlike [`Self::outstanding`], this includes the messages that were given up when the session
+    /// ended.
     pub fn unacknowledged(&self) -> (usize, usize) {
         let view = self.driver.machine();
         let (pending, _) = self.outstanding();
-        let submitted = pending + view.cut_short();
+        let abandoned_at_end = view.cut_short();
+        let submitted = pending + abandoned_at_end;
 
-        // A text whose recipient was still being looked up never reached the outbox.
-        let total = submitted + view.unsaid();
+        // A text whose recipient was still being looked up at the end never reached the outbox.
+        let never_submitted = view.unsaid();
+        let total = submitted + never_submitted;
         let saved = if self.has_outbox { submitted } else { 0 };
         (total, saved)
     }
@@ -391,7 +433,7 @@ impl ViewSession {
         loop {
             let drafts_written = async {
                 match &mut self.drafts {
-                    Some(drafts) => drafts.written().await,
+                    Some(drafts) => drafts.wait_for_write().await,
                     None => std::future::pending().await,
                 }
             };
@@ -425,42 +467,47 @@ impl ViewSession {
         let update = match output {
             view::Output::Changed => Update::Changed,
             view::Output::Notify(notification) => Update::Notification(notification),
-            view::Output::Keep(saved) => {
-                self.save_drafts(saved);
+            view::Output::Keep(drafts) => {
+                self.save_drafts(drafts);
                 return None;
             }
             view::Output::Net(Output::Emit(event)) => return self.handle_event(event),
             view::Output::Net(_) => return None,
         };
 
+        // Each update is also an occasion to bring the account's files up to date.
         self.account.save_restrictions(self.driver.machine().client());
         if self.account.is_save_due() {
-            self.save();
+            self.save_account();
         }
         Some(update)
     }
 
-    /// Keeps the account's file up to date during the session. Returns an update only when the session ends.
+    /// Handles an event of the protocol's client, mainly by keeping the account's file up to date.
+    /// Returns an update only when the session ends.
     fn handle_event(&mut self, event: ClientEvent) -> Option<Update> {
         self.account.forget_if_deleted(&event, self.driver.machine().client());
 
         // A new password or name invalidates the account's older tokens, wherever they are stored.
         let renewals = self.driver.machine().renewals();
-        if renewals != self.renewals {
-            self.renewals = renewals;
-            self.save();
+        if renewals != self.saved_renewals {
+            self.saved_renewals = renewals;
+            self.save_account();
             self.account.renew_copies();
         }
 
         match event {
-            ClientEvent::Attached(_) => self.save(),
+            ClientEvent::Attached(_) => self.save_account(),
+            // The account was renamed, from outside this session or by it. `taken` would hold the
+            // requested name if someone else had it.
             ClientEvent::Named { nick, taken: None } => self.account.renamed(&nick),
             ClientEvent::Answered { answer: Answer::Named(named), .. } if named.taken.is_none() => {
                 self.account.renamed(&named.nick);
             }
+            // A write to the outbox file has failed, and the client no longer uses it.
             ClientEvent::Unkept(_) => self.has_outbox = false,
             ClientEvent::Ended(reason) => {
-                self.save();
+                self.save_account();
                 let advice = self.advice_after_end();
                 return Some(Update::Ended(reason.map(|reason| format!("{reason}{advice}"))));
             }
@@ -469,7 +516,8 @@ impl ViewSession {
         None
     }
 
-    /// What to append to the reason why the session ended. It is empty unless a new login lets unsent messages go out.
+    /// The advice to append to the reason why the session ended. It is empty unless the user has to
+    /// log in again, and the outbox file keeps their unsent messages until then.
     fn advice_after_end(&self) -> &'static str {
         let needs_login = matches!(
             self.driver.machine().client().end_reason(),
@@ -482,9 +530,10 @@ impl ViewSession {
         }
     }
 
-    fn save_drafts(&mut self, saved: Vec<u8>) {
+    /// Writes the drafts file in the background, if there is one.
+    fn save_drafts(&mut self, contents: Vec<u8>) {
         if let Some(drafts) = &mut self.drafts {
-            drafts.next = Some(saved);
+            drafts.queued = Some(contents);
             drafts.start_write();
         }
     }
@@ -496,16 +545,17 @@ impl ViewSession {
         self.show_error(text);
     }
 
-    /// Saves the account's newest token. Tells the user if that fails, or moves another account to a backup file.
-    fn save(&mut self) {
+    /// Saves the account's newest token. Tells the user if that fails, or if another account had to
+    /// be moved from the file to a backup.
+    fn save_account(&mut self) {
         match self.account.save(self.driver.machine().client()) {
             Ok(None) => {}
-            Ok(Some(file)) => {
-                let file = file.display();
-                self.show_info(format!("the account previously stored here was moved to {file}"));
+            Ok(Some(backup)) => {
+                let backup = backup.display();
+                self.show_info(format!("the account previously stored here was moved to {backup}"));
             }
             Err(error) => {
-                // Report the error only once.
+                // Without further attempts, the error is reported only once.
                 self.account.stop_saving();
                 self.show_error(error.to_string());
             }
@@ -514,15 +564,17 @@ impl ViewSession {
 
     /// Saves the drafts, and waits briefly for the last request to be sent.
     pub async fn close(mut self) {
+        // `keep` makes the view output its drafts now. Handling all outputs then queues their
+        // write.
         self.driver.with(|view, _| view.keep());
-        // The drafts arrive as one of the view's outputs.
         while self.next_ready().is_some() {}
         if let Some(drafts) = self.drafts {
             drafts.finish().await;
         }
 
         self.driver.settle(CLOSE_TIMEOUT).await;
-        // The last writes to the drafts and the outbox may have recreated a deleted account's files.
+        // The last writes to the drafts and the outbox may have recreated a deleted account's
+        // files.
         self.account.remove_deleted_files();
     }
 }
