@@ -1,8 +1,15 @@
 //! Interactive `chatty --plain`: a line-by-line front end for screen readers and simple terminals.
 //!
-//! The view (`chatty_view`) holds the chat's state, takes actions and returns snapshots to show.
-//! The full-screen interface uses it too, so the commands are the same. The terminal does the line
-//! editing, and output is append-only.
+//! The *view* (`chatty_view`) holds the chat's state, takes actions and returns snapshots to show.
+//! The full-screen interface uses it too, so the commands are the same. Here the terminal does the
+//! line editing, and output is append-only: [`Transcript`], [`Changes`] and [`Listings`] each look
+//! at a new snapshot, and return lines only for what is new.
+//!
+//! The view expects a text box, whose content it calls the *draft*. Each entered line is therefore
+//! set as the draft and then submitted. The view leaves a draft behind if it needs a password or a
+//! confirmation, or if it refuses the line. This file turns those cases into prompts and errors.
+//!
+//! A *jump* is a `/goto` to an old message, which loads the entries around that message.
 
 mod changes;
 mod details;
@@ -44,26 +51,30 @@ const QUIT_TIMEOUT: Duration = Duration::from_secs(3);
 const PRINT_DELAY: Duration = Duration::from_millis(50);
 /// How often to check timers while nothing happens.
 const TICK: Duration = Duration::from_secs(1);
-/// Includes all loaded entries, because a late message can be inserted anywhere in the timeline.
+/// The viewport (the part of the timeline that a snapshot contains) for printing. It includes all
+/// loaded entries, because a late message can be inserted anywhere in the timeline.
 const ALL_ENTRIES: Viewport = Viewport::new(usize::MAX, None);
 /// The most notifications kept while a password prompt suspends the output.
 const NOTIFICATIONS_MAX: usize = 100;
-/// The default and the largest argument of `/history`.
+/// The default argument of `/history`.
 const HISTORY_DEFAULT: usize = 20;
+/// The largest argument of `/history`.
 const HISTORY_MAX: usize = 1000;
 
 /// The view's capabilities that are switched off. `Activity` would move replies out of the
 /// transcript, and the other two depend on it.
-const EXCLUDED: [Capability; 3] = [Capability::Activity, Capability::Plans, Capability::Reports];
+const EXCLUDED_CAPABILITIES: [Capability; 3] =
+    [Capability::Activity, Capability::Plans, Capability::Reports];
 
 const GREETING: &str = "Type /help for commands, /history for earlier messages, or /quit to exit.";
 
 /// Runs the session until the user quits.
 pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     let mut options = args.options(Answers::Anywhere, REQUEST_TIMEOUT)?;
+    // Receive the account's direct messages too.
     options.direct = Direct::Take;
     let mut session = Session {
-        view: ViewSession::start_with_all_except(cluster, options, &EXCLUDED).await?,
+        view: ViewSession::start_with_all_except(cluster, options, &EXCLUDED_CAPABILITIES).await?,
         reader: Reader::default(),
         transcript: Transcript::new(Paint::of_stdout()),
         changes: Changes::default(),
@@ -80,24 +91,33 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     };
     session.view.act(Action::SetUtcOffset(utc_offset_minutes()));
 
-    let ended = session.run().await;
+    let end_reason = session.run().await;
     let Session { view, reader, .. } = session;
+    // This restores the terminal if a password was being read.
     drop(reader);
-    let (count, saved) = view.unacknowledged();
+    let (unacknowledged_count, saved_count) = view.unacknowledged();
     view.close().await;
-    match ended? {
+
+    match end_reason? {
         Some(reason) => Err(Trouble::Say(reason)),
-        None if count > 0 => Err(Trouble::Say(unacknowledged(count, saved))),
+        None if unacknowledged_count > 0 => {
+            Err(Trouble::Say(unacknowledged(unacknowledged_count, saved_count)))
+        }
         None => Ok(()),
     }
 }
 
+/// The state of the front end: the view, the input in progress, and what has been printed.
 struct Session {
     view: ViewSession,
     reader: Reader,
+    /// Produces the lines for new entries and for changes of conversation or connection.
     transcript: Transcript,
+    /// Produces the lines for edits, deletions, reactions and uploads.
     changes: Changes,
+    /// Produces the lines for `/search`, `/thread` and `/goto`.
     listings: Listings,
+    /// The uploads and downloads in progress.
     transfers: Transfers,
     /// Notifications that are not printed yet.
     notifications: Vec<Notification>,
@@ -109,28 +129,33 @@ struct Session {
     last_input: Instant,
     /// Whether the user has entered nothing for so long that new messages stay unread.
     is_idle: bool,
-    /// When to stop waiting for acknowledgements and quit.
+    /// While quitting, when to stop waiting for acknowledgements. It is cleared once the view has
+    /// been told to quit.
     quit_deadline: Option<Instant>,
+    /// Whether the user has asked to quit. No more input is read then.
     is_quitting: bool,
 }
 
 /// A `/history` command that is waiting for older entries. It replaces scrolling, which the view
 /// leaves to front ends.
 struct HistoryRequest {
+    /// How many messages to print.
     count: usize,
-    /// The number of loaded messages when the last page was requested.
-    loaded: Option<usize>,
+    /// The number of loaded messages when the last page was requested. `None` before the first.
+    loaded_at_last_request: Option<usize>,
 }
 
 impl Session {
-    /// Returns the reason if the session ended without the user quitting.
+    /// Runs the event loop. Returns the reason why the session ended, or `None` if the user or a
+    /// signal ended it.
     async fn run(&mut self) -> Result<Option<String>, Trouble> {
         let mut interrupt = signal(SignalKind::interrupt())?;
         let mut terminate = signal(SignalKind::terminate())?;
         let mut hangup = signal(SignalKind::hangup())?;
         printer::print(GREETING)?;
 
-        let mut print_at = Instant::now();
+        // The next tick prints what is new. An update from the view brings the tick forward.
+        let mut next_tick = Instant::now();
         loop {
             if self.early_line.is_none() && !self.is_quitting {
                 self.reader.start(self.password_prompt().unwrap_or(Prompt::Line));
@@ -140,30 +165,35 @@ impl Session {
             tokio::select! { biased;
                 _ = terminate.recv() => return Ok(None),
                 _ = hangup.recv() => return Ok(None),
-                _ = interrupt.recv() => self.quit(),
-                () = sleep_until(print_at.into()) => {
+                _ = interrupt.recv() => self.begin_quit(),
+                () = sleep_until(next_tick.into()) => {
                     self.tick()?;
-                    print_at = Instant::now() + TICK;
+                    next_tick = Instant::now() + TICK;
                 }
                 input = self.reader.next(), if !self.is_quitting => {
                     self.on_input(input?)?;
-                    self.print()?;
+                    self.print_news()?;
                 }
                 () = transfers_due => self.transfers.advance(&mut self.view),
                 update = self.view.next() => match update {
-                    Update::Ended(reason) => return self.print().map(|()| reason),
+                    Update::Ended(reason) => {
+                        self.print_news()?;
+                        return Ok(reason);
+                    }
                     update => {
                         if let Update::Notification(notification) = update
                             && self.notifications.len() < NOTIFICATIONS_MAX
                         {
                             self.notifications.push(notification);
                         }
+                        // This suggests `/register` to a guest, at most once.
                         self.view.offer_password();
-                        print_at = print_at.min(Instant::now() + PRINT_DELAY);
+                        next_tick = next_tick.min(Instant::now() + PRINT_DELAY);
                     }
                 },
             }
 
+            // The view answers `Action::Quit` with `Update::Ended`, which ends the loop.
             if let Some(deadline) = self.quit_deadline
                 && (self.view.is_all_sent() || deadline <= Instant::now())
             {
@@ -173,6 +203,7 @@ impl Session {
         }
     }
 
+    /// Runs the timers, prints what is new, and retries a line that was entered too early.
     fn tick(&mut self) -> Result<(), Trouble> {
         self.view.tick();
         if !self.is_idle && self.last_input.elapsed() >= IDLE_AFTER {
@@ -180,22 +211,33 @@ impl Session {
             self.view.set_visibility(Visibility::Hidden);
         }
 
-        self.print()?;
+        self.print_news()?;
         if let Some(line) = self.early_line.take() {
             self.on_line(line)?;
-            self.print()?;
+            self.print_news()?;
         }
         Ok(())
     }
 
-    fn quit(&mut self) {
-        if !self.is_quitting && self.transfers.confirm_quit(&mut self.view) {
+    /// Stops reading input, and starts to wait for the remaining acknowledgements. During a file
+    /// transfer, the first attempt to quit only shows a warning.
+    fn begin_quit(&mut self) {
+        if self.is_quitting {
+            return;
+        }
+
+        let is_confirmed = self.transfers.confirm_quit(&mut self.view);
+        if is_confirmed {
             self.is_quitting = true;
             self.quit_deadline = Some(Instant::now() + QUIT_TIMEOUT);
         }
     }
 
-    /// The view asks for a password by leaving a draft that ends where the password starts.
+    /// The prompt for the password or code that the view is waiting for, if any.
+    ///
+    /// The view asks for a password by leaving a draft that ends where the password starts, such as
+    /// `/login ann` followed by a space. In the commands below, `None` is the missing password or
+    /// code.
     fn password_prompt(&self) -> Option<Prompt> {
         let draft = self.view.draft();
         if !draft.ends_with(' ') {
@@ -214,24 +256,29 @@ impl Session {
 
     fn on_input(&mut self, input: Input) -> Result<(), Trouble> {
         self.last_input = Instant::now();
-        if std::mem::take(&mut self.is_idle) {
+        if self.is_idle {
+            self.is_idle = false;
             self.view.set_visibility(Visibility::Visible);
+            // Report the last entry again, because it stayed unread while the user was idle.
             self.marked_read = None;
         }
 
         match input {
-            // The view asked for a password while this line was already being read.
+            // The view asked for a password while this line was already being read. So the line
+            // is the password, and the terminal has shown it.
             Input::Line(line) if self.password_prompt().is_some() => {
                 input::erase_echo(&line)?;
                 self.submit(format!("{}{line}", self.view.draft()))
             }
             Input::Line(line) => {
-                if password_at(&line).is_some() && !lacks_password(&parse(&line)) {
+                // The user may type a password as part of a command, as in `/login ann secret`.
+                let has_password = password_at(&line).is_some() && !lacks_password(&parse(&line));
+                if has_password {
                     input::erase_echo(&line)?;
                 }
-                // Output for the current conversation must come before the line switches to
-                // another.
-                self.print()?;
+
+                // The line may switch conversations, so finish printing the current one first.
+                self.print_news()?;
                 self.on_line(line)
             }
             Input::Password(password) if self.password_prompt().is_some() => {
@@ -240,21 +287,23 @@ impl Session {
             // The prompt is out of date, so the password must not be submitted as a message.
             Input::Password(_) => printer::print("Cancelled."),
             Input::Cancelled(reason) => {
-                // An empty line also abandons a password change.
+                // Submitting an empty line clears the draft, and abandons a password change.
                 self.submit(String::new())?;
                 printer::print(&reason)
             }
             Input::End => {
-                self.quit();
+                self.begin_quit();
                 Ok(())
             }
         }
     }
 
+    /// Handles an entered line. It is a command, a message, the new text for `/edit`, or the answer
+    /// to a request for confirmation.
     fn on_line(&mut self, line: String) -> Result<(), Trouble> {
         let command = parse(&line);
         if command == ParsedInput::Quit {
-            self.quit();
+            self.begin_quit();
             return Ok(());
         }
         if self.view.snapshot(&Viewport::default()).active.is_none() {
@@ -262,7 +311,8 @@ impl Session {
             return Ok(());
         }
 
-        // Switching conversations abandons a jump without an error.
+        // Any new line ends a pending jump. The line may switch conversations, and the view would
+        // then abandon the jump without an error that the transcript could see.
         self.transcript.is_jumping = false;
         if self.is_editing() {
             return self.finish_edit(line);
@@ -271,23 +321,28 @@ impl Session {
         // The view keeps a line as the draft while it asks for confirmation. An empty line or the
         // same line again confirms it, and anything else cancels it.
         let draft = self.view.draft().to_owned();
-        if (needs_confirmation(&draft) || self.view.is_confirming()) && line != draft {
+        let is_draft_irreversible = is_irreversible(&draft);
+        let awaits_confirmation = is_draft_irreversible || self.view.is_confirming();
+        if awaits_confirmation && line != draft {
             if command == ParsedInput::Nothing {
                 return self.submit(draft);
             }
             self.view.act(Action::SetDraft(String::new()));
             printer::print("Cancelled.")?;
 
-            // An answer such as "no" is not a message, but a corrected message is.
-            let is_answer = !line.starts_with('/')
-                && (needs_confirmation(&draft) || line.trim().eq_ignore_ascii_case("no"));
-            if is_answer {
+            // The line that cancels is handled as usual below, unless it was only an answer. After
+            // an irreversible command, any text is an answer. After a message, only "no" is, and
+            // other text is the corrected message.
+            let is_command = line.starts_with('/');
+            let is_no = line.trim().eq_ignore_ascii_case("no");
+            if !is_command && (is_draft_irreversible || is_no) {
                 return Ok(());
             }
         }
 
-        if let ("/history", count) = split(line.trim()) {
-            return self.request_history(count);
+        // The view has no `/history`, so its parser doesn't know the command.
+        if let ("/history", argument) = split(line.trim()) {
+            return self.request_history(argument);
         }
 
         match command {
@@ -308,7 +363,10 @@ impl Session {
         command: &MessageCommand,
         line: String,
     ) -> Result<(), Trouble> {
-        if let Some(is_accepted) = self.transfers.run(&mut self.view, command, None) {
+        // `Transfers` runs commands such as `/upload` and `/save`. It returns `None` for others.
+        let selected_file = None;
+        let transfer_result = self.transfers.run(&mut self.view, command, selected_file);
+        if let Some(is_accepted) = transfer_result {
             if let Some(status) = self.transfers.status(&self.view)
                 && is_accepted
             {
@@ -329,6 +387,7 @@ impl Session {
     /// Prepares to print what a command is about to load.
     fn prepare_for(&mut self, command: &MessageCommand) {
         match command {
+            // `/search` alone loads more results. Those that are loaded now are printed already.
             MessageCommand::Search(query) if query.is_empty() => {
                 let search = self.view.snapshot(&Viewport::default()).with_member_names().search;
                 if let Some(search) = search.filter(|search| search.has_more) {
@@ -336,6 +395,7 @@ impl Session {
                 }
             }
             MessageCommand::Search(_) => self.listings.expect_results(0),
+            // `/goto` alone returns to the newest messages, which is not a jump.
             MessageCommand::Goto(target) => self.transcript.is_jumping = !target.is_empty(),
             _ => {}
         }
@@ -347,6 +407,7 @@ impl Session {
         matches!(active.and_then(|active| active.composer_mode), Some(ComposerMode::Edit(_)))
     }
 
+    /// Submits the new text for `/edit`. An empty text cancels the edit.
     fn finish_edit(&mut self, text: String) -> Result<(), Trouble> {
         if text.trim().is_empty() {
             printer::print("Cancelled.")?;
@@ -360,12 +421,15 @@ impl Session {
         Ok(())
     }
 
+    /// Submits a line to the view, prints the result, and deals with a draft that the view leaves
+    /// behind.
     fn submit(&mut self, line: String) -> Result<(), Trouble> {
         self.view.act(Action::SetDraft(line.clone()));
         // Without an open thread, this is an ordinary submit.
         self.view.act(Action::SubmitInThread);
-        self.print()?;
+        self.print_news()?;
 
+        // Nothing is left to do if the view took the line, or if it wants a password next.
         let is_still_draft = !line.is_empty() && self.view.draft() == line;
         if !is_still_draft || self.password_prompt().is_some() {
             return Ok(());
@@ -377,6 +441,7 @@ impl Session {
         // The view keeps a refused line for editing, which is not possible here.
         self.view.act(Action::SetDraft(String::new()));
         match self.view.snapshot(&Viewport::default()).active {
+            // The view still holds earlier lines back for a user lookup or a login.
             Some(active) if active.is_draft_pending => {
                 printer::print("! Not sent: too many lines are waiting for the server.")
             }
@@ -384,10 +449,13 @@ impl Session {
         }
     }
 
-    fn request_history(&mut self, count: &str) -> Result<(), Trouble> {
-        let count = if count.is_empty() { Some(HISTORY_DEFAULT) } else { count.parse().ok() };
+    /// Executes `/history`. The messages are printed once [`Self::load_history`] has loaded them.
+    fn request_history(&mut self, argument: &str) -> Result<(), Trouble> {
+        let count = if argument.is_empty() { Some(HISTORY_DEFAULT) } else { argument.parse().ok() };
         match count.filter(|count| (1..=HISTORY_MAX).contains(count)) {
-            Some(count) => self.history = Some(HistoryRequest { count, loaded: None }),
+            Some(count) => {
+                self.history = Some(HistoryRequest { count, loaded_at_last_request: None })
+            }
             None => {
                 printer::print(&format!("! Usage: /history [N], with N from 1 to {HISTORY_MAX}."))?
             }
@@ -399,37 +467,52 @@ impl Session {
     fn load_history(&mut self, snapshot: &Snapshot) -> bool {
         let Some(request) = &mut self.history else { return false };
         let Some(active) = &snapshot.active else { return false };
+
+        // Entries without an author are made by this client, such as the output of commands.
         let loaded = active.entries.iter().filter(|entry| entry.author.is_some()).count();
         if loaded >= request.count || snapshot.connection != ConnectionState::Connected {
             return false;
         }
 
         // A page that added nothing is not requested again.
-        if active.history == HistoryState::Unloaded && request.loaded != Some(loaded) {
-            request.loaded = Some(loaded);
+        if active.history == HistoryState::Unloaded
+            && request.loaded_at_last_request != Some(loaded)
+        {
+            request.loaded_at_last_request = Some(loaded);
             self.view.act(Action::LoadOlder);
             return true;
         }
         active.history == HistoryState::Loading
     }
 
-    /// Prints what is new, unless the user is typing a password.
-    fn print(&mut self) -> Result<(), Trouble> {
+    /// Prints what is new in the view, and marks it as read. Printing is put off while the user
+    /// types a password, and while data for the output is still loading.
+    fn print_news(&mut self) -> Result<(), Trouble> {
         if self.reader.is_reading_password() {
             return Ok(());
         }
+
+        // `with_member_names` names each group conversation after its members.
         let snapshot = self.view.snapshot(&ALL_ENTRIES).with_member_names();
-        if self.load_history(&snapshot) || self.view.load_details(&snapshot, &self.notifications) {
+
+        // A printed line can't be corrected, so wait for everything that belongs in it. The
+        // details are the authors' profiles and the quoted messages.
+        let is_loading_history = self.load_history(&snapshot);
+        if is_loading_history {
+            return Ok(());
+        }
+        let is_loading_details = self.view.load_details(&snapshot, &self.notifications);
+        if is_loading_details {
             return Ok(());
         }
 
-        let history = self.history.take().map(|request| request.count);
+        let history_count = self.history.take().map(|request| request.count);
         let mut notifications = std::mem::take(&mut self.notifications);
         for notification in &mut notifications {
             self.view.label_author(notification);
         }
 
-        let mut lines = self.transcript.update(&snapshot, &notifications, history);
+        let mut lines = self.transcript.update(&snapshot, &notifications, history_count);
         let entries = snapshot.active.as_ref().map(|active| active.entries.as_slice());
         let is_deleted = |link: &str| self.view.is_deleted(link);
         lines.extend(self.changes.update(entries.unwrap_or_default(), is_deleted));
@@ -446,7 +529,8 @@ impl Session {
 
     /// Reports the conversation's last entry as read, unless that has been done already.
     fn mark_read(&mut self, active: &ActiveConversation) {
-        // After a jump, reporting the last entry would load page after page up to the newest.
+        // The view loads the next page whenever the last loaded entry is reported. After a jump,
+        // that would go on page after page up to the newest. `focus` is the target of a jump.
         let is_in_past =
             self.transcript.is_jumping || (active.has_unloaded_newer && active.focus.is_some());
         if is_in_past {
@@ -466,7 +550,7 @@ const fn lacks_password(command: &ParsedInput) -> bool {
     matches!(command, ParsedInput::Login(_, None) | ParsedInput::Register(_, None))
 }
 
-/// Whether the view keeps this draft in order to ask for confirmation.
-fn needs_confirmation(draft: &str) -> bool {
+/// Whether a draft is a command that can't be undone, for which the view asks for confirmation.
+fn is_irreversible(draft: &str) -> bool {
     confirm::irreversible(&parse(draft)).is_some()
 }

@@ -1,5 +1,9 @@
-//! Reports edits, deletions, reactions and uploads in `chatty --plain`, by comparing each message
-//! with its previous state.
+//! Reports what happens to messages after `chatty --plain` has printed them.
+//!
+//! Plain mode can't redraw a message, so it prints a new line for each edit, deletion, reaction,
+//! vote or step of an upload, such as `bob reacted with 👍 to ann's "tea"`. The snapshots of the
+//! view only have each message's current state. So [`Changes`] remembers the previous state and
+//! compares the two. It identifies a message by its permanent link.
 
 use std::collections::BTreeMap;
 
@@ -17,55 +21,67 @@ const PROGRESS_BYTES_MIN: u64 = 10_000_000;
 /// Progress is reported in steps of this many percent.
 const PROGRESS_STEP: u64 = 25;
 
-/// The loaded messages of the active conversation as last seen, by link.
+/// The loaded messages of the active conversation, as they were at the last update.
 #[derive(Default)]
 pub struct Changes {
+    /// The messages by their links.
     known: BTreeMap<String, TimelineEntry>,
 }
 
 impl Changes {
-    /// The lines for what has changed. A message can also disappear because it was unloaded, so
-    /// `is_deleted` is asked about its link.
+    /// Returns the lines for what has changed since the last call, and remembers `entries`, which
+    /// are the loaded entries of the active conversation.
+    ///
+    /// A message can disappear because it was deleted, or merely unloaded. `is_deleted` takes the
+    /// message's link and tells the two apart.
     pub fn update(
         &mut self,
         entries: &[TimelineEntry],
         is_deleted: impl Fn(&str) -> bool,
     ) -> Vec<String> {
-        let mut before = std::mem::take(&mut self.known);
+        // Each message that is still loaded moves from `previous` back to `known`.
+        let mut previous = std::mem::take(&mut self.known);
         let mut lines = Vec::new();
         for entry in entries {
+            // Only a message that a server has stored has a link.
             let Some(link) = &entry.link else { continue };
-            let (link, known) = match before.remove_entry(link) {
+            let (link, current) = match previous.remove_entry(link) {
+                // The message is unchanged, so the old copy saves a clone.
                 Some((link, old)) if old == *entry => (link, old),
                 Some((link, old)) => {
-                    compare(&old, entry, &mut lines);
+                    describe_changes(&old, entry, &mut lines);
                     (link, entry.clone())
                 }
+                // The message is new, and printing it is up to the transcript.
                 None => (link.clone(), entry.clone()),
             };
-            self.known.insert(link, known);
+            self.known.insert(link, current);
         }
 
-        // The text is not repeated, because its author wants it gone.
-        for (_, gone) in before.iter().filter(|(link, _)| is_deleted(link)) {
-            let time = format_time(gone.time_ms);
-            lines.push(format!("{}'s message from {time} was deleted.", nick(gone)));
+        // The messages left in `previous` have disappeared. The text of a deleted one is not
+        // repeated, because its author wants it gone.
+        for (_, deleted) in previous.iter().filter(|(link, _)| is_deleted(link)) {
+            let time = format_time(deleted.time_ms);
+            lines.push(format!("{}'s message from {time} was deleted.", author_label(deleted)));
         }
         lines.iter().map(|line| one_line(line)).collect()
     }
 }
 
 /// Adds a line for each difference between two states of a message.
-fn compare(old: &TimelineEntry, new: &TimelineEntry, lines: &mut Vec<String>) {
+fn describe_changes(old: &TimelineEntry, new: &TimelineEntry, lines: &mut Vec<String>) {
     let text = details::text(new);
-    if let Some(poll) = new.poll.as_ref().map(details::poll_text)
-        && old.poll.as_ref().map(details::poll_text).as_ref() != Some(&poll)
-    {
-        lines.push(poll);
+
+    // A poll is printed again whenever its description changes, such as after a vote.
+    if let Some(new_poll) = new.poll.as_ref().map(details::poll_text) {
+        let old_poll = old.poll.as_ref().map(details::poll_text);
+        if old_poll.as_ref() != Some(&new_poll) {
+            lines.push(new_poll);
+        }
     }
 
     if new.is_edited && old.plain_text() != new.plain_text() {
-        lines.push(format!("{} edited a message: {text}", nick(new)));
+        lines.push(format!("{} edited a message: {text}", author_label(new)));
     }
 
     if let Some(old_file) = &old.file
@@ -74,32 +90,39 @@ fn compare(old: &TimelineEntry, new: &TimelineEntry, lines: &mut Vec<String>) {
         lines.extend(file_change(old_file, new_file));
     }
 
-    let message = format!("{}'s \"{}\"", nick(new), excerpt(new.summary.as_ref().unwrap_or(&text)));
+    // The remaining lines refer to the message as in `ann's "tea"`. A message that is not ordinary
+    // text, such as a poll, has a summary for that.
+    let quoted = excerpt(new.summary.as_ref().unwrap_or(&text));
+    let message = format!("{}'s \"{quoted}\"", author_label(new));
+
     let buttons = details::buttons(new);
     if buttons != details::buttons(old) {
         lines.push(format!("{message} now has {}.", buttons.as_deref().unwrap_or("no buttons")));
     }
 
+    // Users who are only in the new state have added a reaction.
     for reaction in &new.reactions {
-        if let Some(who) = gained(&old.reactions, reaction) {
-            lines.push(format!("{who} reacted with {} to {message}", reaction.emoji));
+        if let Some(users) = reactors_missing_from(reaction, &old.reactions) {
+            lines.push(format!("{users} reacted with {} to {message}", reaction.emoji));
         }
     }
 
-    // With the two states swapped, the users who were gained are those who removed a reaction.
+    // Users who are only in the old state have removed one.
     for reaction in &old.reactions {
-        if let Some(who) = gained(&new.reactions, reaction) {
-            lines.push(format!("{who} removed {} from {message}", reaction.emoji));
+        if let Some(users) = reactors_missing_from(reaction, &new.reactions) {
+            lines.push(format!("{users} removed {} from {message}", reaction.emoji));
         }
     }
 }
 
+/// The line for a change in a message's file, if the change is worth reporting.
 fn file_change(old: &FileSummary, new: &FileSummary) -> Option<String> {
     use FileStatus::{Incomplete, Replicated, Stored, Unknown, Uploading};
     let name = &new.name;
 
-    // Without an upload from this client, only the file's state can be reported.
-    let Some(before) = &old.upload else {
+    // `upload` is set only while this client uploads the file. Without it, there is no progress to
+    // report, but only the file's state.
+    let Some(old_upload) = &old.upload else {
         return match (old.state, new.state) {
             (Uploading | Incomplete, Stored | Replicated) => {
                 Some(format!("{name} is ready. /save saves the latest file."))
@@ -111,19 +134,20 @@ fn file_change(old: &FileSummary, new: &FileSummary) -> Option<String> {
         };
     };
 
-    let Some(upload) = &new.upload else {
+    let Some(new_upload) = &new.upload else {
+        // This client's upload has just ended.
         return (new.state == Replicated).then(|| format!("Uploaded {name}."));
     };
-    if before.error.is_none()
-        && let Some(reason) = &upload.error
+    if old_upload.error.is_none()
+        && let Some(reason) = &new_upload.error
     {
         return Some(format!("! The upload of {name} failed: {reason}; {RESUME_HINT}."));
     }
 
-    let progress = rounded_percent(upload.sent_bytes, new.size);
-    let has_advanced = rounded_percent(before.sent_bytes, new.size) < progress;
-    if has_advanced && new.size >= PROGRESS_BYTES_MIN {
-        return Some(format!("Uploading {name} {progress}%"));
+    let old_percent = rounded_percent(old_upload.sent_bytes, new.size);
+    let new_percent = rounded_percent(new_upload.sent_bytes, new.size);
+    if old_percent < new_percent && new.size >= PROGRESS_BYTES_MIN {
+        return Some(format!("Uploading {name} {new_percent}%"));
     }
     None
 }
@@ -133,31 +157,44 @@ fn rounded_percent(sent_bytes: u64, size: u64) -> u64 {
     percent(sent_bytes, size) / PROGRESS_STEP * PROGRESS_STEP
 }
 
-/// Names the users who have this `reaction`, but don't have the same emoji in `others`.
-fn gained(others: &[ReactionSummary], reaction: &ReactionSummary) -> Option<String> {
-    let none = ReactionSummary::default();
-    let other = others.iter().find(|other| other.emoji == reaction.emoji).unwrap_or(&none);
-    // Only the first users are named, so a name can appear merely because an earlier user left.
-    if reaction.count <= other.count && other.names.len() < other.count as usize {
+/// Names the users who are part of `reaction`, but have not reacted with the same emoji in
+/// `other_state`, which has the same message's reactions at another time. Returns `None` if there
+/// are no such users.
+///
+/// A [`ReactionSummary`] counts all its users, but names only the first few. An unnamed user is
+/// called "Someone".
+fn reactors_missing_from(
+    reaction: &ReactionSummary,
+    other_state: &[ReactionSummary],
+) -> Option<String> {
+    let nobody = ReactionSummary::default();
+    let other = other_state.iter().find(|other| other.emoji == reaction.emoji).unwrap_or(&nobody);
+
+    // If `other` has unnamed users, a name that it lacks may be one of them. Then only a higher
+    // count proves that there is an additional user.
+    let has_more_users = reaction.count > other.count;
+    let other_has_unnamed_users = other.names.len() < other.count as usize;
+    if other_has_unnamed_users && !has_more_users {
         return None;
     }
 
-    let names = reaction.names.iter().filter(|name| !other.names.contains(name));
-    let names: Vec<&str> = names.map(String::as_str).collect();
-    if !names.is_empty() {
-        Some(names.join(", "))
-    } else if reaction.count > other.count {
+    let missing = reaction.names.iter().filter(|name| !other.names.contains(name));
+    let missing: Vec<&str> = missing.map(String::as_str).collect();
+    if !missing.is_empty() {
+        Some(missing.join(", "))
+    } else if has_more_users {
         Some("Someone".to_owned())
     } else {
         None
     }
 }
 
-fn nick(entry: &TimelineEntry) -> String {
+/// The name to print for an entry's author. It is empty if the entry has no author.
+fn author_label(entry: &TimelineEntry) -> String {
     entry.author.as_ref().map(Author::label).unwrap_or_default()
 }
 
-/// The start of a message.
+/// The start of a message's text, by which another line refers to the message.
 pub fn excerpt(text: &str) -> String {
     match text.char_indices().nth(EXCERPT_CHARS) {
         Some((end, _)) => format!("{}…", text[..end].trim_end()),
@@ -171,7 +208,8 @@ mod tests {
 
     use super::*;
 
-    /// ann's message, with 👍 from `count` users.
+    /// A message from ann, with 👍 from `count` users, of whom `names` are named. Its original text
+    /// is "tea", so any other text counts as edited.
     fn message(text: &str, count: u32, names: &[&str]) -> TimelineEntry {
         let mut entry = TimelineEntry::default();
         let mut author = Author::default();

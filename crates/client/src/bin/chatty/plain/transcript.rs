@@ -1,8 +1,13 @@
-//! Turns successive snapshots of the view into the append-only output of `chatty --plain`, by
-//! returning lines only for what has changed. It does no I/O.
+//! Turns successive snapshots of the view into the append-only output of `chatty --plain`.
 //!
-//! A jump is a `/goto` to an old message. It loads the entries around that message, which must not
-//! be printed as new ones.
+//! A snapshot describes the whole state of the chat. [`Transcript`] remembers what it has reported,
+//! and returns lines only for what is new: the state of the connection, the active conversation and
+//! its entries, and activity in other conversations. It does no I/O.
+//!
+//! A new entry is recognised by its ID, because the view numbers entries in order of arrival. The
+//! exception is a *jump*, which is a `/goto` to an old message. The view then replaces the loaded
+//! entries with those around that message, and loads the recent ones again when the user returns.
+//! Both get new IDs, but must not be printed as new entries.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,22 +30,25 @@ use crate::terminal::widgets::annotations::reactor_names;
 const OUTAGE_REPORT_MS: u64 = 2000;
 /// The most distinct connection errors reported in one outage.
 const OUTAGE_ERRORS_MAX: usize = 32;
+/// The character that rings the terminal's bell, for notifications.
 const BELL: char = '\x07';
 
-/// What has been printed so far.
+/// Remembers what has been printed so far.
 pub struct Transcript {
     paint: Paint,
     conversations: BTreeMap<ConversationId, Printed>,
-    active: Option<Heading>,
+    heading: Option<Heading>,
     /// The user's last known nickname, which changes on logging in.
     nick: String,
     /// The last server that the session was connected to.
     server: Option<String>,
-    /// The errors reported in the current outage, once it has been announced.
-    outage: Option<BTreeSet<String>>,
+    /// The errors that have been reported in the current outage. `None` until an outage is
+    /// announced.
+    outage_errors: Option<BTreeSet<String>>,
     /// Whether the user was last told that the server is cut off from the others.
     is_cut_off: bool,
-    /// Whether `/goto` is loading old messages, which are not printed as new ones.
+    /// Whether a jump is loading its entries. The caller sets this for `/goto`. The transcript
+    /// clears it when the jump succeeds or fails.
     pub is_jumping: bool,
     /// The serial number of the last jump that has ended.
     last_jump: Option<u64>,
@@ -49,25 +57,41 @@ pub struct Transcript {
 /// What has been printed of one conversation.
 #[derive(Default)]
 struct Printed {
-    /// Entry IDs grow in order of arrival, so every entry with a higher one is new.
-    newest: Option<EntryId>,
-    /// The time of the latest entry.
+    /// The highest entry ID that has been handled. It is `None` at first, which compares as lower
+    /// than any ID.
+    highest_id: Option<EntryId>,
+    /// The time of the newest message that has been handled, in Unix milliseconds.
     latest_ms: u64,
     /// Whether a jump has replaced the entries, so that the printed ones come back with new IDs.
+    /// Until the newest entries are loaded again, `latest_ms` tells which were printed.
     is_reloading: bool,
     /// The user's messages whose failure has been reported.
-    failed: BTreeSet<EntryId>,
+    reported_failures: BTreeSet<EntryId>,
+    /// Whether the conversation had anything unread in the previous snapshot.
     had_unread: bool,
-    /// Whether the unread messages have been announced. A notification can arrive before they are
-    /// counted.
+    /// Whether the unread messages have been announced. This is separate from `had_unread`, because
+    /// a notification can announce a message before it is counted as unread.
     is_unread_announced: bool,
 }
 
 impl Printed {
+    /// Whether an entry has yet to be printed. `is_in_past` means that the loaded entries are those
+    /// around the target of a jump.
+    fn is_new(&self, entry: &TimelineEntry, is_in_past: bool) -> bool {
+        let has_new_id = Some(entry.id) > self.highest_id;
+        let is_reloaded = self.is_reloading && entry.time_ms <= self.latest_ms;
+
+        // Even in the past, command output and a message that is being sent are new.
+        let is_old_message = is_settled_message(entry) && (is_in_past || is_reloaded);
+        has_new_id && !is_old_message
+    }
+
     /// Records that all the loaded entries have been handled.
     fn advance(&mut self, active: &ActiveConversation) {
-        let stored = active.entries.iter().filter(|entry| is_stored(entry));
-        let latest_ms = stored.map(|entry| entry.time_ms).max();
+        let messages = active.entries.iter().filter(|entry| is_settled_message(entry));
+        let latest_ms = messages.map(|entry| entry.time_ms).max();
+
+        // Once the loaded entries reach the present again, any reloading is over.
         if let Some(latest_ms) = latest_ms
             && !active.has_unloaded_newer
         {
@@ -75,17 +99,18 @@ impl Printed {
             self.is_reloading = false;
         }
 
-        let newest = active.entries.iter().map(|entry| entry.id).max();
-        self.newest = self.newest.max(newest);
+        let highest_id = active.entries.iter().map(|entry| entry.id).max();
+        self.highest_id = self.highest_id.max(highest_id);
     }
 }
 
-/// What has been announced about the active conversation. Its topic and pins arrive after it opens.
+/// What has been announced about the active conversation. Its topic and pins load after it opens,
+/// so they are announced separately.
 struct Heading {
-    id: ConversationId,
-    name: String,
-    has_topic: bool,
-    has_pins: bool,
+    /// The conversation's [`label`], such as `#tea`.
+    label: String,
+    is_topic_announced: bool,
+    are_pins_announced: bool,
 }
 
 impl Transcript {
@@ -93,40 +118,46 @@ impl Transcript {
         Self {
             paint,
             conversations: BTreeMap::new(),
-            active: None,
+            heading: None,
             nick: String::new(),
             server: None,
-            outage: None,
+            outage_errors: None,
             is_cut_off: false,
             is_jumping: false,
             last_jump: None,
         }
     }
 
-    /// Returns the lines to print. With `history`, they include that many recent entries, even if
-    /// printed before.
+    /// Returns the lines for what is new in `snapshot`, and for the `notifications`.
+    ///
+    /// `history_count` is the argument of a `/history` command. That many recent messages are
+    /// included even if they were printed before.
     pub fn update(
         &mut self,
         snapshot: &Snapshot,
         notifications: &[Notification],
-        history: Option<usize>,
+        history_count: Option<usize>,
     ) -> Vec<String> {
+        // Forget the conversations that are no longer in the user's list.
         let listed: BTreeSet<_> = snapshot.conversations.iter().map(|summary| summary.id).collect();
         self.conversations.retain(|id, _| listed.contains(id));
+
         let mut lines = Vec::new();
-        self.connection(snapshot, &mut lines);
-        lines.extend(self.cut_off_change(snapshot));
+        self.report_connection(snapshot, &mut lines);
+        lines.extend(self.report_cut_off(snapshot));
+
+        // `me` is the user's nickname, which is empty until it is known.
         if !snapshot.me.is_empty() && snapshot.me != self.nick {
             self.nick.clone_from(&snapshot.me);
             lines.push(format!("You are {}.", one_line(&self.nick)));
         }
 
         if let Some(active) = &snapshot.active {
-            self.heading(active, &mut lines);
-            self.entries(active, history, &mut lines);
+            self.report_heading(active, &mut lines);
+            self.report_entries(active, history_count, &mut lines);
         }
 
-        self.other_conversations(snapshot, notifications, &mut lines);
+        self.report_other_conversations(snapshot, notifications, &mut lines);
         if !notifications.is_empty()
             && let Some(last) = lines.last_mut()
         {
@@ -136,14 +167,14 @@ impl Transcript {
     }
 
     /// Reports an outage, its end, and a move to another server.
-    fn connection(&mut self, snapshot: &Snapshot, lines: &mut Vec<String>) {
+    fn report_connection(&mut self, snapshot: &Snapshot, lines: &mut Vec<String>) {
         match &snapshot.connection {
             ConnectionState::Connected => {
                 let current = snapshot.servers.iter().find(|server| server.is_current);
                 let Some(name) = current.map(|server| server.name.to_string()) else { return };
                 let previous = self.server.replace(name.clone());
                 let has_moved = previous.is_some_and(|previous| previous != name);
-                let had_outage = self.outage.take().is_some();
+                let had_outage = self.outage_errors.take().is_some();
                 if had_outage || has_moved {
                     lines.push(format!("Connected to {name}."));
                 }
@@ -151,12 +182,14 @@ impl Transcript {
             ConnectionState::Connecting { elapsed_ms, errors }
                 if *elapsed_ms >= OUTAGE_REPORT_MS =>
             {
-                let reported = self.outage.get_or_insert_with(|| {
+                if self.outage_errors.is_none() {
                     lines.push("! No server is responding. Still trying.".to_owned());
-                    BTreeSet::new()
-                });
+                }
+
+                let reported = self.outage_errors.get_or_insert_default();
                 for error in errors {
-                    if reported.len() < OUTAGE_ERRORS_MAX && reported.insert(error.clone()) {
+                    if reported.len() < OUTAGE_ERRORS_MAX && !reported.contains(error) {
+                        reported.insert(error.clone());
                         lines.push(format!("! {}", one_line(error)));
                     }
                 }
@@ -165,8 +198,9 @@ impl Transcript {
         }
     }
 
-    fn cut_off_change(&mut self, snapshot: &Snapshot) -> Option<String> {
-        // Losing the server altogether doesn't restore its contact with the others.
+    /// Returns a line if the server has just been cut off from the others, or has regained contact.
+    fn report_cut_off(&mut self, snapshot: &Snapshot) -> Option<String> {
+        // Without a connection, `is_cut_off` says nothing, and must not be reported as a recovery.
         let is_connected = snapshot.connection == ConnectionState::Connected;
         if !is_connected || snapshot.is_cut_off == self.is_cut_off {
             return None;
@@ -181,40 +215,48 @@ impl Transcript {
     }
 
     /// Announces a newly active conversation, and its topic and pins once they are known.
-    fn heading(&mut self, active: &ActiveConversation, lines: &mut Vec<String>) {
+    fn report_heading(&mut self, active: &ActiveConversation, lines: &mut Vec<String>) {
         // Compare labels, because a room that is joined by name may turn out to have another ID.
-        self.active
-            .take_if(|heading| label(heading.id, &heading.name) != label(active.id, &active.name));
-
-        let heading = self.active.get_or_insert_with(|| {
-            lines.push(format!("Now in {}.", label(active.id, &active.name)));
-            // The next line that the user enters replaces the draft.
-            if !active.draft.is_empty() && password_at(&active.draft).is_none() {
-                lines.push(format!("Unsent draft: {}", one_line(&active.draft)));
+        let active_label = label(active.id, &active.name);
+        let mut heading = match self.heading.take() {
+            Some(heading) if heading.label == active_label => heading,
+            _ => {
+                lines.push(format!("Now in {active_label}."));
+                // The next line that the user enters replaces the conversation's draft, so show the
+                // draft now, unless it may contain a password.
+                if !active.draft.is_empty() && password_at(&active.draft).is_none() {
+                    lines.push(format!("Unsent draft: {}", one_line(&active.draft)));
+                }
+                Heading {
+                    label: active_label,
+                    is_topic_announced: false,
+                    are_pins_announced: false,
+                }
             }
-            Heading { id: active.id, name: active.name.clone(), has_topic: false, has_pins: false }
-        });
+        };
 
-        if !active.topic.is_empty() && !heading.has_topic {
-            heading.has_topic = true;
+        if !active.topic.is_empty() && !heading.is_topic_announced {
+            heading.is_topic_announced = true;
             lines.push(format!("Topic: {}", one_line(&active.topic)));
         }
-        if active.pins > 0 && !heading.has_pins {
-            heading.has_pins = true;
+        if active.pins > 0 && !heading.are_pins_announced {
+            heading.are_pins_announced = true;
             lines.push(format!("Pinned messages: {}. Type /pins to read them.", active.pins));
         }
+        self.heading = Some(heading);
     }
 
-    /// Prints the active conversation's new entries, and reports messages that failed to send.
-    fn entries(
+    /// Adds the lines for the active conversation's new entries, and for messages that failed to
+    /// send. With `history_count`, it looks only at that many recent messages, and adds them all.
+    fn report_entries(
         &mut self,
         active: &ActiveConversation,
-        history: Option<usize>,
+        history_count: Option<usize>,
         lines: &mut Vec<String>,
     ) {
         let printed = self.conversations.entry(active.id).or_default();
         let mut entries = active.entries.as_slice();
-        if let Some(count) = history {
+        if let Some(count) = history_count {
             match start_of_last_messages(entries, count) {
                 Some(start) => {
                     entries = &entries[start..];
@@ -224,19 +266,22 @@ impl Transcript {
             }
         }
 
-        let mut failed = BTreeSet::new();
+        // `focus` is the target of a jump that has succeeded.
         let is_in_past = active.has_unloaded_newer && (self.is_jumping || active.focus.is_some());
-        printed.is_reloading |= self.is_jumping;
+        if self.is_jumping {
+            printed.is_reloading = true;
+        }
 
+        let mut failures = BTreeSet::new();
         for entry in entries {
-            let is_old = is_in_past || (printed.is_reloading && entry.time_ms <= printed.latest_ms);
-            let is_new = Some(entry.id) > printed.newest && !(is_old && is_stored(entry));
+            let is_new = printed.is_new(entry, is_in_past);
+            let is_in_history = history_count.is_some() && entry.author.is_some();
 
             // A jump that fails ends with an error.
             if is_new && entry.kind == EntryKind::Error {
                 self.is_jumping = false;
             }
-            if is_new || (history.is_some() && entry.author.is_some()) {
+            if is_new || is_in_history {
                 lines.extend(render(entry, self.paint));
             }
 
@@ -245,26 +290,28 @@ impl Transcript {
                 DeliveryState::Unconfirmed(reason) => ("May not have been sent", reason),
                 _ => continue,
             };
-            failed.insert(entry.id);
-            if !printed.failed.contains(&entry.id) {
+            failures.insert(entry.id);
+            if !printed.reported_failures.contains(&entry.id) {
                 lines.push(one_line(&format!("! {status}: {reason} (\"{}\")", entry.plain_text())));
             }
         }
 
-        printed.failed = failed;
+        printed.reported_failures = failures;
         printed.advance(active);
 
-        // A jump that succeeds ends when the view focuses on its message.
-        let jump = active.focus.map(|focus| focus.serial);
-        if self.is_jumping && jump > self.last_jump {
-            self.last_jump = jump;
+        // A jump that succeeds ends when the view sets a focus with a new serial number. `None`
+        // compares as lower than any number.
+        let focused_jump = active.focus.map(|focus| focus.serial);
+        if self.is_jumping && focused_jump > self.last_jump {
+            self.last_jump = focused_jump;
             self.is_jumping = false;
         }
     }
 
-    /// Prints mentions and direct messages in full. Other unread messages are announced once per
-    /// conversation.
-    fn other_conversations(
+    /// Adds the lines for the conversations that are not active. Messages that notify the user,
+    /// such as mentions and direct messages, appear in full. Other unread messages are announced
+    /// once per conversation, until the conversation has been read.
+    fn report_other_conversations(
         &mut self,
         snapshot: &Snapshot,
         notifications: &[Notification],
@@ -282,13 +329,16 @@ impl Transcript {
 
         for summary in &snapshot.conversations {
             let printed = self.conversations.entry(summary.id).or_default();
+            // `is_new` means that someone has added the user to a group that has no messages yet.
             let has_unread = summary.unread > 0 || summary.mentions > 0 || summary.is_new;
-            let had_unread = std::mem::replace(&mut printed.had_unread, has_unread);
-            if summary.is_active || (had_unread && !has_unread) {
+            let was_just_read = printed.had_unread && !has_unread;
+            printed.had_unread = has_unread;
+
+            // A group is named after its members, so its announcement waits until they have loaded.
+            let lacks_name = summary.id.is_group_conversation() && summary.group.is_none();
+            if summary.is_active || was_just_read {
                 printed.is_unread_announced = false;
-            } else if summary.id.is_group_conversation() && summary.group.is_none() {
-                // Wait until the group's members have loaded, because it is named after them.
-            } else if has_unread && !printed.is_unread_announced {
+            } else if has_unread && !printed.is_unread_announced && !lacks_name {
                 printed.is_unread_announced = true;
                 let location = label(summary.id, &summary.name);
                 lines
@@ -300,13 +350,15 @@ impl Transcript {
 
 /// The index at which the last `count` messages start, or `None` if there are no messages.
 fn start_of_last_messages(entries: &[TimelineEntry], count: usize) -> Option<usize> {
+    // Entries without an author are made by this client, such as the output of commands.
     let messages = entries.iter().enumerate().filter(|(_, entry)| entry.author.is_some());
     let (index, _) = messages.rev().take(count).last()?;
     Some(index)
 }
 
-/// Whether the entry is a message that is no longer being sent.
-fn is_stored(entry: &TimelineEntry) -> bool {
+/// Whether an entry has an author and is not waiting for a server. That excludes the output of
+/// commands, and the user's messages that are still being sent.
+fn is_settled_message(entry: &TimelineEntry) -> bool {
     entry.author.is_some() && entry.delivery != DeliveryState::Sending
 }
 
@@ -322,14 +374,18 @@ pub fn label(id: ConversationId, name: &str) -> String {
     }
 }
 
-/// The lines for an entry. A user's message is always one line, so that it can't imitate other
-/// output.
+/// The lines for an entry. Only this client's own information, such as `/help`, can have several. A
+/// user's message is always one line, so that it can't imitate other output.
 pub fn render(entry: &TimelineEntry, paint: Paint) -> Vec<String> {
     let text = details::text(entry) + &notes(entry);
+    // The time is 0 until a server has assigned one.
     let time_ms = if entry.time_ms == 0 { now_ms() } else { entry.time_ms };
     let time = paint.dim(&format_time(time_ms));
-    let nick = entry.author.as_ref().map(chatty_view::Author::label);
-    let nick = paint.nick(nick.as_deref().filter(|nick| !nick.is_empty()).unwrap_or("you"));
+
+    // The user's own name is empty until a server has responded.
+    let author = entry.author.as_ref().map(chatty_view::Author::label);
+    let name = author.as_deref().filter(|name| !name.is_empty()).unwrap_or("you");
+    let nick = paint.nick(name);
 
     let line = match entry.kind {
         EntryKind::Info => return text.lines().map(one_line).collect(),
@@ -342,7 +398,7 @@ pub fn render(entry: &TimelineEntry, paint: Paint) -> Vec<String> {
     vec![line]
 }
 
-/// What follows the author's name in a reply.
+/// What follows the author's name in a reply. It is empty for other messages.
 fn replying_to(entry: &TimelineEntry) -> String {
     let Some(quote) = &entry.quote else { return String::new() };
     match &quote.author {
@@ -375,7 +431,8 @@ mod tests {
 
     use super::*;
 
-    /// A snapshot of one room with these messages.
+    /// A snapshot of the room `tea` with these messages, each given by its entry ID, text and
+    /// state.
     fn snapshot(messages: &[(u64, &str, DeliveryState)]) -> Snapshot {
         let mut active = ActiveConversation::default();
         active.name = "tea".into();
