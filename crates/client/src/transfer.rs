@@ -1,8 +1,13 @@
-//! Transfers the bytes of a message's file, and continues on another server if one fails.
+//! Uploads and downloads the bytes of a message's file, and continues on another server if one
+//! fails.
 //!
-//! Transfers have their own connections, and hold only a few pieces in memory. To cancel one, drop
-//! its future. [`Chat::upload`](crate::Chat::upload) and [`Chat::download`](crate::Chat::download)
-//! also take care of the message and the ticket.
+//! A transfer is a method call on [`FileServers`], which a session provides. It needs a *file
+//! ticket*: a signed string that permits access to one message's file on every server.
+//! [`Chat::upload`](crate::Chat::upload) and [`Chat::download`](crate::Chat::download) also take
+//! care of the message and the ticket.
+//!
+//! A file travels in *pieces* of 512 KiB, and a transfer holds only a few of them in memory. Each
+//! transfer has its own connection. To cancel a transfer, drop its future.
 
 mod connection;
 mod download;
@@ -27,15 +32,17 @@ const DEFAULT_PATIENCE: Duration = Duration::from_mins(1);
 /// session, so they can run in their own tasks.
 #[derive(Clone)]
 pub struct FileServers {
-    servers: Vec<(ServerName, DialTarget)>,
+    /// Each server's name and how to dial it, in the order in which they are tried.
+    targets: Vec<(ServerName, DialTarget)>,
     /// How long to wait for QUIC before also trying TCP.
     head_start: Duration,
+    /// How long a transfer keeps trying without progress. `Duration::MAX` means forever.
     patience: Duration,
 }
 
 impl FileServers {
-    pub(crate) const fn new(servers: Vec<(ServerName, DialTarget)>, head_start: Duration) -> Self {
-        Self { servers, head_start, patience: DEFAULT_PATIENCE }
+    pub(crate) const fn new(targets: Vec<(ServerName, DialTarget)>, head_start: Duration) -> Self {
+        Self { targets, head_start, patience: DEFAULT_PATIENCE }
     }
 
     /// Sets how long a transfer keeps trying without progress. It always tries each server once.
@@ -44,16 +51,20 @@ impl FileServers {
     pub fn with_patience(self, timeout: Duration) -> Self {
         Self { patience: timeout, ..self }
     }
+
+    fn waits_indefinitely(&self) -> bool {
+        self.patience == Duration::MAX
+    }
 }
 
 /// How far a transfer has got.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Progress {
-    /// The bytes that have arrived. In an upload, these are on the current server, so the number can
-    /// fall after a failover. Once it equals `total`, the upload waits for replication.
+    /// How many bytes have arrived. An upload counts the bytes on its current server, so the number
+    /// can fall after a failover. Once it equals `total`, the upload waits for replication.
     pub bytes: u64,
-    /// The file's size.
+    /// The file's size in bytes.
     pub total: u64,
 }
 
@@ -61,13 +72,14 @@ pub struct Progress {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Uploaded {
-    /// The server that reported it.
+    /// The server on which the upload finished.
     pub server: ServerName,
     /// How many servers are known to have the whole file on disk.
     pub replicas: u16,
-    /// The bytes that were sent, including those that were repeated after a failover.
+    /// How many bytes were sent, including those that were repeated after a failover.
     pub sent_bytes: u64,
-    /// False only at a site without a vote, which has stored the file and passes it on when it can.
+    /// Whether the file is replicated. This is `false` only if the server is at a site (a location)
+    /// that has no voters. That server has stored the file, and passes it on when it can.
     pub is_replicated: bool,
 }
 
@@ -81,11 +93,11 @@ pub enum TransferFailure {
     /// The servers refused the transfer.
     #[error("{0}")]
     Refused(TransferRefusal),
-    /// No server made progress in time. It contains each server's problem.
+    /// No server made progress in time. The text lists each server's problem.
     #[error("no server can transfer the file: {0}")]
     NoServer(String),
-    /// A server has stored the whole file, but a majority did not in time. The servers keep trying.
-    /// It contains each server's problem.
+    /// A server has stored the whole file, but a majority did not in time. The servers keep trying
+    /// to replicate it. The text lists each server's problem.
     #[error("the file is stored, but not on a majority of the servers yet: {0}")]
     NotReplicated(String),
     /// The local file can't be read.
@@ -96,7 +108,8 @@ pub enum TransferFailure {
     Write(io::Error),
 }
 
-/// Runs disk access or hashing outside the runtime's threads.
+/// Runs blocking work, such as disk access, on a thread where it doesn't hold up async tasks. A
+/// panic in `work` becomes an I/O error.
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {

@@ -1,5 +1,9 @@
-//! The connection over which a file is uploaded to one server or downloaded from it. It uses QUIC
-//! or TCP, and fails early if the server has died.
+//! The connection over which a file is uploaded to one server or downloaded from it.
+//!
+//! It uses QUIC or TCP, and fails early if the server's process has died. Over TCP, the server's
+//! kernel closes the connection then. QUIC runs over UDP, and would only notice after its idle
+//! timeout. So a [`PortWatcher`] sends probes, tiny packets to which the kernel of a dead server
+//! responds that the port is closed. Such a report is called a *hint*, because anyone can forge it.
 
 use std::io;
 use std::net::SocketAddr;
@@ -13,23 +17,25 @@ use tokio::time::{sleep, timeout};
 
 use crate::driver::dial::{DIAL_TIMEOUT, DialFailure, DialTarget, race_transports};
 
-/// How often a waiting transfer sends a probe. If the server has died, its kernel responds that
-/// the port is closed.
+/// How often a waiting transfer sends a probe.
 const PROBE_INTERVAL: Duration = Duration::from_millis(250);
-/// How long a server has to disprove a report that its port is closed, which anyone can forge.
+/// How long a server has to disprove a hint, by sending any packet.
 const HINT_GRACE: Duration = Duration::from_millis(250);
 
-/// A stream over QUIC or TCP. Dropping it closes the connection.
+/// A transfer's connection to one server. Dropping it closes the connection.
 pub(super) struct TransferConnection {
+    /// Sends the transfer's requests and reads the responses.
     requester: Requester,
-    /// `None` over TCP, where a dead process closes the connection.
-    port: Option<PortWatcher>,
+    /// `None` over TCP, which needs no watcher.
+    port_watcher: Option<PortWatcher>,
 }
 
-/// Notices a dead server long before QUIC's idle timeout.
+/// Watches for hints that the server of a QUIC connection has died.
 struct PortWatcher {
+    /// The local socket, from which probes are sent.
     endpoint: Endpoint,
     connection: Connection,
+    /// The server's address.
     address: SocketAddr,
     /// Yields the addresses whose ports have been reported as closed.
     hints: Hints,
@@ -39,27 +45,30 @@ impl TransferConnection {
     /// Dials like a session does: QUIC first, and also TCP after `head_start`.
     pub(super) async fn dial(target: &DialTarget, head_start: Duration) -> io::Result<Self> {
         let trust = Trust::for_transfers(target.trust.fingerprint()).map_err(io::Error::other)?;
+        // The `async move` block below runs once for each port, so it must capture a reference.
         let trust = &trust;
 
-        let quic = async {
+        let dial_quic = async {
             let endpoint =
                 Endpoint::client().map_err(|error| DialFailure::NoAnswer(error.to_string()))?;
             let (address, connection) =
                 endpoint.dial_name(&target.addr, trust, DIAL_TIMEOUT).await?;
             let requester = Requester::over_quic(&connection).await;
             let requester = requester.map_err(|error| DialFailure::Refused(error.to_string()))?;
-            let port = PortWatcher { hints: endpoint.hints(), endpoint, connection, address };
-            Ok(Self { requester, port: Some(port) })
+            let watcher = PortWatcher { hints: endpoint.hints(), endpoint, connection, address };
+            Ok(Self { requester, port_watcher: Some(watcher) })
         };
 
-        let tcp = |port| async move {
-            let others = target.listeners_on(port);
-            let dialled = tcp::dial_transfer(&target.addr, port, others, trust, DIAL_TIMEOUT).await;
+        // `port` selects either the port in the server's address or the HTTPS port.
+        let dial_tcp = |port| async move {
+            let other_addresses = target.listeners_on(port);
+            let dialled =
+                tcp::dial_transfer(&target.addr, port, other_addresses, trust, DIAL_TIMEOUT).await;
             let requester = dialled.map_err(|error| DialFailure::NoAnswer(error.to_string()))?;
-            Ok(Self { requester, port: None })
+            Ok(Self { requester, port_watcher: None })
         };
 
-        race_transports(quic, tcp, head_start).await.map_err(|failure| {
+        race_transports(dial_quic, dial_tcp, head_start).await.map_err(|failure| {
             let (DialFailure::WrongCluster(reason)
             | DialFailure::Refused(reason)
             | DialFailure::NoAnswer(reason)) = failure;
@@ -67,7 +76,8 @@ impl TransferConnection {
         })
     }
 
-    /// Runs an operation on the stream, and fails early if the server's port is closed.
+    /// Runs an operation on the connection's [`Requester`], and fails early if the server turns out
+    /// to be dead meanwhile.
     pub(super) async fn run<'a, T, F>(
         &'a mut self,
         operation: impl FnOnce(&'a mut Requester) -> F,
@@ -76,36 +86,48 @@ impl TransferConnection {
         F: Future<Output = Result<T, TransferError>>,
     {
         let operation = operation(&mut self.requester);
-        let Some(port) = &mut self.port else { return operation.await };
+        let Some(watcher) = &mut self.port_watcher else { return operation.await };
         tokio::select! { biased;
             result = operation => result,
-            () = port.closed() => Err(io::Error::other("the server's port is closed").into()),
+            () = watcher.wait_until_closed() => {
+                Err(io::Error::other("the server's port is closed").into())
+            }
         }
     }
 }
 
 impl PortWatcher {
-    /// Returns once the server's port has been reported as closed, and the server has then sent
-    /// nothing for [`HINT_GRACE`].
-    async fn closed(&mut self) {
+    /// Probes the server, and returns once its port counts as closed: a hint has arrived, and the
+    /// server has then sent nothing for [`HINT_GRACE`].
+    async fn wait_until_closed(&mut self) {
         loop {
-            match timeout(PROBE_INTERVAL, self.hints.next()).await {
-                Ok(Some(address)) if canonical(address) == canonical(self.address) => {
-                    let received = || self.connection.stats().udp_rx.datagrams;
-                    let before = received();
-                    sleep(HINT_GRACE).await;
-                    if received() == before {
-                        return;
-                    }
-                }
-                // The report is about another address.
-                Ok(Some(_)) => {}
-                // No more reports will come.
+            let closed_address = match timeout(PROBE_INTERVAL, self.hints.next()).await {
+                Ok(Some(address)) => address,
+                // No more hints will come.
                 Ok(None) => return std::future::pending().await,
-                // No report came in time. A failure to probe is ignored: if the socket's buffer is
-                // full, the packets in it serve as probes.
-                Err(_) => drop(self.endpoint.probe(self.address)),
+                Err(_elapsed) => {
+                    // A failure to probe is ignored: if the socket's buffer is full, the packets in
+                    // it serve as probes.
+                    let _ = self.endpoint.probe(self.address);
+                    continue;
+                }
+            };
+
+            // `canonical` makes an IPv4 address equal to its IPv6-mapped form.
+            if canonical(closed_address) != canonical(self.address) {
+                continue;
+            }
+
+            let received_before = self.received_datagrams();
+            sleep(HINT_GRACE).await;
+            if self.received_datagrams() == received_before {
+                return;
             }
         }
+    }
+
+    /// How many UDP datagrams have arrived on the connection so far.
+    fn received_datagrams(&self) -> u64 {
+        self.connection.stats().udp_rx.datagrams
     }
 }

@@ -1,4 +1,13 @@
-//! Which server a transfer tries next, and when it gives up.
+//! Decides which server an upload or a download tries next, and when it gives up.
+//!
+//! A transfer stays on one server until an [`Interruption`], which it passes to
+//! [`Failover::advance`]. If no other server could help, for example because the message was
+//! deleted, the transfer fails at once. Otherwise it moves to the next server in the list.
+//!
+//! A *round* is complete when every server has failed once since the last progress or the last
+//! round. The transfer then either gives up, or pauses and starts another round. It gives up at the
+//! latest after the round in which its *patience* runs out, which is the time that it may go
+//! without progress.
 
 use std::io;
 use std::time::Duration;
@@ -12,9 +21,9 @@ use tokio::time::{Instant, sleep, timeout};
 use super::connection::TransferConnection;
 use super::{FileServers, TransferFailure};
 
-/// The time for a dial in the first round. Later rounds allow more, for slow networks.
+/// The timeout for a dial in the first round. Each further round adds as much, for slow networks.
 const DIAL_LIMIT: Duration = Duration::from_secs(4);
-/// The pause between rounds grows by this much, up to the maximum.
+/// The pause between rounds grows by this much with each round, up to [`PAUSE_MAX`].
 const PAUSE_STEP: Duration = Duration::from_millis(250);
 const PAUSE_MAX: Duration = Duration::from_secs(3);
 
@@ -22,17 +31,20 @@ const PAUSE_MAX: Duration = Duration::from_secs(3);
 pub(super) enum Interruption {
     /// The server refused, or the connection to it failed.
     Server(TransferError),
-    /// Another server wouldn't help.
+    /// Something failed on this device, such as reading the file, so another server wouldn't help.
     Local(TransferFailure),
 }
 
 impl Interruption {
+    /// The well-known cause that the server's refusal names. Returns `None` for any other text, and
+    /// if the interruption is not a refusal.
     pub(super) fn cause(&self) -> Option<Cause> {
         let Self::Server(TransferError::Refused(refusal)) = self else { return None };
         Cause::from_english(&refusal.reason)
     }
 
-    /// A problem with the server that it did not report itself.
+    /// An interruption for a problem that the client has found with a server, such as a failed dial
+    /// or damaged data. It counts as if the server had refused as `Unavailable`.
     pub(super) fn unavailable(reason: impl Into<String>) -> Self {
         TransferError::Refused(TransferRefusal::new(RefusalCode::Unavailable, reason)).into()
     }
@@ -44,21 +56,29 @@ impl From<TransferError> for Interruption {
     }
 }
 
-/// Tries the servers in turn. In a round, each of them fails once without making progress.
+/// A transfer's position in the list of servers, and what has failed since its last progress.
 pub(super) struct Failover<'a> {
     servers: &'a FileServers,
-    /// The index of the current server.
+    /// The index of the current server in `servers.targets`.
     current: usize,
     /// The failures in this round, at most one for each server.
-    failures: Vec<(&'a ServerName, TransferRefusal)>,
-    /// The rounds since the last progress.
+    failures: Vec<ServerFailure<'a>>,
+    /// How many rounds were completed since the last progress.
     rounds: u32,
+    /// When the transfer last made progress, or else when it began.
     progressed_at: Instant,
 }
 
+/// Why a transfer left one server.
+struct ServerFailure<'a> {
+    server: &'a ServerName,
+    refusal: TransferRefusal,
+}
+
 impl<'a> Failover<'a> {
+    /// Starts at the first server. Fails if the session knows no server yet.
     pub(super) fn new(servers: &'a FileServers) -> Result<Self, TransferFailure> {
-        if servers.servers.is_empty() {
+        if servers.targets.is_empty() {
             return Err(TransferFailure::NoServer("none has answered yet".into()));
         }
         Ok(Self { servers, current: 0, failures: vec![], rounds: 0, progressed_at: Instant::now() })
@@ -66,25 +86,31 @@ impl<'a> Failover<'a> {
 
     /// The current server.
     pub(super) fn server(&self) -> &'a ServerName {
-        &self.servers.servers[self.current].0
+        let (name, _) = &self.servers.targets[self.current];
+        name
     }
 
     /// Connects to the current server.
     pub(super) async fn connect(&self) -> Result<TransferConnection, Interruption> {
-        let (_, target) = &self.servers.servers[self.current];
+        let (_, target) = &self.servers.targets[self.current];
         let dial = TransferConnection::dial(target, self.servers.head_start);
-        let dialled = timeout(DIAL_LIMIT * (self.rounds + 1), dial).await.map_err(io::Error::from);
-        dialled.flatten().map_err(|error| Interruption::unavailable(error.to_string()))
+        let limit = DIAL_LIMIT * (self.rounds + 1);
+        let dialled = match timeout(limit, dial).await {
+            Ok(dialled) => dialled,
+            Err(elapsed) => Err(io::Error::from(elapsed)),
+        };
+        dialled.map_err(|error| Interruption::unavailable(error.to_string()))
     }
 
-    /// Records that more of the file has arrived.
+    /// Records that more of the file has arrived, which gives every server a new chance.
     pub(super) fn record_progress(&mut self) {
         self.failures.clear();
         self.rounds = 0;
         self.progressed_at = Instant::now();
     }
 
-    /// Moves to the next server, unless the transfer has failed permanently.
+    /// Moves to the next server after an interruption, and pauses if that completes a round. An
+    /// error means that the transfer has failed permanently.
     pub(super) async fn advance(
         &mut self,
         interruption: Interruption,
@@ -92,41 +118,57 @@ impl<'a> Failover<'a> {
         let refusal = match interruption {
             Interruption::Local(failure) => return Err(failure),
             Interruption::Server(TransferError::Refused(refusal)) => refusal,
-            Interruption::Server(lost) => {
-                TransferRefusal::new(RefusalCode::Unavailable, lost.to_string())
+            Interruption::Server(connection_error) => {
+                TransferRefusal::new(RefusalCode::Unavailable, connection_error.to_string())
             }
         };
-        let depends_on_server =
-            [RefusalCode::Unavailable, RefusalCode::NoSpace, RefusalCode::Incomplete];
-        if !depends_on_server.contains(&refusal.code) {
+
+        let another_server_may_help = matches!(
+            refusal.code,
+            RefusalCode::Unavailable | RefusalCode::NoSpace | RefusalCode::Incomplete
+        );
+        if !another_server_may_help {
             return Err(TransferFailure::Refused(refusal));
         }
 
-        self.failures.push((self.server(), refusal));
-        self.current = (self.current + 1) % self.servers.servers.len();
-        if self.failures.len() == self.servers.servers.len() {
+        let server = self.server();
+        self.failures.push(ServerFailure { server, refusal });
+        self.current = (self.current + 1) % self.servers.targets.len();
+        if self.failures.len() == self.servers.targets.len() {
             self.end_round()?;
-            sleep((PAUSE_STEP * self.rounds).min(PAUSE_MAX)).await;
+            let pause = (PAUSE_STEP * self.rounds).min(PAUSE_MAX);
+            sleep(pause).await;
         }
         Ok(())
     }
 
+    /// Ends a round in which every server has failed. Returns an error if the transfer gives up.
     fn end_round(&mut self) -> Result<(), TransferFailure> {
         let failures = std::mem::take(&mut self.failures);
-        let is_full = failures.iter().all(|(_, refusal)| refusal.code == RefusalCode::NoSpace);
-        let is_final =
-            |refusal: &&TransferRefusal| is_full || refusal.code == RefusalCode::Incomplete;
-        if let Some(refusal) = failures.iter().map(|(_, refusal)| refusal).find(is_final) {
-            return Err(TransferFailure::Refused(refusal.clone()));
+
+        // Another round is pointless if no server has space, or if one has answered `Incomplete`:
+        // no server that it reaches has the requested part, and nobody is uploading it.
+        let are_all_full =
+            failures.iter().all(|failure| failure.refusal.code == RefusalCode::NoSpace);
+        let final_failure = if are_all_full {
+            failures.first()
+        } else {
+            failures.iter().find(|failure| failure.refusal.code == RefusalCode::Incomplete)
+        };
+        if let Some(failure) = final_failure {
+            return Err(TransferFailure::Refused(failure.refusal.clone()));
         }
 
-        let lacks_majority = failures.iter().any(|(_, refusal)| {
-            Cause::from_english(&refusal.reason) == Some(Cause::StoredWithoutMajority)
+        // If a server has the whole upload but can't reach a majority, there is nothing left to
+        // send. Only a transfer that waits indefinitely stays until the majority is back.
+        let lacks_majority = failures.iter().any(|failure| {
+            Cause::from_english(&failure.refusal.reason) == Some(Cause::StoredWithoutMajority)
         });
-        if self.progressed_at.elapsed() >= self.servers.patience
-            || lacks_majority && self.servers.patience != Duration::MAX
-        {
-            let reasons = failures.iter().map(|(server, refusal)| format!("{server}: {refusal}"));
+        let is_out_of_patience = self.progressed_at.elapsed() >= self.servers.patience;
+        if is_out_of_patience || (lacks_majority && !self.servers.waits_indefinitely()) {
+            let reasons = failures
+                .iter()
+                .map(|ServerFailure { server, refusal }| format!("{server}: {refusal}"));
             return Err(TransferFailure::NoServer(reasons.collect::<Vec<_>>().join("; ")));
         }
 
@@ -144,14 +186,15 @@ mod tests {
     use crate::driver::dial::DialTarget;
 
     /// Two servers that are never dialled.
-    fn servers(timeout: Duration) -> FileServers {
+    fn servers(patience: Duration) -> FileServers {
         let trust = Trust::pinned("00".repeat(32).parse().unwrap()).unwrap();
         let target =
             DialTarget { sockets: Sockets::Own, trust, addr: String::new(), listeners: vec![] };
         let servers = ["s1", "s2"].map(|name| (ServerName::new(name).unwrap(), target.clone()));
-        FileServers::new(servers.into(), Duration::ZERO).with_patience(timeout)
+        FileServers::new(servers.into(), Duration::ZERO).with_patience(patience)
     }
 
+    /// A refusal whose text is the name of its code.
     fn refused(code: RefusalCode) -> Interruption {
         TransferError::Refused(TransferRefusal::new(code, format!("{code:?}"))).into()
     }
@@ -160,6 +203,7 @@ mod tests {
     async fn refusals_end_a_transfer_only_if_no_other_server_can_help() {
         use RefusalCode::{Deleted, Expired, Forbidden, Incomplete, Invalid, NoSpace, Unavailable};
         let servers = servers(Duration::MAX);
+        // Each case has the servers' refusals in order, and the one that the transfer fails with.
         let cases: [(&[RefusalCode], _); 7] = [
             (&[Forbidden], Forbidden),
             (&[Expired], Expired),

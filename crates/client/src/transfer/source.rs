@@ -1,6 +1,9 @@
-//! A file to upload, on disk or in memory. It is hashed first, because the message that announces
-//! it is sent before its contents. It is then read in parts: the list of the pieces' hashes, the
-//! thumbnail, and the pieces themselves.
+//! A file to upload, on disk or in memory.
+//!
+//! The message that announces a file is sent before the file's contents, and its [`Attachment`]
+//! states their hash. So creating a [`Source`] reads the whole file once, and hashes each *piece*
+//! of 512 KiB. The upload later reads the source one [`Part`] at a time. The parts are the list of
+//! the pieces' hashes, the thumbnail, and the pieces themselves.
 
 use std::fs::File;
 use std::io;
@@ -19,17 +22,19 @@ pub struct Source {
     attachment: Attachment,
     content: Arc<Content>,
     hashes: Arc<PieceHashes>,
+    /// The encoded preview image, or empty if none was given.
     thumbnail: Arc<[u8]>,
 }
 
+/// Where the file's bytes are.
 enum Content {
     File(File),
     Memory(Vec<u8>),
 }
 
 impl Source {
-    /// Hashes a regular file, which must not change until the upload has finished. This blocks
-    /// while it reads the whole file.
+    /// Hashes a regular file, which must not change until the upload has finished. `name` is the
+    /// file name that the message shows. This blocks while it reads the whole file.
     ///
     /// # Errors
     /// The file can't be read, is not a regular file, or is larger than 8 GiB.
@@ -44,6 +49,7 @@ impl Source {
         }
 
         let content = Content::File(file);
+        // Reads `limit` bytes, or fewer at the end of the file.
         let read_up_to = |offset: u64, limit: usize| {
             let len = (size - offset).min(limit as u64);
             content.read(offset, len as usize)
@@ -52,8 +58,10 @@ impl Source {
             let piece = read_up_to(piece_offset(index), PIECE_BYTES)?;
             Ok(piece_hash(size, index, &piece))
         };
-        let hashes = (0..piece_count(size)).map(hash_piece).collect::<io::Result<_>>()?;
+        let hashes: PieceHashes =
+            (0..piece_count(size)).map(hash_piece).collect::<io::Result<_>>()?;
 
+        // The first bytes determine the file's media type.
         let first_bytes = read_up_to(0, SNIFF_BYTES)?;
         let attachment = Attachment::new(name, size, &first_bytes, &hashes);
         Ok(Self::new(attachment, content, hashes))
@@ -72,14 +80,16 @@ impl Source {
         Self { attachment, content, hashes, thumbnail: Arc::default() }
     }
 
-    /// Declares the size of an image or a video, so that clients can reserve space for it.
+    /// Declares the width and height of an image or a video, so that clients can reserve space for
+    /// it on screen.
     #[must_use]
     pub const fn with_dimensions(mut self, dimensions: Dimensions) -> Self {
         self.attachment.dimensions = Some(dimensions);
         self
     }
 
-    /// Adds a small JPEG, PNG or WebP preview. One that is larger than 512 KiB is left out.
+    /// Adds a small JPEG, PNG or WebP preview. A preview that is larger than 512 KiB is left out of
+    /// the attachment, and so is never uploaded.
     #[must_use]
     pub fn with_thumbnail(mut self, image: Vec<u8>) -> Self {
         self.attachment.thumbnail = Thumbnail::of(&image);
@@ -87,15 +97,17 @@ impl Source {
         self
     }
 
-    /// What the file's message says about it.
+    /// The description of the file that its message carries, such as its name, size and hash.
     pub const fn attachment(&self) -> &Attachment {
         &self.attachment
     }
 
-    /// Reads a part. This blocks.
+    /// Reads a part that a server has asked for. This blocks.
+    ///
+    /// It fails if the file has no such part, which means that the server expects another file.
     pub(super) fn read(&self, part: Part) -> io::Result<Vec<u8>> {
-        let unknown = || io::Error::other("it is not the file that the message describes");
-        let len = self.attachment.part_len(part).ok_or_else(unknown)?;
+        let wrong_file = || io::Error::other("it is not the file that the message describes");
+        let len = self.attachment.part_len(part).ok_or_else(wrong_file)?;
         match part {
             Part::Hashes => Ok(self.hashes.as_bytes().to_vec()),
             Part::Thumbnail => Ok(self.thumbnail.to_vec()),
@@ -114,7 +126,10 @@ impl Content {
     /// Reads a range that was within the file when it was opened.
     fn read(&self, offset: u64, len: usize) -> io::Result<Vec<u8>> {
         match self {
-            Self::Memory(bytes) => Ok(bytes[offset as usize..][..len].to_vec()),
+            Self::Memory(bytes) => {
+                let start = offset as usize;
+                Ok(bytes[start..start + len].to_vec())
+            }
             Self::File(file) => {
                 let mut bytes = vec![0; len];
                 file.read_exact_at(&mut bytes, offset).map_err(|error| match error.kind() {
@@ -135,7 +150,8 @@ mod tests {
     fn file_and_memory_give_the_same_parts_until_the_file_shrinks() {
         let path = std::env::temp_dir().join(format!("chatty-source-{}", std::process::id()));
         for len in [0, 5, PIECE_BYTES, 2 * PIECE_BYTES + 1] {
-            let bytes: Vec<u8> = (0..len).map(|at| (at % 251) as u8).collect();
+            // The period is a prime, so that the pieces differ from each other.
+            let bytes: Vec<u8> = (0..len).map(|offset| (offset % 251) as u8).collect();
             std::fs::write(&path, &bytes).unwrap();
             let on_disk = Source::from_file("a", File::open(&path).unwrap()).unwrap();
             let in_memory = Source::from_bytes("a", bytes);
@@ -143,7 +159,11 @@ mod tests {
             for part in on_disk.attachment().parts() {
                 assert!(on_disk.read(part).unwrap() == in_memory.read(part).unwrap(), "{part:?}");
             }
+
+            // None of the files has a fourth piece.
             on_disk.read(Part::Piece(3)).unwrap_err();
+
+            // After truncation, only the file that was already empty can still be read.
             std::fs::write(&path, b"").unwrap();
             assert_eq!(on_disk.read(Part::Piece(0)).is_ok(), len == 0);
         }
