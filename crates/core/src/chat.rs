@@ -1,12 +1,19 @@
-//! The chat layer, which interprets events as rooms, users and sessions. It has [`crate::node`] write and replicate
-//! events, and is told what has been persisted. Where an answer depends on it, it asks the node which servers have an event.
+//! The chat layer of a server, which interprets events as rooms, users and messages, and serves the
+//! client sessions.
 //!
-//! `registers`, `accounts` and `state` are the stored state, and import from nothing else here. `access` decides from
-//! that state who may do what, and `gate` applies those decisions to every session and request. The other folders build
-//! on both, and share `Chat`.
+//! The layer below it is the *node* ([`crate::node`]), which writes and replicates events without
+//! knowing what they mean. The chat layer asks the node to write events, and which servers have an
+//! event. It is told when events have been persisted. Neither layer does I/O: the *driver* around
+//! them does.
 //!
-//! This file defines `Chat`, and passes timeouts, persisted events and the results of disk queries on to its
-//! subsystems.
+//! The modules build on each other. `registers`, `accounts` and `state` are the stored state, and
+//! import from nothing else here. `access` decides from that state who may do what, and `gate`
+//! applies those decisions to every session and request. The other modules are subsystems that
+//! build on these.
+//!
+//! This file defines `Chat`, which holds the state of all subsystems, and passes timeouts,
+//! persisted events and the results of disk queries on to them. Most of `Chat`'s other methods are
+//! in the subsystems' modules.
 
 pub(crate) mod author;
 mod lists;
@@ -74,39 +81,68 @@ use sessions::restrictions::{self, Restrictions};
 /// A server's state of rooms and users, and its client sessions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Chat {
+    /// The rooms, accounts and registers that result from the events on this server's disk.
     pub(crate) state: ReplicatedState,
+    /// Which users are attached to which server, and which rooms they have open.
     pub(crate) presence: Presence,
     pub(crate) away_statuses: AwayStatuses,
+    /// Recent logins with their passwords and addresses, which the servers share in memory.
     pub(crate) login_cache: LoginCache,
+    /// The state of logins that use a code, another device's approval or single sign-on.
     pub(crate) logins: Logins,
+    /// The client sessions on this server.
     pub(crate) sessions: Sessions,
+    /// The additional state of gateway sessions, such as those of IRC clients.
     pub(crate) gateways: Gateways,
+    /// The progress of setting retention cutoffs and of erasing messages.
     pub(crate) retention: RetentionState,
+    /// Asks some clients to move if this server has clearly more than the others.
     pub(crate) balance: Balance,
+    /// Keeps the clients' server lists current, and moves them away if this server is being
+    /// removed.
     handover: Handover,
+    /// What this server last told its peers and clients about being withdrawn or cut off.
     pub(crate) announced: Announced,
+    /// The recent history of rooms, from which unread counts are computed.
     pub(crate) tails: HistoryCache,
+    /// The read markers that are not persisted yet.
     pub(crate) marks: ReadMarkers,
+    /// The sessions that watch their user's Activity, which is the list of their mentions and
+    /// threads.
     pub(crate) activity: Activity,
+    /// The cursors and read times that the servers keep for gateway clients.
     pub(crate) positions: Positions,
+    /// The messages that are not delivered until this server knows who may not read them.
     pub(crate) withheld: Withheld,
+    /// Tracks the restrictions, such as bans, that clients take along until they are replicated.
     pub(crate) restrictions: Restrictions,
+    /// A hash of the network address at which each account was last seen, against ban evasion.
     pub(crate) addresses: Addresses,
+    /// Who has used each invitation.
     pub(crate) invitations: InvitationUses,
+    /// Each server's TCP addresses for clients, and the address of its web app.
     pub(crate) listeners: Listeners,
+    /// The problems that this server and its linked peers report to the operator.
     pub(crate) problems: Problems,
+    /// The source of the random bytes in each message, which keep erased text from being guessed.
     pub(crate) salts: Salts,
+    /// The presence changes and ephemeral events that wait to be sent to other sites.
     pub(crate) site_batch: SiteBatch,
     /// The cluster's public addresses: its `chatty://…/#…` URL and those of its web apps.
     pub(crate) public_urls: Vec<String>,
+    /// The state of push notifications.
     pub(crate) pushes: Pushes,
+    /// The state of email notifications.
     pub(crate) emails: email::Emails,
+    /// Who is in which voice or video call.
     pub(crate) calls: calls::Calls,
-    /// The commands and clicks that the driver is to send to request URLs.
+    /// The users' commands and button clicks that the driver is to send to apps over HTTP.
     pub(crate) app_requests: Vec<features::apps::AppRequest>,
+    /// The recent commands and clicks, which an app can answer even where it can't post.
     pub(crate) interactions: features::apps::recent::RecentInteractions,
-    /// The pages that the driver is to fetch.
+    /// The web pages that the driver is to fetch for link previews.
     pub(crate) preview_requests: Vec<features::timeline::previews::PreviewRequest>,
+    /// Sends scheduled messages and reminders when they are due.
     pub(crate) scheduler: scheduler::Scheduler,
     /// Ephemeral events to broadcast at the end of the tick.
     pub(crate) ephemeral_outbox: Vec<RawEphemeral>,
@@ -117,8 +153,11 @@ impl Chat {
     pub(crate) fn new(node: &Node, loaded: &LoadedState, now: Now) -> Self {
         let config = &node.config;
         let state = ReplicatedState::load(loaded);
-        // The wall clock may be behind the last timestamp of this server's clock.
-        let sessions_now = Now { wall_ms: now.wall_ms.max(node.clock.last().ms()), ..now };
+
+        // The wall clock may have gone back. The sessions start no earlier than the last timestamp
+        // of this server's clock.
+        let last_timestamp_ms = node.clock.last().ms();
+        let sessions_now = Now { wall_ms: now.wall_ms.max(last_timestamp_ms), ..now };
 
         Self {
             invitations: InvitationUses::of(&state),
@@ -161,6 +200,7 @@ impl Chat {
         availability::check(self, node, now.time);
         self.retention_timeout(node, now);
         self.sessions_timeout(node, now);
+        // Updates the conversation lists of the sessions that follow their account.
         self.follow_timeout(node, now);
         self.balance(node, now);
         self.subscriptions_timeout(node, now);
@@ -168,6 +208,8 @@ impl Chat {
         activity::watchers::handle_timeout(self, node, now);
         self.scheduler.handle_timeout(&mut self.sessions.reads, node, now);
 
+        // `Notifiers::of` splits the borrow of `self` into pushes, emails and the context that both
+        // use. Pushes can't change the rest of the chat meanwhile, so they return effects.
         let Notifiers { pushes, mut context, .. } = Notifiers::of(self);
         for effect in pushes.handle_timeout(&mut context, node, now) {
             effect.apply(self, node, now);
@@ -179,10 +221,11 @@ impl Chat {
         GatewayContext::new(self, node, now).poll();
     }
 
-    /// The earliest time at which a subsystem needs [`Self::handle_timeout`].
-    pub(crate) fn next_deadline(&self, grace: Duration) -> Option<Time> {
+    /// The earliest time at which a subsystem needs [`Self::handle_timeout`]. `presence_grace` is
+    /// how long users still appear online after their connection is lost.
+    pub(crate) fn next_deadline(&self, presence_grace: Duration) -> Option<Time> {
         let deadlines = [
-            self.presence.next_deadline(grace),
+            self.presence.next_deadline(presence_grace),
             self.sessions.next_deadline(),
             self.sessions.subscriptions.next_deadline(),
             self.gateways.next_deadline(),
@@ -200,7 +243,9 @@ impl Chat {
         deadlines.into_iter().flatten().min()
     }
 
-    /// Applies and delivers events that have reached this server's disk.
+    /// Applies and delivers a batch of events that has reached this server's disk. `committed` is
+    /// what the store found out while writing it, including an [`Outcome`] for each event, which
+    /// says for example whether a message is new or a duplicate.
     pub(crate) fn persisted(
         &mut self,
         node: &mut Node,
@@ -208,12 +253,14 @@ impl Chat {
         batch: &Batch,
         committed: &Committed,
     ) {
+        // A verification of the disk that is in progress has to know about new writes.
         self.sessions.verify_written(batch, committed);
         self.withheld.begin_batch(batch);
         self.apply_store_results(node, now, committed);
 
         for (entry, outcome) in batch.entries.iter().zip(&committed.outcomes) {
-            // Imported messages are history, so they update the caches but are not delivered as new.
+            // Imported messages are history, so they update the caches but are not delivered as
+            // new.
             if entry.log.origin.is_import() && !bug!(ImportShownLive) {
                 imported_messages::on_persisted(self, node, now, entry, *outcome, committed);
             } else {
@@ -221,6 +268,7 @@ impl Chat {
             }
         }
 
+        // The batch's changes of access count from here on, which may release withheld messages.
         self.withheld.end_batch(node);
         restrictions::on_persisted(self, node, now, batch);
         self.show_withheld(node, now);
@@ -237,19 +285,22 @@ impl Chat {
         self.calls.on_persisted(now.time, batch);
     }
 
-    /// Takes over what the store has computed for a whole batch: the annotations of messages, the checksums of rooms,
-    /// and the progress of erasing.
+    /// Applies what the store has computed for a whole batch: the annotations of messages, the
+    /// checksums of rooms, and the progress of erasing.
     fn apply_store_results(&mut self, node: &mut Node, now: Now, committed: &Committed) {
         self.refresh_annotated(node, &committed.annotated);
 
-        for (room, sum) in &committed.sums {
-            self.state.set_sum(*room, *sum);
-            if sum.messages == 0 && committed.compacted.is_some() {
-                // Erasing a deleted account's messages has emptied the room, which ends a direct conversation.
+        for (room, checksum) in &committed.sums {
+            self.state.set_sum(*room, *checksum);
+            if checksum.messages == 0 && committed.compacted.is_some() {
+                // Erasing a deleted account's messages has emptied the room, which ends a direct
+                // conversation. `changed` marks the room as stale in the sessions' conversation
+                // lists.
                 self.changed(now, *room);
             }
         }
 
+        // A sweep erases expired messages, and a compaction erases deleted ones. Both run in steps.
         if let Some(swept) = committed.swept {
             self.on_swept(node, swept);
         }
@@ -277,12 +328,17 @@ impl Chat {
             GatewayContext::new(self, node, now).after_event(entry, before);
         }
 
-        // A thread's update goes first, because its reply advances the client's cursor.
+        // First send the updates that the event causes to other messages, such as a thread's new
+        // reply count. Delivering the event advances the client's cursor, so it has to come second.
         self.show_updates(node, now, entry, outcome, &committed.annotated);
-        // A message may already have been edited or reacted to. If so, this is its current form.
-        let annotated_entry = self.on_durable(node, now, entry, outcome, &committed.annotated);
-        self.follow_event(node, now, annotated_entry.as_ref().unwrap_or(entry), outcome);
 
+        // `on_durable` delivers the event. For a message that has already been edited or reacted
+        // to, it returns the current form, which the conversation lists then use.
+        let annotated_entry = self.on_durable(node, now, entry, outcome, &committed.annotated);
+        let current_entry = annotated_entry.as_ref().unwrap_or(entry);
+        self.follow_event(node, now, current_entry, outcome);
+
+        // Of two concurrent read markers only one wins, so what the other knew is written again.
         if let Some((marker, read_state)) = merged_read_state {
             self.recover_lost_read_state(node, now, marker, read_state);
         }
@@ -293,19 +349,25 @@ impl Chat {
             modes.announce(self, node);
         }
 
+        // Runs the handler of the feature that the event belongs to, if there is one.
         self.feature_changed(node, now, entry);
         for room in applied.renamed_rooms {
             self.changed(now, room);
         }
 
+        // An earlier copy of a message moves it within its timeline. If retention is counting a
+        // room's messages, it may then count that message twice.
         self.retention.moved |= matches!(outcome, Outcome::Moved { .. });
+
+        // Tell a renamed account's sessions, and update the conversations that are named after it.
         for account in applied.renamed {
             self.send_nick(node, account);
             self.follow_name(now, account);
         }
     }
 
-    /// Passes the result of a disk query to the subsystem that is waiting for `token`.
+    /// Passes the result of a disk query to the subsystem that started it. `token` identifies the
+    /// query. If no subsystem expects it, the query is a session's.
     pub(crate) fn read_done(&mut self, node: &mut Node, now: Now, token: ReadToken, rows: Rows) {
         if self.retention.expects(token) {
             self.retention_read(node, now, rows);
@@ -321,8 +383,8 @@ impl Chat {
             emails.on_read(&mut context, &pushes.interests, node, now, rows);
         } else if self.scheduler.expects(token) {
             if let Some(due) = self.scheduler.on_read(node, now, rows) {
-                let pass = scheduler::execute::run(self, node, now, &due);
-                self.scheduler.finish(node, now, &due, pass);
+                let result = scheduler::execute::run(self, node, now, &due);
+                self.scheduler.finish(node, now, &due, result);
             }
         } else if self.tails.expects(token) {
             self.on_history_read(node, now, token, rows);
@@ -333,7 +395,8 @@ impl Chat {
         }
     }
 
-    /// Sends the clients to other servers, flushing their read markers first.
+    /// Tells all clients to move to other servers. This server may stop soon, so their buffered
+    /// read markers and positions become due for writing.
     pub(crate) fn drain_clients(&mut self, node: &mut Node) {
         self.marks.write_soon();
         self.positions.write_soon();
@@ -342,11 +405,12 @@ impl Chat {
         self.deliver_answer(node, sessions, Item::Leaving(Moving { servers }));
     }
 
-    /// The nickname of the cluster's owner.
+    /// The nickname of the cluster's owner, or `None` if it has no owner or the name is unknown.
     pub(crate) fn owner(&self) -> Option<String> {
         self.state.owner.and_then(|owner| self.state.nick(owner))
     }
 
+    /// Panics if a subsystem's state is inconsistent or exceeds its bounds.
     pub(crate) fn assert_invariants(&self, limits: &Limits) {
         self.sessions.assert_invariants(limits);
         self.balance.assert_invariants();
@@ -357,11 +421,14 @@ impl Chat {
         self.withheld.assert_invariants();
         self.restrictions.assert_invariants();
 
-        // A session that watches Activity has one more presence entry, unless it belongs to the HTTP API.
-        let watching =
-            self.activity.watching_sessions().filter(|(_, id)| !self.sessions.is_api(*id));
-        let notified = watching.map(|(account, _)| (account, presence::NOTIFIED));
-        self.presence.assert_invariants(self.sessions.presence_entries().chain(notified));
+        // Presence must match the sessions. A session that watches Activity has an extra entry for
+        // the pseudo-room `NOTIFIED`, unless it belongs to the HTTP API.
+        let watchers = self
+            .activity
+            .watching_sessions()
+            .filter(|(_, session)| !self.sessions.is_api(*session));
+        let extra_entries = watchers.map(|(account, _)| (account, presence::NOTIFIED));
+        self.presence.assert_invariants(self.sessions.presence_entries().chain(extra_entries));
 
         self.away_statuses.assert_invariants();
         self.addresses.assert_invariants();

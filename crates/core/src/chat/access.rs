@@ -1,15 +1,25 @@
-//! Room access control: one permission table, shown in `docs/reference/permissions.md`, and one function that
-//! checks it.
+//! Room access control: decides whether a user may do something in a room, and which rooms they see
+//! in lists. State that features store about a user, such as a ban, is also read here, so that all
+//! access decisions are in one place.
 //!
-//! What a user can do depends on their [`AccessLevel`] and the room's join policy ([`Door`]), which makes it public or
-//! private. Posting also depends on the room's write policy ([`Writers`]). Modes, such as a key or a ban mask, restrict
-//! a room further: see `access/modes.rs`.
+//! A user has an [`AccessLevel`] in each room. One table, shown in `docs/reference/permissions.md`,
+//! gives the level that each [`Permission`] requires. That depends on the room's join policy:
+//! `Door::Open` makes a room public, and `Door::Invited` private. `check_permission` checks the
+//! table, and then further rules, such as the room's write policy ([`Writers`]).
 //!
-//! Only the server that receives a request checks it. The others apply the result unchecked: with different knowledge
-//! they could decide differently and diverge permanently.
+//! Terms used here:
 //!
-//! State that features store about a user, such as a ban, is also read here, so that all access
-//! decisions are in one place.
+//! - A *removal* is a ban or a kick. An *admission* allows a user to join a private room.
+//! - A *role* in a room is moderator or founder. An *administrator* has a cluster-wide role.
+//! - *Modes* restrict a room in the style of IRC (`access/modes.rs`). A *key* is the room's
+//!   password, and a *mask* is a pattern that matches users. A *voiced* member can post where
+//!   otherwise only moderators can. A *quiet* user was made read-only.
+//! - An *external member* is an account for which every room is private and hidden.
+//! - A *group conversation* is a room for direct messages among several users.
+//! - A *bot* is an app or a webhook. Its *responsible user* (`person_behind`) knows its secret.
+//!
+//! Only the server that receives a request checks it. The others apply the result unchecked: with
+//! different knowledge they could decide differently and diverge permanently.
 //!
 //! A user outside a hidden room gets the same answer as if the room did not exist. Only by trying
 //! to create a room of that name do they learn that the name is taken, and nothing more: see
@@ -54,7 +64,7 @@ pub enum AccessLevel {
     Kicked,
     /// Has no relationship to the room.
     Outside,
-    /// Admitted, but has not joined yet.
+    /// May join this private room, but has not joined yet.
     Admitted,
     /// Has joined the room.
     Member,
@@ -79,8 +89,20 @@ impl AccessLevel {
     }
 }
 
-/// Declares [`Permission`] and its table. Each row is `Name = "description": PublicLevel, PrivateLevel;`, with the
-/// lowest access level that has the permission in a public and in a private room.
+/// A row of the permission table, as the documentation shows it.
+struct TableRow {
+    /// What the permission allows, such as "pin messages".
+    action: &'static str,
+    /// The lowest access level that has the permission in a public room.
+    public: AccessLevel,
+    /// The same for a private room.
+    private: AccessLevel,
+}
+
+/// Declares [`Permission`] and its table. Each row is
+/// `Name = "description": PublicLevel, PrivateLevel;`, with the lowest access level that has the
+/// permission in a public and in a private room. `Banned` is the lowest level of all, so it means
+/// anyone.
 macro_rules! permissions {
     ($($(#[$doc:meta])+ $permission:ident = $description:literal: $public:ident, $private:ident;)+) => {
         /// An action on a room that is subject to access control.
@@ -95,9 +117,9 @@ macro_rules! permissions {
                 match self { $(Self::$permission => $description,)+ }
             }
 
-            /// The lowest access level that grants this permission.
-            const fn least(self, door: Door) -> AccessLevel {
-                match (self, door) {
+            /// The lowest access level that has this permission in a room with this join policy.
+            const fn least(self, join_policy: Door) -> AccessLevel {
+                match (self, join_policy) {
                     $(
                         (Self::$permission, Door::Open) => AccessLevel::$public,
                         (Self::$permission, Door::Invited) => AccessLevel::$private,
@@ -106,9 +128,14 @@ macro_rules! permissions {
             }
         }
 
-        /// Each permission's description and required level, for a public and for a private room.
-        const TABLE: &[(&str, AccessLevel, AccessLevel)] =
-            &[$(($description, AccessLevel::$public, AccessLevel::$private),)+];
+        /// One row for each permission.
+        const TABLE: &[TableRow] = &[$(
+            TableRow {
+                action: $description,
+                public: AccessLevel::$public,
+                private: AccessLevel::$private,
+            },
+        )+];
     };
 }
 
@@ -168,13 +195,14 @@ impl Permission {
     }
 }
 
-/// The tables of `docs/reference/permissions.md`.
+/// Renders the permission table and the write policies as Markdown, for
+/// `docs/reference/permissions.md`.
 pub fn tables() -> String {
     let mut lines = vec![
         "| who can … | in a public room | in a private room |".to_owned(),
         "|---|---|---|".to_owned(),
     ];
-    for (action, public, private) in TABLE {
+    for TableRow { action, public, private } in TABLE {
         lines.push(format!("| {action} | {} | {} |", public.description(), private.description()));
     }
 
@@ -191,110 +219,120 @@ pub fn tables() -> String {
     lines.join("\n")
 }
 
-/// Checks that a user has a permission in an existing room.
+/// Checks that a room exists and that a user has a permission in it. `now_ms` is the time in Unix
+/// milliseconds, which decides whether a ban has expired.
 ///
 /// # Errors
-/// The reason for the denial.
+/// The reason for the denial, worded for the user.
 pub fn authorize(
     state: &ReplicatedState,
     now_ms: u64,
-    by: AccountId,
+    account: AccountId,
     room: RoomId,
     permission: Permission,
 ) -> Result<(), Refusal> {
+    // Only a room that exists has a name.
     state.name(room).ok_or_else(no_such_room_id)?;
-    check_permission(state, now_ms, by, room, None, permission)
+    check_permission(state, now_ms, account, room, None, permission)
         .map_err(|denied| denied.to_refusal_by_id(state, room, permission))
 }
 
-/// Checks that a user has a permission in a room. `uncommitted` is a removal of that user that is not on
-/// disk yet.
+/// Checks that a user has a permission in a room. `uncommitted_removal` is a ban or kick of that
+/// user that is not on disk yet, and so is not in `state`.
 pub(crate) fn check_permission(
     state: &ReplicatedState,
     now_ms: u64,
-    by: AccountId,
+    account: AccountId,
     room: RoomId,
-    uncommitted: Option<Removal>,
+    uncommitted_removal: Option<Removal>,
     permission: Permission,
 ) -> Result<(), Denied> {
-    check_not_cut_off(state, by, room, permission)?;
+    check_shared_room(state, account, room, permission)?;
 
-    let rules = rules_for(state, room, by);
-    // An uncommitted ban overrides what is on disk. An uncommitted kick doesn't, because the disk may hold a ban.
-    let removal = match uncommitted {
+    let rules = rules_for(state, room, account);
+    // An uncommitted ban overrides what is on disk. An uncommitted kick doesn't, because the disk
+    // may hold a ban.
+    let removal = match uncommitted_removal {
         Some(removal) if removal.ban.is_some() => Some(removal),
-        uncommitted => removal_of(state, now_ms, by, room).or(uncommitted),
+        kick_or_none => removal_of(state, now_ms, account, room).or(kick_or_none),
     };
 
-    // Computed lazily: it takes several lookups, and most requests do not need it.
-    let level = || access_level(state, by, room, rules.door, removal.as_ref());
+    // Check the table. The level is computed lazily, because it takes several lookups and most
+    // requests do not need it: a user who was not removed is at least `Outside`.
+    let level = || access_level(state, account, room, rules.door, removal.as_ref());
     let required = permission.least(rules.door);
     let any_level_suffices = removal.is_none() && required <= AccessLevel::Outside;
     if !any_level_suffices && level() < required && !bug!(AccessUnasked) {
-        if is_allowed_despite_level(state, by, room, permission) {
+        if is_allowed_despite_level(state, account, room, permission) {
             return Ok(());
         }
-        return Err(denial_reason(state, by, room, rules, level(), required, removal));
+        return Err(denial_reason(state, account, room, rules, level(), required, removal));
     }
 
-    if !role_suffices(state, room, by, permission) && level() == AccessLevel::Op {
+    // An administrator has the level `Op` without a role in the room, which a few permissions need.
+    if !role_suffices(state, room, account, permission) && level() == AccessLevel::Op {
         return Err(Denied::BelowLevel(required));
     }
 
-    // A founder who has stepped down can only appoint moderators, including themselves. In all else they count as a
-    // member.
+    // A founder can step down from moderating. Of a moderator's permissions, they then keep only
+    // that to appoint moderators, including themselves. For modes and the write policy, they count
+    // as a member.
     let is_moderating = required == AccessLevel::Op && permission != Permission::Appoint;
-    if is_moderating && has_stepped_down(state, room, by) {
+    if is_moderating && has_stepped_down(state, room, account) {
         return Err(Denied::SteppedDown);
     }
     let acting_level =
-        || if has_stepped_down(state, room, by) { AccessLevel::Member } else { level() };
+        || if has_stepped_down(state, room, account) { AccessLevel::Member } else { level() };
 
-    modes::check(state, by, room, permission, acting_level)?;
-    if permission != Permission::Find && is_bot_of_mask_banned_user(state, room, by) {
+    modes::check(state, account, room, permission, acting_level)?;
+    if permission != Permission::Find && is_bot_of_mask_banned_user(state, room, account) {
         return Err(Denied::MaskBanned);
     }
 
-    check_not_read_only(state, by, room, permission)?;
+    check_not_read_only(state, account, room, permission)?;
 
-    // Users who can't post in an announcement room can still react.
+    // The write policy does not apply to reactions, so users can react where only moderators post.
     if permission.is_posting() && permission != Permission::React {
-        check_write_policy(state, by, room, rules.writers, acting_level)?;
+        check_write_policy(state, account, room, rules.writers, acting_level)?;
     }
     Ok(())
 }
 
-/// Keeps an external member out of a conversation with someone with whom they no longer share a room.
-fn check_not_cut_off(
+/// Keeps an external member out of a conversation if they no longer share a room with one of its
+/// other members. `Denied::CutOff` names this case, and has nothing to do with cut-off servers.
+fn check_shared_room(
     state: &ReplicatedState,
-    by: AccountId,
+    account: AccountId,
     room: RoomId,
     permission: Permission,
 ) -> Result<(), Denied> {
-    let is_cut_off = match permission {
+    let is_denied = match permission {
         Permission::Find => false,
-        // This is stricter: an imported conversation between two people stays readable, but accepts no posts.
-        Permission::Say => state.lacks_shared_room(room, by),
-        _ => state.is_cut_off(room, by),
+        // `lacks_shared_room` is the same as `is_cut_off`, except that it also covers an imported
+        // conversation between two people. Such a conversation stays readable, but accepts no
+        // posts.
+        Permission::Say => state.lacks_shared_room(room, account),
+        _ => state.is_cut_off(room, account),
     };
-    if is_cut_off { Err(Denied::CutOff) } else { Ok(()) }
+    if is_denied { Err(Denied::CutOff) } else { Ok(()) }
 }
 
-/// The exceptions to the permission table: whether a user has a permission although their access level is too low.
+/// The exceptions to the permission table: whether a user has a permission although their access
+/// level is too low.
 fn is_allowed_despite_level(
     state: &ReplicatedState,
-    by: AccountId,
+    account: AccountId,
     room: RoomId,
     permission: Permission,
 ) -> bool {
     match permission {
         // A banned user may later become the room's founder, and must then be able to lift the
         // ban. Nor can a room's moderators keep an administrator out.
-        Permission::Ban => is_founder(state, room, by) || administers(state, room, by),
-        // An abandoned room would otherwise hold its name forever. The cluster's owner sees it
-        // in their room list.
+        Permission::Ban => is_founder(state, room, account) || administers(state, room, account),
+        // The cluster's owner, who sees a room without members in their room list, can delete it.
+        // It would otherwise hold its name forever.
         Permission::Delete => {
-            owner(state) == Some(by)
+            owner(state) == Some(account)
                 && state.members(room).next().is_none()
                 && !room.is_conversation()
         }
@@ -302,16 +340,17 @@ fn is_allowed_despite_level(
     }
 }
 
-/// Whether an account is a bot, and a ban mask keeps the user who knows its secret out of the room.
+/// Whether an account is a bot whose responsible user is kept out of the room by a ban mask.
 fn is_bot_of_mask_banned_user(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
-    let Some(person) = state.person_behind(account) else { return false };
-    !state.is_member(room, person) && is_banned_by_mask(state, room, person)
+    let Some(responsible_user) = state.person_behind(account) else { return false };
+    !state.is_member(room, responsible_user) && is_banned_by_mask(state, room, responsible_user)
 }
 
-/// Denies writing if the room is archived, or if moderators have made the user read-only.
+/// Denies writing if the room is archived, or if moderators have made the user or a bot's
+/// responsible user read-only.
 fn check_not_read_only(
     state: &ReplicatedState,
-    by: AccountId,
+    account: AccountId,
     room: RoomId,
     permission: Permission,
 ) -> Result<(), Denied> {
@@ -320,7 +359,7 @@ fn check_not_read_only(
     if is_writing && is_archived(state, room) && !bug!(ArchivedWrites) {
         return Err(Denied::Archived);
     }
-    if permission == Permission::AddMember && is_silenced(state, room, by) {
+    if permission == Permission::AddMember && is_silenced(state, room, account) {
         return Err(Denied::Quiet);
     }
     if !permission.is_posting() {
@@ -328,20 +367,21 @@ fn check_not_read_only(
     }
 
     // The user may have become the founder since they were made read-only.
-    let is_quiet = members::is_quiet(state, room, by) && !is_founder(state, room, by);
-    // What a bot posts counts as posted by the user who knows its secret.
-    let is_person_silenced =
-        state.person_behind(by).is_some_and(|person| is_silenced(state, room, person));
-    if (is_quiet || is_person_silenced) && !bug!(QuietWrites) {
+    let is_quiet = members::is_quiet(state, room, account) && !is_founder(state, room, account);
+    // What a bot posts counts as posted by its responsible user.
+    let is_responsible_user_silenced =
+        state.person_behind(account).is_some_and(|user| is_silenced(state, room, user));
+    if (is_quiet || is_responsible_user_silenced) && !bug!(QuietWrites) {
         return Err(Denied::Quiet);
     }
     Ok(())
 }
 
-/// Checks that a room's write policy lets a user post. `level` computes their access level when it is needed.
+/// Checks that a room's write policy lets a user post. `level` computes their access level when it
+/// is needed.
 fn check_write_policy(
     state: &ReplicatedState,
-    by: AccountId,
+    account: AccountId,
     room: RoomId,
     writers: Writers,
     level: impl Fn() -> AccessLevel,
@@ -350,38 +390,45 @@ fn check_write_policy(
         Writers::All => true,
         Writers::Members => level() >= AccessLevel::Member,
         Writers::Registered => {
-            // A room can require both membership and registration.
+            // `Writers` names only one requirement, but the room's `Posting` modes can require
+            // membership in addition to registration.
             if level() < AccessLevel::Member && Posting::of(state, room).members_only == Some(true)
             {
                 return Err(Denied::Writers(Writers::Members));
             }
-            level() >= AccessLevel::Op || state.has_registered(by)
+            level() >= AccessLevel::Op || state.has_registered(account)
         }
         Writers::Ops => {
-            level() >= AccessLevel::Op || (state.is_member(room, by) && is_voiced(state, room, by))
+            level() >= AccessLevel::Op
+                || (state.is_member(room, account) && is_voiced(state, room, account))
         }
     };
     if may_post { Ok(()) } else { Err(Denied::Writers(writers)) }
 }
 
-/// Whether a user has the role in the room itself that a few permissions need. It is true for all other permissions.
+/// Checks the few permissions that need a role in the room itself. Returns `false` if `permission`
+/// is one of them and the user lacks that role, and `true` otherwise.
 ///
-/// Administrators can't change retention. Nor can they give themselves a room role that allows it, which would outlast
-/// their own. The same holds for the owner's app password.
+/// This keeps administrators from changing retention. Nor can they give themselves a room role that
+/// allows it, which would outlast their time as an administrator. Sessions use the same check to
+/// limit the cluster's owner when they are logged in with an app password.
 pub(crate) fn role_suffices(
     state: &ReplicatedState,
     room: RoomId,
-    by: AccountId,
+    account: AccountId,
     permission: Permission,
 ) -> bool {
     match permission {
-        Permission::Keep | Permission::Appoint => has_room_role(state, room, by, Rank::Op),
-        Permission::HandOver | Permission::Delete => has_room_role(state, room, by, Rank::Founder),
+        Permission::Keep | Permission::Appoint => has_room_role(state, room, account, Rank::Op),
+        Permission::HandOver | Permission::Delete => {
+            has_room_role(state, room, account, Rank::Founder)
+        }
         _ => true,
     }
 }
 
-/// A room's rules as they apply to a user. For an external member, every room is private and hidden.
+/// A room's rules as they apply to a user. For an external member, every room is private and
+/// hidden.
 fn rules_for(state: &ReplicatedState, room: RoomId, account: AccountId) -> RoomRules {
     let rules = RoomRules::of(state, room);
     if state.is_external(account) {
@@ -391,28 +438,32 @@ fn rules_for(state: &ReplicatedState, room: RoomId, account: AccountId) -> RoomR
     }
 }
 
-/// Whether a user's roles count in a room. In a private room, they count only for members.
-fn is_inside(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
+/// Whether a user's roles count in a room. In a public room they always do, and in a private room
+/// only while the user is a member.
+fn roles_apply(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
     state.is_member(room, account) || RoomRules::of(state, room).door == Door::Open
 }
 
-/// Whether a user has this role in the room itself, not only as the cluster's owner or an administrator.
+/// Whether a user has this role or a higher one in the room itself, and not only as the cluster's
+/// owner or an administrator.
 pub(crate) fn has_room_role(
     state: &ReplicatedState,
     room: RoomId,
     account: AccountId,
     rank: Rank,
 ) -> bool {
-    state.rank(room, account) >= rank && is_inside(state, room, account)
+    state.rank(room, account) >= rank && roles_apply(state, room, account)
 }
 
-/// Whether a user moderates a room through any role, unless they were removed from it.
+/// Whether a user moderates a room: through a role in it, as an administrator or as the cluster's
+/// owner. In a private room, they must also be a member. Bans and kicks are not looked up.
 pub(crate) fn moderates(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
-    role_level(state, room, account) >= AccessLevel::Op && is_inside(state, room, account)
+    role_level(state, room, account) >= AccessLevel::Op && roles_apply(state, room, account)
 }
 
-/// Whether moderators have barred this user in particular from posting in a room, short of removing
-/// them.
+/// Whether moderators have barred this user in particular from posting in a room: the user is
+/// quiet, or matches a ban mask. Moderators and voiced users are exempt from masks, and those who
+/// own the room from both.
 pub(crate) fn is_silenced(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
     let is_masked = masks::is_banned(state, room, account)
         && !moderates(state, room, account)
@@ -429,17 +480,19 @@ pub(crate) fn removal_of(
 ) -> Option<Removal> {
     if let Some(ban) = StoredBan::of(state, room, account).filter(|ban| !ban.is_expired(now_ms)) {
         let remaining = match ban.until_ms {
+            // A ban without an expiry stores 0.
             0 => BanRemaining::Permanent,
             until_ms => BanRemaining::Ms(until_ms.saturating_sub(now_ms)),
         };
-        let by = state.nick(ban.by).unwrap_or_else(|| "a moderator".into());
-        return Some(Removal { by, reason: ban.reason, ban: Some(remaining) });
+        let moderator = state.nick(ban.by).unwrap_or_else(|| "a moderator".into());
+        return Some(Removal { by: moderator, reason: ban.reason, ban: Some(remaining) });
     }
     if let Some((_, Membership::Kicked { by, reason })) = state.membership(room, account) {
         return Some(Removal { by: by.clone(), reason: reason.clone(), ban: None });
     }
 
-    // An app shares the removal of its responsible user, who could otherwise read the room with the app's token.
+    // An app shares the removal of its responsible user, who could otherwise read the room with the
+    // app's token.
     if !account.is_app() {
         return None;
     }
@@ -448,19 +501,21 @@ pub(crate) fn removal_of(
     Some(Removal { reason: "this applies to the app's responsible user".into(), ..removal })
 }
 
-/// Whether a user owns a room: its founder, or the cluster's owner, as a member if it is private.
-/// They cannot be kicked or made read-only.
+/// Whether a user owns a room, and so cannot be kicked or made read-only. That holds for the room's
+/// founder and also for the cluster's owner. In a private room, they must be a member.
 pub(crate) fn is_founder(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
     let join_policy = RoomRules::of(state, room).door;
     access_level(state, account, room, join_policy, None) == AccessLevel::Founder
 }
 
-/// Whether a user moderates a room as an administrator.
+/// Whether a user moderates a room as an administrator. Administrators moderate only the rooms that
+/// [`is_public`] accepts.
 fn administers(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
     state.is_administrator(account) && is_public(state, room)
 }
 
-/// The rank that corresponds to a member's effective permissions in a room.
+/// A member's effective [`Rank`] in a room. Unlike the stored rank, it reflects being an
+/// administrator or the cluster's owner.
 pub(crate) fn rank(
     state: &ReplicatedState,
     room: RoomId,
@@ -474,7 +529,8 @@ pub(crate) fn rank(
     }
 }
 
-/// Whether a user was admitted to a room, or matches one of its invitation masks.
+/// Whether a user was admitted to a room, or matches one of its invitation masks. Those masks don't
+/// admit external members.
 fn is_invited(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
     is_admitted(state, room, account)
         || (masks::is_matched(state, room, MaskList::Invited, account)
@@ -484,34 +540,38 @@ fn is_invited(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool
 /// A user's access level in a room. `removal` is the ban or kick in force against them.
 fn access_level(
     state: &ReplicatedState,
-    by: AccountId,
+    account: AccountId,
     room: RoomId,
     join_policy: Door,
     removal: Option<&Removal>,
 ) -> AccessLevel {
-    let is_admitted = || join_policy == Door::Invited && is_invited(state, room, by);
+    let is_private = join_policy == Door::Invited;
+    let is_invited_to_private_room = || is_private && is_invited(state, room, account);
     match removal {
         Some(Removal { ban: Some(_), .. }) => return AccessLevel::Banned,
-        Some(_) if is_admitted() => return AccessLevel::Admitted,
+        // Any other removal is a kick, after which an invitation lets the user join again.
+        Some(_) if is_invited_to_private_room() => return AccessLevel::Admitted,
         Some(_) => return AccessLevel::Kicked,
         None => {}
     }
 
     // In a private room, no role counts without membership.
-    let is_member = state.is_member(room, by);
-    let is_exempt = bug!(RoleWithoutMembership) && state.founder(room) == Some(by);
-    if join_policy == Door::Invited && !is_member && !is_exempt {
-        let can_join = is_admitted() || state.is_unjoined_founder(room, by);
+    let is_member = state.is_member(room, account);
+    let is_exempt_by_bug = bug!(RoleWithoutMembership) && state.founder(room) == Some(account);
+    if is_private && !is_member && !is_exempt_by_bug {
+        // A user can found a room without joining it, such as by sending a message to a new name.
+        let can_join = is_invited_to_private_room() || state.is_unjoined_founder(room, account);
         return if can_join { AccessLevel::Admitted } else { AccessLevel::Outside };
     }
-    role_level(state, room, by)
+    role_level(state, room, account)
 }
 
-/// The access level that a user's roles give them, regardless of removals and of the room's join policy.
-fn role_level(state: &ReplicatedState, room: RoomId, by: AccountId) -> AccessLevel {
+/// The access level that a user's roles give them, regardless of removals and of the room's join
+/// policy.
+fn role_level(state: &ReplicatedState, room: RoomId, account: AccountId) -> AccessLevel {
     // In a group conversation, all members are equal, and not even the cluster's owner has a role.
     if room.is_conversation() {
-        if !state.is_member(room, by) {
+        if !state.is_member(room, account) {
             return AccessLevel::Outside;
         }
         if !bug!(ConversationHasModerators) {
@@ -519,14 +579,15 @@ fn role_level(state: &ReplicatedState, room: RoomId, by: AccountId) -> AccessLev
         }
     }
 
-    if owner(state) == Some(by) {
+    if owner(state) == Some(account) {
         return AccessLevel::Founder;
     }
-    match state.rank(room, by) {
+    match state.rank(room, account) {
         Rank::Founder => AccessLevel::Founder,
         Rank::Op => AccessLevel::Op,
-        Rank::Member if administers(state, room, by) => AccessLevel::Op,
-        Rank::Member if state.is_member(room, by) => AccessLevel::Member,
+        // `Rank::Member` only means that the user has no role. They need not have joined.
+        Rank::Member if administers(state, room, account) => AccessLevel::Op,
+        Rank::Member if state.is_member(room, account) => AccessLevel::Member,
         Rank::Member => AccessLevel::Outside,
     }
 }
@@ -534,7 +595,7 @@ fn role_level(state: &ReplicatedState, room: RoomId, by: AccountId) -> AccessLev
 /// Explains why a user's level is too low, without revealing more of the room than they may know.
 fn denial_reason(
     state: &ReplicatedState,
-    by: AccountId,
+    account: AccountId,
     room: RoomId,
     rules: RoomRules,
     level: AccessLevel,
@@ -543,16 +604,19 @@ fn denial_reason(
 ) -> Denied {
     // A user who was never in a private room learns no more than a stranger does, even if banned
     // from it.
-    let knows_room = rules.door == Door::Open || state.membership(room, by).is_some();
+    let knows_room = rules.door == Door::Open || state.membership(room, account).is_some();
     match (level, removal) {
         (AccessLevel::Banned | AccessLevel::Kicked, Some(removal)) if knows_room => {
             Denied::Removal(removal, rules.door)
         }
         (AccessLevel::Admitted, _) => Denied::Unjoined,
+        // All members of a group conversation are equals, so nobody has a higher level.
         (AccessLevel::Member, _) if room.is_conversation() => Denied::Equals,
         (AccessLevel::Member | AccessLevel::Op | AccessLevel::Founder, _) => {
             Denied::BelowLevel(required)
         }
+        // The user is an outsider. They learn the required level of a public room, that a listed
+        // private room needs an invitation, and nothing about a hidden private room.
         _ if rules.door == Door::Open => Denied::BelowLevel(required),
         _ if rules.listing == Listing::Listed => Denied::Uninvited,
         _ => Denied::Unknown,
@@ -573,38 +637,51 @@ pub(crate) enum DirectoryVisibility {
 /// How much of a room a user sees in the room directory.
 pub(crate) fn directory_visibility(
     state: &ReplicatedState,
-    by: AccountId,
+    account: AccountId,
     room: RoomId,
 ) -> DirectoryVisibility {
-    let RoomRules { door: join_policy, listing, .. } = rules_for(state, room, by);
+    let RoomRules { door: join_policy, listing, .. } = rules_for(state, room, account);
     match (join_policy, listing) {
+        // The details are shown to everyone if anyone can read the room. Otherwise they are shown
+        // to its members, and to the founder of a public room.
         (Door::Open, Listing::Listed) if key(state, room).is_none() => DirectoryVisibility::All,
-        _ if state.is_member(room, by) => DirectoryVisibility::All,
-        (Door::Open, _) if state.founder(room) == Some(by) => DirectoryVisibility::All,
-        _ if state.is_unjoined_founder(room, by) => DirectoryVisibility::Name,
+        _ if state.is_member(room, account) => DirectoryVisibility::All,
+        (Door::Open, _) if state.founder(room) == Some(account) => DirectoryVisibility::All,
+
+        // Others see the name if the room is listed, or if they founded it or were admitted to it.
+        _ if state.is_unjoined_founder(room, account) => DirectoryVisibility::Name,
         (_, Listing::Listed) => DirectoryVisibility::Name,
-        (Door::Invited, Listing::Hidden) if is_admitted(state, room, by) => {
+        (Door::Invited, Listing::Hidden) if is_admitted(state, room, account) => {
             DirectoryVisibility::Name
         }
         (_, Listing::Hidden) => DirectoryVisibility::Nothing,
     }
 }
 
-/// Whether everyone can see a room's name and activity in lists.
+/// Whether a room is public in the strictest sense: anyone can join it, it is listed, and it has no
+/// key. Everyone can then see its name and activity in lists.
 pub(crate) fn is_public(state: &ReplicatedState, room: RoomId) -> bool {
     let RoomRules { door: join_policy, listing, .. } = RoomRules::of(state, room);
     (join_policy, listing) == (Door::Open, Listing::Listed) && key(state, room).is_none()
 }
 
-/// Whether some users are not allowed to read a room: it is private, it has a key or ban masks, or there may be
-/// external members.
+/// Whether some users may be barred from reading a room: it is private, it has a key or ban masks,
+/// or the cluster may have external members.
 pub(crate) fn is_restricted(state: &ReplicatedState, room: RoomId) -> bool {
     RoomRules::of(state, room).door == Door::Invited
         || restricts_readers(state, room)
-        || state.features(EXTERNAL, RoomId::cluster()).next().is_some()
+        || may_have_external_members(state)
 }
 
-/// Refuses a name that leads to `found` if the user may mean a private room instead.
+/// Whether any account has an `EXTERNAL` register. It remains when an external member becomes a
+/// full one, so there may be none left.
+fn may_have_external_members(state: &ReplicatedState) -> bool {
+    // Cluster-wide registers are stored under the pseudo-room `RoomId::cluster()`.
+    state.features(EXTERNAL, RoomId::cluster()).next().is_some()
+}
+
+/// Refuses a room name that a user has typed if it is ambiguous: it resolves to the room `found`,
+/// but the user may mean a private room of theirs instead.
 pub(crate) fn check_unambiguous(
     state: &ReplicatedState,
     account: AccountId,
