@@ -1,13 +1,16 @@
-//! Opens a clicked link with the desktop's default handler, if there is a desktop.
+//! Opens a link that the user has clicked, with the desktop's default program for it.
+//!
+//! That needs a desktop on the user's own machine. Over SSH, or without a desktop, the user is
+//! advised to let their terminal open the link instead.
 
 use std::process::{Command, Stdio};
 
 /// The advice when links can't be opened, because the program runs remotely or without a desktop.
 const NO_DESKTOP_HINT: &str =
     "open this link with your terminal: hold Shift and Ctrl (on a Mac: ⌘) and click";
-/// Set in an SSH session.
+/// The environment variables that indicate an SSH session.
 const SSH_VARIABLES: [&str; 2] = ["SSH_CONNECTION", "SSH_TTY"];
-/// One of these is set if there is a desktop. macOS sets neither and always has one.
+/// The environment variables that indicate a desktop. macOS sets neither, but always has a desktop.
 const DESKTOP_VARIABLES: [&str; 2] = ["WAYLAND_DISPLAY", "DISPLAY"];
 
 /// Opens a URL. On failure, returns advice for the user.
@@ -18,7 +21,7 @@ pub fn open(link: &str) -> Result<(), &'static str> {
     }
     let program = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
 
-    // The link is a single argument and starts with http or mailto.
+    // No shell sees the link. It never starts with `-`, so it can't pass for an option either.
     let mut command = Command::new(program);
     command.arg(link).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     let mut child = command.spawn().map_err(|_| NO_DESKTOP_HINT)?;
@@ -27,6 +30,7 @@ pub fn open(link: &str) -> Result<(), &'static str> {
     Ok(())
 }
 
+/// Whether this program runs on the user's own desktop. `is_set` tests an environment variable.
 fn has_desktop(is_set: impl Fn(&&str) -> bool) -> bool {
     let is_remote = SSH_VARIABLES.iter().any(&is_set);
     !is_remote && (cfg!(target_os = "macos") || DESKTOP_VARIABLES.iter().any(&is_set))
@@ -38,9 +42,9 @@ mod tests {
 
     #[test]
     fn no_desktop_over_ssh_or_without_display() {
-        let has = |set: &[&str]| has_desktop(|name| set.contains(name));
-        assert!(has(&["DISPLAY"]) && has(&["WAYLAND_DISPLAY"]));
-        assert!(!has(&["DISPLAY", "SSH_CONNECTION"]));
-        assert_eq!(has(&[]), cfg!(target_os = "macos"));
+        let has_desktop_with = |variables: &[&str]| has_desktop(|name| variables.contains(name));
+        assert!(has_desktop_with(&["DISPLAY"]) && has_desktop_with(&["WAYLAND_DISPLAY"]));
+        assert!(!has_desktop_with(&["DISPLAY", "SSH_CONNECTION"]));
+        assert_eq!(has_desktop_with(&[]), cfg!(target_os = "macos"));
     }
 }

@@ -1,6 +1,9 @@
-//! Tracks whether the user is looking at the terminal. Many terminals report focus changes. Others
-//! don't, including tmux by default, which keeps drawing after everyone has detached. Those count
-//! as unattended after a period without input.
+//! Tracks whether the user is looking at the terminal, which affects notifications and what counts
+//! as read.
+//!
+//! Many terminals report when their window gains or loses the focus. Others don't, such as tmux by
+//! default, where the program goes on drawing after the user has detached. Until a terminal has
+//! sent its first focus event, it counts as unfocused after [`IDLE_AFTER`] without input.
 
 use std::time::{Duration, Instant};
 
@@ -8,31 +11,31 @@ use crossterm::event::Event;
 
 use super::notifications::WindowFocus;
 
-/// The idle time after which a terminal that doesn't report focus counts as unattended.
+/// The idle time after which a terminal that doesn't report focus counts as unfocused.
 pub const IDLE_AFTER: Duration = Duration::from_secs(5 * 60);
 
-/// Tracks the terminal's focus. Its methods return the new focus if it has changed.
+/// Derives the window's focus from the terminal's events and the time between them.
 #[derive(Debug)]
 pub struct FocusTracker {
     focus: WindowFocus,
-    /// Whether the terminal reports focus changes.
+    /// Whether the terminal has ever sent a focus event.
     reports_focus: bool,
-    /// The time of the last input.
+    /// When the terminal last sent an event of any kind.
     last_input_at: Instant,
 }
 
 impl FocusTracker {
-    /// Starts with the user present.
+    /// Creates a tracker that assumes that the window has the focus.
     pub const fn new(now: Instant) -> Self {
         Self { focus: WindowFocus::Focused, reports_focus: false, last_input_at: now }
     }
 
-    /// Handles an event from the terminal.
+    /// Handles an event from the terminal. Returns the new focus, or `None` if it is unchanged.
     pub fn on_event(&mut self, now: Instant, event: &Event) -> Option<WindowFocus> {
         self.reports_focus |= matches!(event, Event::FocusGained | Event::FocusLost);
         let focus = match event {
             Event::FocusLost => WindowFocus::Unfocused,
-            // An unfocused window can still receive wheel events.
+            // An unfocused window can still be scrolled or resized.
             Event::Mouse(_) | Event::Resize(..) if self.reports_focus => self.focus,
             _ => WindowFocus::Focused,
         };
@@ -40,15 +43,16 @@ impl FocusTracker {
         self.set_focus(focus)
     }
 
-    /// Checks the idle timeout.
+    /// Applies the idle timeout. Returns the new focus, or `None` if it is unchanged.
     pub fn on_time(&mut self, now: Instant) -> Option<WindowFocus> {
-        let is_alone = !self.reports_focus && now.duration_since(self.last_input_at) >= IDLE_AFTER;
-        if is_alone { self.set_focus(WindowFocus::Unfocused) } else { None }
+        let is_idle = !self.reports_focus && now.duration_since(self.last_input_at) >= IDLE_AFTER;
+        if is_idle { self.set_focus(WindowFocus::Unfocused) } else { None }
     }
 
-    fn set_focus(&mut self, to: WindowFocus) -> Option<WindowFocus> {
-        let before = std::mem::replace(&mut self.focus, to);
-        (before != to).then_some(to)
+    /// Stores the focus, and returns it if it has changed.
+    fn set_focus(&mut self, focus: WindowFocus) -> Option<WindowFocus> {
+        let previous = std::mem::replace(&mut self.focus, focus);
+        (previous != focus).then_some(focus)
     }
 }
 
@@ -68,7 +72,7 @@ mod tests {
         let mut focus = FocusTracker::new(now);
         assert_eq!(focus.on_time(now + IDLE_AFTER / 2), None);
         assert_eq!(focus.on_time(now + IDLE_AFTER), Some(WindowFocus::Unfocused));
-        assert_eq!(focus.on_time(now + IDLE_AFTER * 2), None, "said once");
+        assert_eq!(focus.on_time(now + IDLE_AFTER * 2), None, "a change is reported only once");
         assert_eq!(focus.on_event(now + IDLE_AFTER * 2, &key()), Some(WindowFocus::Focused));
         assert_eq!(focus.on_time(now + IDLE_AFTER * 2), None);
     }

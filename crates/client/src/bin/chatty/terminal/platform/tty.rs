@@ -1,5 +1,13 @@
-//! Sets the terminal up for full-screen use and restores it afterwards, including after a panic or
-//! a signal, and while suspended.
+//! Connects the full-screen interface's event loop to the terminal.
+//!
+//! - [`Tty`] switches the terminal to full-screen mode, and restores it when the program is
+//!   suspended or ends.
+//! - [`events`] delivers the user's input, and [`size`] measures the window.
+//! - [`Signals`] turns Unix signals into events, so that the program can restore the terminal
+//!   before it stops.
+//!
+//! A panic in a task ends only that task, so the program would go on drawing and overwrite the
+//! panic's message. Such messages are therefore held back until full-screen mode ends.
 
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::io::{self, Write as _};
@@ -11,7 +19,7 @@ use crossterm::terminal;
 use nix::libc;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, getpgrp, getsid};
-use tokio::signal::unix::{Signal as Stream, SignalKind, signal};
+use tokio::signal::unix::{Signal as SignalStream, SignalKind, signal};
 use tokio::sync::mpsc;
 
 use crate::output::printer;
@@ -19,31 +27,49 @@ use crate::output::printer;
 /// The capacity of the input queue. Further input waits in the terminal.
 const EVENTS_MAX: usize = 256;
 /// How often the reader thread checks whether the receiver is gone.
-const POLL: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The maximum number of panic messages printed after leaving the screen.
 const PANICS_MAX: usize = 8;
-/// The size assumed for a terminal that reports none, such as a serial line, `expect` or some
-/// containers.
+/// The columns and rows assumed for a terminal that reports no size, such as a serial line,
+/// `expect` or some containers.
 const DEFAULT_SIZE: (u16, u16) = (80, 24);
 
-/// Starts full-screen mode. In order, this sequence:
-/// - disables line wrap, enters the alternate screen and saves the title;
-/// - enables bracketed paste, focus reporting, and click and wheel reporting without motion;
-/// - enables kitty's keyboard protocol, to distinguish keys like Shift-Enter;
-/// - clears the screen. This comes last, because a terminal without kitty's protocol may have
-///   printed that request as text.
-const ENTER: &str = "\x1b[?7l\x1b[?1049h\x1b[22;2t\x1b[?2004h\x1b[?1004h\x1b[?1000h\x1b[?1006h\x1b[>5u\x1b[2J\x1b[H";
-/// Disables mouse reporting.
+/// The escape sequences that start full-screen mode.
+const ENTER: &str = concat!(
+    "\x1b[?7l",    // Disable line wrap.
+    "\x1b[?1049h", // Switch to the alternate screen.
+    "\x1b[22;2t",  // Save the window's title.
+    "\x1b[?2004h", // Enable bracketed paste.
+    "\x1b[?1004h", // Report focus changes.
+    "\x1b[?1000h", // Report clicks and the wheel, but not motion.
+    "\x1b[?1006h", // Use the SGR encoding for those reports.
+    "\x1b[>5u",    // Enable kitty's keyboard protocol, to distinguish keys like Shift-Enter.
+    // Clear the screen last, because a terminal without kitty's protocol may have printed that
+    // request as text.
+    "\x1b[2J\x1b[H",
+);
+/// Disables mouse reporting, so that the user can select text in the terminal.
 pub const MOUSE_OFF: &str = "\x1b[?1000l";
 /// Enables mouse reporting again.
 pub const MOUSE_ON: &str = "\x1b[?1000h";
-/// Reverses `ENTER`, after resetting what drawing may have left: an open frame, colours, a hidden
-/// cursor and disabled line wrap.
-const LEAVE: &str = "\x1b[?2026l\x1b[0m\x1b[?25h\x1b[?7h\
-    \x1b[<u\x1b[?1006l\x1b[?1000l\x1b[?1004l\x1b[?2004l\x1b[23;2t\x1b[2J\x1b[H\x1b[?1049l";
+/// The escape sequences that reset what drawing may have left behind, and then undo `ENTER`.
+const LEAVE: &str = concat!(
+    "\x1b[?2026l",   // End an unfinished frame of synchronized output.
+    "\x1b[0m",       // Reset the colours.
+    "\x1b[?25h",     // Show the cursor.
+    "\x1b[?7h",      // Enable line wrap.
+    "\x1b[<u",       // Disable kitty's keyboard protocol.
+    "\x1b[?1006l",   // Disable the SGR encoding of mouse reports.
+    "\x1b[?1000l",   // Stop reporting the mouse.
+    "\x1b[?1004l",   // Stop reporting focus changes.
+    "\x1b[?2004l",   // Disable bracketed paste.
+    "\x1b[23;2t",    // Restore the window's title.
+    "\x1b[2J\x1b[H", // Clear the screen.
+    "\x1b[?1049l",   // Switch back to the normal screen.
+);
 
-/// Panic messages held until the screen is left. `None` while not in full-screen mode.
-static PANICS: Mutex<Option<Vec<String>>> = Mutex::new(None);
+/// The panic messages to print when full-screen mode ends. `None` outside full-screen mode.
+static HELD_PANICS: Mutex<Option<Vec<String>>> = Mutex::new(None);
 
 /// A guard for full-screen mode. Dropping it restores the terminal.
 #[derive(Debug)]
@@ -55,9 +81,11 @@ impl Tty {
     /// # Errors
     /// There is no terminal.
     pub fn enter() -> io::Result<Self> {
-        hold_panics();
+        install_panic_hook();
+        // Fail here if there is no terminal, before there is anything to restore.
         terminal::enable_raw_mode()?;
-        // From here on the terminal is restored even if the rest fails.
+
+        // Dropping this guard restores the terminal if the next step fails.
         let tty = Self(());
         enter_screen()?;
         Ok(tty)
@@ -71,12 +99,15 @@ impl Tty {
     pub fn suspend(&mut self) -> io::Result<()> {
         // A shell gives each job its own process group. If the group is the session's own, the
         // program runs in place of a shell, and no `fg` could resume it.
-        if getsid(None)? == getpgrp() {
+        let own_session = getsid(None)?;
+        if own_session == getpgrp() {
             return Ok(());
         }
+
         leave_screen();
-        // Process ID 0 stands for the whole process group.
-        kill(Pid::from_raw(0), Signal::SIGSTOP)?;
+        // `kill` returns only once the shell has continued the process.
+        let own_process_group = Pid::from_raw(0);
+        kill(own_process_group, Signal::SIGSTOP)?;
         enter_screen()
     }
 
@@ -86,6 +117,7 @@ impl Tty {
     /// # Errors
     /// The terminal is gone.
     pub fn resume(&mut self) -> io::Result<()> {
+        // The shell may have reset some modes while the program was stopped, so start afresh.
         leave_screen();
         enter_screen()
     }
@@ -97,8 +129,9 @@ impl Drop for Tty {
     }
 }
 
+/// Starts holding panic messages back, and switches the terminal to full-screen mode.
 fn enter_screen() -> io::Result<()> {
-    *panics() = Some(Vec::new());
+    *held_panics() = Some(Vec::new());
     terminal::enable_raw_mode()?;
     write(ENTER)
 }
@@ -108,8 +141,10 @@ fn leave_screen() {
     // The terminal may be gone, in which case there is nothing to restore.
     let _ = write(LEAVE);
     let _ = terminal::disable_raw_mode();
-    let messages = panics().take().unwrap_or_default();
-    for line in messages.iter().flat_map(|panic| panic.lines()) {
+
+    let messages = held_panics().take().unwrap_or_default();
+    for line in messages.iter().flat_map(|message| message.lines()) {
+        // This prints to standard error.
         printer::note(line);
     }
 }
@@ -120,13 +155,13 @@ fn write(text: &str) -> io::Result<()> {
     stdout.flush()
 }
 
-fn panics() -> MutexGuard<'static, Option<Vec<String>>> {
-    PANICS.lock().unwrap_or_else(PoisonError::into_inner)
+fn held_panics() -> MutexGuard<'static, Option<Vec<String>>> {
+    HELD_PANICS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Installs a panic hook that holds messages back until full-screen mode ends. A panic in a task
-/// ends only that task, so the program goes on drawing and would overwrite the message.
-fn hold_panics() {
+/// Installs a panic hook that holds messages back during full-screen mode, and otherwise leaves
+/// them to the previous hook.
+fn install_panic_hook() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
         let previous_hook = std::panic::take_hook();
@@ -134,20 +169,22 @@ fn hold_panics() {
             let trace = Backtrace::capture();
             let is_captured = trace.status() == BacktraceStatus::Captured;
             let trace = if is_captured { format!("\n{trace}") } else { String::new() };
-            if !hold(format!("{panic}{trace}")) {
+
+            let is_held = try_hold(format!("{panic}{trace}"));
+            if !is_held {
                 previous_hook(panic);
             }
         }));
     });
 }
 
-/// Holds the text if full-screen mode is active, and returns whether it is. Only the first few
-/// panics are kept.
-fn hold(panic: String) -> bool {
-    let mut panics = panics();
+/// Holds a panic's message back until full-screen mode ends, or drops it if [`PANICS_MAX`] are held
+/// already. Returns `false` outside full-screen mode, where the caller must print the message.
+fn try_hold(message: String) -> bool {
+    let mut panics = held_panics();
     let Some(held) = panics.as_mut() else { return false };
     if held.len() < PANICS_MAX {
-        held.push(panic);
+        held.push(message);
     }
     true
 }
@@ -158,6 +195,7 @@ pub fn size() -> (u16, u16) {
     size_or_default(columns, rows)
 }
 
+/// Returns the columns and rows, with the default in place of a 0.
 fn size_or_default(columns: u16, rows: u16) -> (u16, u16) {
     let (default_columns, default_rows) = DEFAULT_SIZE;
     let columns = if columns == 0 { default_columns } else { columns };
@@ -170,7 +208,7 @@ pub fn events() -> mpsc::Receiver<Event> {
     let (sender, receiver) = mpsc::channel(EVENTS_MAX);
     std::thread::spawn(move || {
         while !sender.is_closed() {
-            let event = match crossterm::event::poll(POLL) {
+            let event = match crossterm::event::poll(POLL_INTERVAL) {
                 Ok(true) => crossterm::event::read(),
                 Ok(false) => continue,
                 Err(error) => Err(error),
@@ -199,19 +237,19 @@ pub enum SignalEvent {
 /// the process.
 #[derive(Debug)]
 pub struct Signals {
-    interrupt: Stream,
-    quit: Stream,
-    terminate: Stream,
-    hangup: Stream,
-    suspend: Stream,
-    resumed: Stream,
+    interrupt: SignalStream,
+    quit: SignalStream,
+    terminate: SignalStream,
+    hangup: SignalStream,
+    suspend: SignalStream,
+    resumed: SignalStream,
 }
 
 impl Signals {
     /// Installs the handlers.
     ///
     /// # Errors
-    /// The system refuses.
+    /// The operating system refuses to install a handler.
     pub fn new() -> io::Result<Self> {
         Ok(Self {
             interrupt: signal(SignalKind::interrupt())?,
@@ -240,20 +278,23 @@ impl Signals {
 mod tests {
     use super::*;
 
-    /// The modes that a sequence sets or resets, in order.
-    fn switched(text: &str, to: char) -> Vec<&str> {
-        let modes = text.split("\x1b[?").skip(1);
-        modes.filter_map(|mode| mode.split('\x1b').next()?.strip_suffix(to)).collect()
+    /// The number `N` of each `ESC [ ? N suffix` in the text, in order. The suffix `h` sets that
+    /// mode, and `l` resets it.
+    fn modes(text: &str, suffix: char) -> Vec<&str> {
+        let sequences = text.split("\x1b[?").skip(1);
+        sequences.filter_map(|rest| rest.split('\x1b').next()?.strip_suffix(suffix)).collect()
     }
 
     #[test]
     fn every_mode_is_reset_in_reverse_order() {
-        let mut begun = switched(ENTER, 'h');
-        begun.reverse();
-        assert_eq!(begun, ["1006", "1000", "1004", "2004", "1049"]);
-        assert_eq!(switched(LEAVE, 'l'), [vec!["2026"], begun].concat());
-        for (begun, ended) in [("\x1b[>5u", "\x1b[<u"), ("\x1b[22;2t", "\x1b[23;2t")] {
-            assert!(ENTER.contains(begun) && LEAVE.contains(ended));
+        let mut set_modes = modes(ENTER, 'h');
+        set_modes.reverse();
+        assert_eq!(set_modes, ["1006", "1000", "1004", "2004", "1049"]);
+        assert_eq!(modes(LEAVE, 'l'), [vec!["2026"], set_modes].concat());
+
+        // The keyboard protocol and the title are not modes of that form.
+        for (setup, undo) in [("\x1b[>5u", "\x1b[<u"), ("\x1b[22;2t", "\x1b[23;2t")] {
+            assert!(ENTER.contains(setup) && LEAVE.contains(undo));
         }
     }
 
@@ -261,15 +302,17 @@ mod tests {
     fn missing_size_defaults_to_80_by_24() {
         assert_eq!(size_or_default(0, 0), (80, 24));
         assert_eq!(size_or_default(132, 0), (132, 24));
-        assert_eq!(size_or_default(8, 3), (8, 3), "a small one is small");
+        assert_eq!(size_or_default(8, 3), (8, 3), "a small size is not replaced");
     }
 
     #[test]
     fn a_panic_waits_until_the_full_screen_is_left() {
-        assert!(!hold("told at once".to_owned()));
-        *panics() = Some(Vec::new());
-        assert!((0..=PANICS_MAX).all(|nth| hold(nth.to_string())));
+        assert!(!try_hold("told at once".to_owned()));
+
+        // Pretend to be in full-screen mode, and panic once more than is held.
+        *held_panics() = Some(Vec::new());
+        assert!((0..=PANICS_MAX).all(|nth| try_hold(nth.to_string())));
         let held: Vec<String> = (0..PANICS_MAX).map(|nth| nth.to_string()).collect();
-        assert_eq!(panics().take(), Some(held));
+        assert_eq!(held_panics().take(), Some(held));
     }
 }
