@@ -1,50 +1,70 @@
-//! Tells the view what is on the screen, which decides what is read.
+//! Reports what is on the screen to the view (`chatty_view`, which holds the chat's state), so that
+//! the view can mark it as read. After each frame, [`ReadReporter`] makes up to two reports:
+//!
+//! - All visible entries. This marks items of Activity (the user's list of mentions and thread
+//!   replies) and threads as read.
+//! - The lowest visible entry of the timeline. This moves the conversation's read marker.
+//!
+//! Two cases would mark messages as read that the user never saw. When the timeline jumps to its
+//! end to show a command's output, the second report is *paused*. And while a thread or a panel
+//! *covers* the timeline, the reporter remembers where the user was, so that they can return there.
 
 use chatty_view::{Action, AttentionAction, ConversationId, EntryId, Snapshot};
 
 use super::state::FrameLayout;
 
-/// What the view was last told about the screen.
+/// Turns frames into actions for the view, and remembers its last reports so as not to repeat them.
 #[derive(Debug, Default)]
 pub struct ReadReporter {
+    /// The conversation that the other fields are about.
     conversation: Option<ConversationId>,
-    lowest: Option<EntryId>,
-    shown: Vec<EntryId>,
+    /// The timeline's lowest visible entry, as last reported.
+    reported_lowest: Option<EntryId>,
+    /// The visible entries, as last reported.
+    reported_shown: Vec<EntryId>,
     /// Whether a command's output has scrolled the timeline past its unread messages.
     is_paused: bool,
     /// The lowest entry of the last frame in which the user could see the timeline.
     last_seen: Option<EntryId>,
-    /// Whether a thread or a panel has covered the timeline since then.
-    is_interrupted: bool,
+    /// Whether a thread or a panel covered the timeline in the last frame.
+    is_covered: bool,
 }
 
 impl ReadReporter {
-    /// The actions that report a frame, if it differs from the last.
+    /// Records a frame that was drawn from `screen`. Returns the actions that report what changed.
     pub fn report(&mut self, drawn: &FrameLayout, screen: &Snapshot) -> Vec<Action> {
         self.follow(screen);
         let Some(active) = &screen.active else { return Vec::new() };
         let mut actions = Vec::new();
-        if screen.activity.is_some() && drawn.shown != self.shown {
-            self.shown.clone_from(&drawn.shown);
+
+        let supports_activity = screen.activity.is_some();
+        if supports_activity && drawn.shown != self.reported_shown {
+            self.reported_shown.clone_from(&drawn.shown);
             actions.push(Action::Attention(AttentionAction::Shown(drawn.shown.clone())));
         }
-        self.is_paused &= active.unread > 0;
 
-        // Reading a thread says nothing about the messages around it.
-        let lowest = drawn.lowest.filter(|_| active.thread.is_none());
-        if !self.is_paused && lowest != self.lowest {
-            self.lowest = lowest;
-            actions.extend(lowest.map(Action::MarkRead));
+        // A pause only protects unread messages.
+        if active.unread == 0 {
+            self.is_paused = false;
         }
 
-        self.is_interrupted = lowest.is_none();
-        if !self.is_interrupted {
+        // Reading a thread says nothing about the messages around it.
+        let lowest = if active.thread.is_some() { None } else { drawn.lowest };
+        if !self.is_paused && lowest != self.reported_lowest {
+            self.reported_lowest = lowest;
+            if let Some(entry) = lowest {
+                actions.push(Action::MarkRead(entry));
+            }
+        }
+
+        self.is_covered = lowest.is_none();
+        if !self.is_covered {
             self.last_seen = lowest;
         }
         actions
     }
 
-    /// Starts afresh in another conversation, as the view does.
+    /// Resets the reporter if another conversation has become active.
     pub fn follow(&mut self, screen: &Snapshot) {
         let conversation = screen.active.as_ref().map(|active| active.id);
         if self.conversation != conversation {
@@ -52,31 +72,33 @@ impl ReadReporter {
         }
     }
 
-    /// Makes the next frame count as new.
+    /// Forgets the last reports, so that the next frame is reported even if it is unchanged.
     pub fn report_again(&mut self) {
-        self.lowest = None;
-        self.shown.clear();
+        self.reported_lowest = None;
+        self.reported_shown.clear();
     }
 
     /// Where the user stopped reading, if the timeline was covered in the last frame.
     pub fn interrupted_at(&self) -> Option<EntryId> {
-        self.last_seen.filter(|_| self.is_interrupted)
+        if self.is_covered { self.last_seen } else { None }
     }
 
-    /// Keeps the read marker where it is, until [`Self::resume`] or the user leaves the conversation.
+    /// Keeps the read marker where it is. The pause ends with [`Self::resume`], when the user
+    /// leaves the conversation, or when nothing in it is unread.
     pub const fn pause(&mut self) {
         self.is_paused = true;
     }
 
-    /// See [`Self::pause`].
+    /// Whether the read marker is being kept where it is.
     pub const fn is_paused(&self) -> bool {
         self.is_paused
     }
 
-    /// Lets the read marker follow the screen, because the user has chosen where to be.
+    /// Ends a pause, and cancels the return to where the user stopped reading. Call this when they
+    /// choose a position themselves, by scrolling or by sending a message.
     pub const fn resume(&mut self) {
         self.is_paused = false;
-        self.is_interrupted = false;
+        self.is_covered = false;
     }
 }
 
@@ -88,6 +110,7 @@ mod tests {
 
     const LOWEST: EntryId = EntryId(2);
 
+    /// A frame that shows only `LOWEST`. In contrast, a default frame shows no entries.
     fn frame() -> FrameLayout {
         FrameLayout { lowest: Some(LOWEST), shown: vec![LOWEST], ..FrameLayout::default() }
     }

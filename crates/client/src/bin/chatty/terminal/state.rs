@@ -1,6 +1,15 @@
-//! The types shared by the event loop and the drawing code: the terminal's own state, and the
-//! layout of a frame. Everything else comes from the view (the `chatty_view` crate), which holds
-//! the chat's state. The formatting of local times and durations is here too.
+//! The types that pass between the terminal's event loop and its drawing code.
+//!
+//! A frame is drawn from two inputs. One is a snapshot of the *view* (the `chatty_view` crate),
+//! which holds the chat's state. The other is [`UiState`], which holds what only the terminal
+//! knows, such as the scroll position. Drawing returns a [`FrameLayout`], which says where things
+//! ended up. The event loop needs that for clicks, for scrolling, and to mark messages as read.
+//!
+//! The *timeline* shows the active conversation's *entries*, such as messages and joins. An entry
+//! takes one or more *rows* of the screen. The user types in the *composer* below the timeline.
+//! The *Activity* pane lists their mentions and thread replies.
+//!
+//! This file also formats local times ([`LocalZone`]) and durations for display.
 
 use chatty_protocol::features::account::notifications::OFFSETS_MAX;
 use chatty_protocol::id::AccountId;
@@ -17,7 +26,7 @@ use super::input::selection::SelectionAction;
 use super::input::switcher::{self, SwitcherRow};
 use super::widgets::help::Help;
 
-/// How far ahead the time zone's offsets are sent to the servers: two years.
+/// How far ahead [`LocalZone::offsets`] looks: two years.
 const OFFSETS_AHEAD_MS: u64 = 2 * 366 * 86_400_000;
 
 /// The terminal's own state, as needed for drawing.
@@ -36,7 +45,7 @@ pub struct UiState<'a> {
     pub focus: Focus,
     /// Whether the user was asked to press Ctrl-C again.
     pub quit_prompt: QuitPrompt,
-    /// The scroll offset within the bottom entry: see [`ScrollPosition::rows_below`].
+    /// How many rows of the bottom visible entry are below the timeline's edge.
     pub rows_below: u16,
     /// Whether the first unread entry has been on the screen, or is read by now.
     pub has_shown_unread: bool,
@@ -46,9 +55,10 @@ pub struct UiState<'a> {
     pub zone: &'a LocalZone,
     /// Whether the sidebars are shown.
     pub sidebars: Sidebars,
-    /// The first visible row of the conversation list. `None` shows the active conversation's page.
+    /// The row to which the user has scrolled the conversation list. With `None`, the list shows
+    /// the page that has the active conversation.
     pub list_from: Option<usize>,
-    /// What is being uploaded or saved.
+    /// A description of the running uploads and downloads, if there are any.
     pub transfers: Option<String>,
     /// The help, while it is open.
     pub help: Option<&'a Help>,
@@ -69,11 +79,11 @@ pub enum Sidebars {
 pub struct ComposerLayout {
     /// All rows. The drawing code decides which are visible.
     pub rows: Vec<String>,
-    /// The cursor's column and row. It may be just after a full row.
+    /// The cursor's column and row. The column may be just past the end of a full row.
     pub cursor: (u16, u16),
 }
 
-/// The quick switcher or the emoji picker, ready to draw.
+/// The quick switcher or the emoji picker, ready to draw. Both are a query above a list of matches.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SwitcherView {
     /// What is shown while the query is empty.
@@ -86,7 +96,7 @@ pub struct SwitcherView {
     pub at: usize,
 }
 
-/// A row of the quick switcher.
+/// A row of the quick switcher or the emoji picker. The counts are 0 unless it is a conversation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SwitcherMatch {
     /// The row's text.
@@ -98,7 +108,7 @@ pub struct SwitcherMatch {
 }
 
 impl SwitcherView {
-    /// Builds the labels for an open switcher.
+    /// Prepares the open quick switcher for drawing.
     pub fn of(open: &switcher::Switcher) -> Self {
         let matches = open.rows().into_iter().map(|row| switcher_match(open, row)).collect();
         Self {
@@ -113,16 +123,21 @@ impl SwitcherView {
 /// The label and the counts for one row of the open switcher.
 fn switcher_match(open: &switcher::Switcher, row: SwitcherRow<'_>) -> SwitcherMatch {
     let label = match row {
-        SwitcherRow::Known(entry) => {
-            let sigil = if matches!(entry.id, ConversationId::Person(_)) { "@" } else { "" };
-            let label = format!("{sigil}{}", entry.name);
-            return SwitcherMatch { label, unread: entry.unread, mentions: entry.mentions };
+        SwitcherRow::Known(conversation) => {
+            let sigil = if matches!(conversation.id, ConversationId::Person(_)) { "@" } else { "" };
+            return SwitcherMatch {
+                label: format!("{sigil}{}", conversation.name),
+                unread: conversation.unread,
+                mentions: conversation.mentions,
+            };
         }
         SwitcherRow::Unjoined(name) => format!("join #{name}"),
         SwitcherRow::Room(name) => {
-            // This row is always the last one.
-            let is_asking = open.is_selected() && open.at() + 1 == open.rows().len();
-            let prompt = if is_asking { "Press Enter to " } else { "" };
+            // Enter only creates a room once the user has selected this row deliberately, and then
+            // the label says so. This row is always the last one.
+            let is_deliberate = open.is_selected();
+            let is_ready_to_create = is_deliberate && open.at() + 1 == open.rows().len();
+            let prompt = if is_ready_to_create { "Press Enter to " } else { "" };
             format!("{prompt}join or create #{name}")
         }
         SwitcherRow::Person(name) => format!("message @{name}"),
@@ -145,7 +160,7 @@ pub enum Focus {
 }
 
 impl Focus {
-    /// The selected entry.
+    /// The selected entry, or `None` if the composer has the focus.
     pub const fn entry(self) -> Option<EntryId> {
         match self {
             Self::Composer => None,
@@ -154,7 +169,8 @@ impl Focus {
     }
 }
 
-/// A scroll position. It has row precision, because an entry can be taller than the screen.
+/// How far the timeline is scrolled, given by the row at its bottom edge. Naming an entry would not
+/// be enough, because an entry can be taller than the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ScrollPosition {
     /// The bottom visible entry.
@@ -180,9 +196,10 @@ pub enum UnreadPosition {
 pub enum ClickTarget {
     /// A conversation.
     Conversation(ConversationId),
-    /// The Activity pane's entry in the list or the header.
+    /// The label that opens or closes the Activity pane, in the conversation list or the header.
     Activity,
-    /// This row of the quick switcher, the emoji picker, the search results or Activity.
+    /// The item with this index in the quick switcher, the emoji picker, the search results or
+    /// Activity.
     SwitcherMatch(usize),
     /// A timeline entry.
     Line(EntryId),
@@ -196,7 +213,7 @@ pub enum ClickTarget {
     FirstUnread,
     /// A reaction, a quote, or something else that stands for an action of the view.
     Act(Action),
-    /// The hint of a key for the selected message.
+    /// A key hint in the footer, such as `r reply`, which acts on the selected message.
     Selection(SelectionAction),
 }
 
@@ -205,7 +222,7 @@ pub enum ClickTarget {
 pub struct FrameLayout {
     /// The cursor's position, if it is shown.
     pub cursor: Option<Position>,
-    /// The lowest entry whose end is visible. Everything up to it has been on the screen.
+    /// The lowest entry whose last row is visible. The conversation counts as read up to here.
     pub lowest: Option<EntryId>,
     /// The entries that can be read: most of each is visible, or it fills half of the timeline.
     pub shown: Vec<EntryId>,
@@ -221,14 +238,14 @@ pub struct FrameLayout {
     pub list_from: usize,
     /// The area of the composer's text.
     pub composer: Rect,
-    /// The timeline's height. No more entries than this can be visible, so request no more.
+    /// The timeline's height in rows, which is also the most entries that it can show.
     pub timeline_rows: u16,
-    /// For each timeline row, from top to bottom, the scroll position that makes it the bottom row.
-    /// The first is one page up.
+    /// For each timeline row, from top to bottom, the scroll position that would make it the bottom
+    /// row. So going to the first position scrolls up by one page.
     pub rows: Vec<ScrollPosition>,
     /// The first visible row of the help.
     pub help_at: usize,
-    /// The click targets. Later ones are on top.
+    /// The clickable areas and their targets. Where areas overlap, the smallest gets the click.
     pub hits: Vec<(Rect, ClickTarget)>,
 }
 
@@ -236,7 +253,7 @@ pub struct FrameLayout {
 pub struct LocalZone(pub TimeZone);
 
 impl LocalZone {
-    /// From `$TZ`, else the system's setting.
+    /// The zone that `$TZ` or the system's settings name. Falls back to UTC.
     pub fn system() -> Self {
         Self(TimeZone::try_system().unwrap_or(TimeZone::UTC))
     }
@@ -265,14 +282,18 @@ impl LocalZone {
         }
     }
 
-    /// The zone's current offset and its upcoming changes. Each pair is the Unix millisecond from
-    /// which an offset applies, and that offset in minutes ahead of UTC. The first applies from 0.
+    /// The zone's current offset from UTC and its upcoming changes, which are sent to the servers
+    /// as the user's time zone.
+    ///
+    /// Each pair is the Unix millisecond from which an offset applies, and that offset in minutes
+    /// ahead of UTC. The current offset is first, and applies from time 0.
     pub fn offsets(&self, now_ms: u64) -> Vec<(u64, i16)> {
         let now = timestamp(now_ms);
         let mut offsets = vec![(0, offset_minutes(self.0.to_offset(now)))];
         for change in self.0.following(now) {
             let Ok(from_ms) = u64::try_from(change.timestamp().as_millisecond()) else { break };
-            if from_ms.saturating_sub(now_ms) >= OFFSETS_AHEAD_MS || offsets.len() >= OFFSETS_MAX {
+            let is_too_far_ahead = from_ms.saturating_sub(now_ms) >= OFFSETS_AHEAD_MS;
+            if is_too_far_ahead || offsets.len() >= OFFSETS_MAX {
                 break;
             }
             offsets.push((from_ms, offset_minutes(change.offset())));
@@ -285,13 +306,14 @@ fn offset_minutes(offset: Offset) -> i16 {
     i16::try_from(offset.seconds() / 60).unwrap_or_default()
 }
 
-/// Converts Unix milliseconds. It saturates, because a server's clock can have any value.
+/// Converts Unix milliseconds to a timestamp. A server's clock can have any value, so one that is
+/// out of range becomes the latest timestamp.
 fn timestamp(unix_ms: u64) -> Timestamp {
     let timestamp = i64::try_from(unix_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
     timestamp.unwrap_or(Timestamp::MAX)
 }
 
-/// `Friday, 18 December`, with the year if it is not the current one.
+/// Formats a date as `Friday, 18 December`. Adds the year if `today` is known and in another year.
 pub fn day_name(day: Date, today: Option<Date>) -> String {
     let is_this_year = today.is_none_or(|today| today.year() == day.year());
     let form = if is_this_year { "%A, %-d %B" } else { "%A, %-d %B %Y" };
@@ -316,9 +338,9 @@ mod tests {
     fn times_use_local_zone() {
         let zone = LocalZone(TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap());
         // 23:30 UTC on 17 December 2026.
-        let late = 1_797_550_200_000;
-        assert_eq!(zone.minute(late), "00:30");
-        let day = zone.day(late);
+        let before_utc_midnight = 1_797_550_200_000;
+        assert_eq!(zone.minute(before_utc_midnight), "00:30");
+        let day = zone.day(before_utc_midnight);
         assert_eq!(day_name(day, Some(day)), "Friday, 18 December");
         assert_eq!(day_name(day, Some(zone.day(0))), "Friday, 18 December 2026");
         assert!(zone.minute(u64::MAX).contains(':'), "a server's clock can say anything");
@@ -329,9 +351,9 @@ mod tests {
         let zone = LocalZone(TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap());
         // 17 December 2026, and 01:00 UTC on 28 March 2027.
         let now = 1_797_550_200_000;
-        let spring = 1_806_195_600_000;
+        let summer_time_start = 1_806_195_600_000;
         let offsets = zone.offsets(now);
-        assert_eq!(offsets[..2], [(0, 60), (spring, 120)]);
+        assert_eq!(offsets[..2], [(0, 60), (summer_time_start, 120)]);
         assert_eq!(
             offsets.iter().map(|offset| offset.1).collect::<Vec<_>>(),
             [60, 120, 60, 120, 60]

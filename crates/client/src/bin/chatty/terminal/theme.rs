@@ -1,9 +1,14 @@
-//! Colours, and their substitutes when colours are off.
+//! The colours and text styles of the terminal interface. Widgets choose a style from a [`Theme`]
+//! by its purpose, such as `alert`. The environment decides the theme at startup, and the terminal
+//! may correct that later by reporting its background. There are three themes:
 //!
-//! On a dark background, the terminal's own sixteen colours are used, so its palette applies.
-//! Secondary text is `dim` rather than grey, because grey is the background in some palettes. Names
-//! have eight colours, none of them warm, since warm colours mean a mention. Without colours,
-//! unread items and mentions are bold, the active item is reversed, and all symbols stay the same.
+//! - The dark theme uses the terminal's sixteen standard colours, so the user's palette applies.
+//! - The light theme uses fixed colours that are dark enough to read on white.
+//! - The plain theme has no colours. Unread items and mentions are bold, and the selected item is
+//!   in reverse video.
+//!
+//! In both coloured themes, a hash gives each nickname one of eight colours. None of them is red or
+//! yellow, because warm colours mean a mention.
 
 use ratatui::style::{Color, Modifier, Style};
 
@@ -12,26 +17,28 @@ use super::platform::background::Background;
 /// The styles of the interface.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Theme {
-    /// The colours for names. Empty if names are not coloured.
+    /// The colours for nicknames. Empty only in the plain theme.
     pub names: &'static [Color],
-    /// Secondary information.
+    /// Secondary information. It is dimmed rather than grey, because grey is the background in some
+    /// palettes.
     pub dim: Style,
-    /// The accent, which marks the user's current location.
+    /// What should catch the eye, such as the user's current location and things to click.
     pub accent: Style,
-    /// Anything with unread messages.
+    /// Anything with unread messages. Titles use this style too, because it is simply bold.
     pub unread: Style,
     /// Mentions and warnings.
     pub alert: Style,
-    /// The active item in a list.
+    /// The selected item in a list, such as the active conversation.
     pub selected: Style,
-    /// A link. It must be underlined: `draw/canvas.rs` relies on that.
+    /// A link. It must be underlined, so that ratatui notices when plain text with the same
+    /// characters replaces a hyperlink (see `draw/canvas.rs`).
     pub link: Style,
     /// Whether hyperlinks are emitted.
     pub links: HyperlinkMode,
 }
 
-/// Whether links are emitted as OSC 8 hyperlinks, so that the terminal opens the whole URL even if
-/// it is wrapped.
+/// Whether links are marked with the hyperlink escape sequence (OSC 8), which lets the terminal
+/// open the whole URL even if it is wrapped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HyperlinkMode {
     /// Links are hyperlinks. Terminals without support ignore them.
@@ -41,7 +48,7 @@ pub enum HyperlinkMode {
 }
 
 /// Name colours on a dark background. The last is the terminal's default, which is always readable.
-const ON_DARK: [Color; 8] = [
+const NAMES_ON_DARK: [Color; 8] = [
     Color::Green,
     Color::Cyan,
     Color::Magenta,
@@ -55,7 +62,7 @@ const ON_DARK: [Color; 8] = [
 /// Name colours on a light background: green, teal, blue, purple, magenta, violet and grey from the
 /// 256-colour palette, which is the same everywhere. In the sixteen-colour palette, green and cyan
 /// are usually too pale.
-const ON_LIGHT: [Color; 8] = [
+const NAMES_ON_LIGHT: [Color; 8] = [
     Color::Indexed(22),
     Color::Indexed(23),
     Color::Indexed(25),
@@ -66,18 +73,22 @@ const ON_LIGHT: [Color; 8] = [
     Color::Reset,
 ];
 
-const SOFT: Style = Style::new().add_modifier(Modifier::DIM);
+/// How `TERM` starts in terminals that would print a hyperlink's escape sequence as text.
+const TERMS_WITHOUT_HYPERLINKS: [&str; 3] = ["linux", "dumb", "eterm"];
+
+const DIM: Style = Style::new().add_modifier(Modifier::DIM);
 const BOLD: Style = Style::new().add_modifier(Modifier::BOLD);
 
 impl Theme {
     /// For a dark background.
-    pub const DARK: Self = Self::coloured(&ON_DARK, Color::Cyan, Color::LightRed);
+    pub const DARK: Self = Self::coloured(&NAMES_ON_DARK, Color::Cyan, Color::LightRed);
     /// For a light background.
-    pub const LIGHT: Self = Self::coloured(&ON_LIGHT, Color::Indexed(25), Color::Indexed(124));
+    pub const LIGHT: Self =
+        Self::coloured(&NAMES_ON_LIGHT, Color::Indexed(25), Color::Indexed(124));
     /// Without colours.
     pub const PLAIN: Self = Self {
         names: &[],
-        dim: SOFT,
+        dim: DIM,
         accent: BOLD,
         unread: BOLD,
         alert: BOLD,
@@ -86,50 +97,61 @@ impl Theme {
         links: HyperlinkMode::Osc8,
     };
 
-    const fn coloured(names: &'static [Color], accent: Color, mention: Color) -> Self {
+    const fn coloured(names: &'static [Color], accent: Color, alert: Color) -> Self {
         Self {
             names,
-            dim: SOFT,
+            dim: DIM,
             accent: Style::new().fg(accent),
             unread: BOLD,
-            alert: BOLD.fg(mention),
+            alert: BOLD.fg(alert),
             selected: BOLD.fg(accent),
             link: Style::new().fg(accent).add_modifier(Modifier::UNDERLINED),
             links: HyperlinkMode::Osc8,
         }
     }
 
-    /// Chooses the theme from `NO_COLOR` (<https://no-color.org>), `TERM`, and `COLORFGBG`, which
-    /// many terminals set to their text and background colours.
+    /// Chooses the theme from the environment, which `variable` reads. It looks at `NO_COLOR`
+    /// (<https://no-color.org>), `COLORFGBG` and `TERM`.
     pub fn from_env(variable: impl Fn(&str) -> Option<String>) -> Self {
         let is_plain = variable("NO_COLOR").is_some_and(|value| !value.is_empty());
+
+        // Many terminals set this to the numbers of their text and background colours, as in
+        // `0;15`. Of the sixteen colours, 7 is light grey and 9 to 15 are the bright ones.
         let background: Option<u8> =
-            variable("COLORFGBG").and_then(|both| both.rsplit(';').next()?.parse().ok());
-        let mut theme = match background {
-            _ if is_plain => Self::PLAIN,
-            // Of the sixteen colours, 7 is light grey and 9 to 15 are the bright ones.
-            Some(7 | 9..=15) => Self::LIGHT,
-            _ => Self::DARK,
+            variable("COLORFGBG").and_then(|colours| colours.rsplit(';').next()?.parse().ok());
+        let is_light = matches!(background, Some(7 | 9..=15));
+
+        let mut theme = if is_plain {
+            Self::PLAIN
+        } else if is_light {
+            Self::LIGHT
+        } else {
+            Self::DARK
         };
 
         let term = variable("TERM").unwrap_or_default();
-        if ["linux", "dumb", "eterm"].iter().any(|old| term.starts_with(old)) {
+        if TERMS_WITHOUT_HYPERLINKS.iter().any(|prefix| term.starts_with(prefix)) {
             theme.links = HyperlinkMode::Plain;
         }
         theme
     }
 
-    /// Adapts the theme to the terminal's background. The colourless theme suits both.
+    /// The theme for this background, with the same hyperlink mode. The plain theme stays, because
+    /// it suits any background.
     pub fn with_background(self, background: Background) -> Self {
+        let is_plain = self.names.is_empty();
+        if is_plain {
+            return self;
+        }
+
         let theme = match background {
-            _ if self.names.is_empty() => self,
             Background::Dark => Self::DARK,
             Background::Light => Self::LIGHT,
         };
         Self { links: self.links, ..theme }
     }
 
-    /// The style of a name, whose colour is the same in every session.
+    /// The style of a nickname, whose colour is the same in every session.
     pub fn name(&self, nick: &str) -> Style {
         if self.names.is_empty() {
             return Style::new();
@@ -158,18 +180,18 @@ mod tests {
     #[test]
     fn a_name_has_one_colour_and_all_colours_are_used() {
         assert_eq!(Theme::DARK.name("Cook"), Theme::DARK.name("cook"));
-        let colours = |theme: Theme| {
+        let colour_count = |theme: Theme| {
             let colours = (0..200).map(|n| theme.name(&format!("guest{n}")).fg);
             colours.collect::<std::collections::HashSet<_>>().len()
         };
-        assert_eq!([Theme::DARK, Theme::LIGHT, Theme::PLAIN].map(colours), [8, 8, 1]);
+        assert_eq!([Theme::DARK, Theme::LIGHT, Theme::PLAIN].map(colour_count), [8, 8, 1]);
     }
 
     #[test]
     fn environment_selects_background_colours_and_links() {
-        let detect = |set: &[(&str, &str)]| {
-            let value = |name: &str| set.iter().find(|(known, _)| *known == name);
-            Theme::from_env(|name| value(name).map(|(_, value)| (*value).to_owned()))
+        let detect = |variables: &[(&str, &str)]| {
+            let find = |name: &str| variables.iter().find(|(known, _)| *known == name);
+            Theme::from_env(|name| find(name).map(|(_, value)| (*value).to_owned()))
         };
         assert_eq!(detect(&[]), Theme::DARK);
         assert_eq!(detect(&[("COLORFGBG", "0;default;15")]), Theme::LIGHT);
@@ -183,18 +205,27 @@ mod tests {
 
     #[test]
     fn reported_background_overrides_theme_unless_colourless() {
-        let old = |theme| Theme { links: HyperlinkMode::Plain, ..theme };
-        assert_eq!(old(Theme::DARK).with_background(Background::Light), old(Theme::LIGHT));
+        let without_links = |theme| Theme { links: HyperlinkMode::Plain, ..theme };
+        assert_eq!(
+            without_links(Theme::DARK).with_background(Background::Light),
+            without_links(Theme::LIGHT)
+        );
         assert_eq!(Theme::LIGHT.with_background(Background::Dark), Theme::DARK);
         assert_eq!(Theme::PLAIN.with_background(Background::Light), Theme::PLAIN);
     }
 
-    /// The relative luminance (WCAG 2) of one of the 216 palette colours.
+    /// The relative luminance (WCAG 2) of one of the palette's colours 16 to 231. Counted from 16,
+    /// a colour's three digits in base 6 are its levels of red, green and blue.
     fn luminance(colour: u8) -> f64 {
-        let steps = [0.0, 95.0, 135.0, 175.0, 215.0, 255.0f64];
-        let share = |nth: u8| ((steps[usize::from(nth % 6)] / 255.0 + 0.055) / 1.055).powf(2.4);
-        let nth = colour - 16;
-        0.2126 * share(nth / 36) + 0.7152 * share(nth / 6) + 0.0722 * share(nth)
+        let levels = [0.0, 95.0, 135.0, 175.0, 215.0, 255.0f64];
+        // Converts a level from sRGB to linear light.
+        let linear = |level: u8| ((levels[usize::from(level)] / 255.0 + 0.055) / 1.055).powf(2.4);
+
+        let index = colour - 16;
+        let red = linear(index / 36);
+        let green = linear(index / 6 % 6);
+        let blue = linear(index % 6);
+        0.2126 * red + 0.7152 * green + 0.0722 * blue
     }
 
     #[test]
@@ -202,7 +233,9 @@ mod tests {
         let Theme { names, accent, alert, .. } = Theme::LIGHT;
         for colour in names.iter().copied().chain(accent.fg).chain(alert.fg) {
             if let Color::Indexed(colour @ 16..=231) = colour {
-                assert!(1.05 / (luminance(colour) + 0.05) > 4.5, "{colour}");
+                // WCAG 2 asks for a contrast ratio of 4.5.
+                let contrast_with_white = 1.05 / (luminance(colour) + 0.05);
+                assert!(contrast_with_white > 4.5, "{colour}");
             }
         }
     }
