@@ -1,9 +1,14 @@
-//! Draws the bottom rows: the composer, in which the user types, and below it the hints for the
-//! keys that apply at the moment.
+//! Draws the bottom rows: the *composer*, in which the user types, and below it one row of *hints*
+//! for the keys that apply at the moment, such as `Ctrl-K jump   PgUp scroll`.
+//!
+//! The hints depend on what receives the keys. They are listed with the most useful first, because
+//! those that don't fit are left out. While a message is selected, the hints are for that message
+//! and can be clicked.
+//!
+//! In this file, `screen` is the snapshot of the chat's state, `ui` is the terminal's own state,
+//! and `drawn` is the layout of what this frame has drawn so far.
 
-use chatty_view::{
-    Action, ActiveConversation, ActivityFilter, ComposerMode, Member, Presence, Snapshot,
-};
+use chatty_view::{Action, ActiveConversation, ActivityFilter, ComposerMode, Presence, Snapshot};
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 
@@ -17,6 +22,7 @@ use crate::terminal::input::selection::{
 use crate::terminal::state::{
     ClickTarget, ComposerLayout, Focus, FrameLayout, Sidebars, UiState, UnreadPosition,
 };
+use crate::terminal::theme::Theme;
 use crate::terminal::wrap::{Row, StyledSpan, row_width, text_width};
 
 /// The maximum height of the composer. Longer text scrolls.
@@ -25,12 +31,13 @@ const ROWS_MAX: u16 = 8;
 const GAP: &str = "   ";
 
 /// The composer's height in a window of this height. It takes at most a third of the window.
-pub fn rows(composer: &ComposerLayout, height: u16) -> u16 {
+pub fn rows(composer: &ComposerLayout, window_height: u16) -> u16 {
     let row_count = u16::try_from(composer.rows.len()).unwrap_or(u16::MAX);
-    row_count.clamp(1, ROWS_MAX.min(height / 3).max(1))
+    let height_max = (window_height / 3).clamp(1, ROWS_MAX);
+    row_count.clamp(1, height_max)
 }
 
-/// Draws the composer. If not all its rows fit, the cursor's row is centred.
+/// Draws the composer, and places the cursor in it.
 pub fn draw_composer(
     canvas: &mut Canvas<'_>,
     area: Rect,
@@ -38,138 +45,175 @@ pub fn draw_composer(
     composer: &ComposerLayout,
 ) {
     let theme = canvas.theme;
-    let (column, row) = composer.cursor;
+    let (cursor_column, cursor_row) = composer.cursor;
     let row_count = u16::try_from(composer.rows.len()).unwrap_or(u16::MAX);
-    let first = row.saturating_sub(area.height / 2).min(row_count.saturating_sub(area.height));
-    let width = area.width.saturating_sub(1).max(1);
+
+    // If not all rows fit, centre the cursor's row, but don't scroll past the last row.
+    let first_row_max = row_count.saturating_sub(area.height);
+    let first_row = cursor_row.saturating_sub(area.height / 2).min(first_row_max);
+
+    // A bar takes the first column, and the text takes the rest.
     for y in area.top()..area.bottom() {
         canvas.text(area.x, y, 1, "▏", theme.accent);
     }
+    let text_x = area.x + 1;
+    let width = area.width.saturating_sub(1).max(1);
 
     if row_count <= 1 && composer.rows.iter().all(String::is_empty) {
-        let hint = match active {
-            Some(ActiveConversation { read_only_reason: Some(reason), .. }) => reason.clone(),
-            Some(ActiveConversation { thread: Some(_), .. }) => "Reply in thread".to_owned(),
-            Some(active) => format!("Message {}", active.name),
-            None => "Type /join ROOM to join a room".to_owned(),
-        };
-        canvas.text(area.x + 1, area.y, width, &hint, theme.dim);
+        canvas.text(text_x, area.y, width, &placeholder(active), theme.dim);
     }
-
-    for (text, y) in composer.rows.iter().skip(first.into()).zip(area.top()..area.bottom()) {
-        canvas.text(area.x + 1, y, width, text, Style::new());
+    for (text, y) in composer.rows.iter().skip(first_row.into()).zip(area.top()..area.bottom()) {
+        canvas.text(text_x, y, width, text, Style::new());
     }
-    canvas.drawn.composer = Rect { x: area.x + 1, width, ..area };
+    canvas.drawn.composer = Rect { x: text_x, width, ..area };
 
-    let cursor_x = area.x + 1 + column.min(width - 1);
-    let cursor_y = area.y + row.saturating_sub(first).min(area.height.saturating_sub(1));
+    let cursor_x = text_x + cursor_column.min(width - 1);
+    let cursor_y = area.y + cursor_row.saturating_sub(first_row).min(area.height.saturating_sub(1));
     canvas.drawn.cursor = Some(Position::new(cursor_x, cursor_y));
 }
 
-/// Draws as many key hints as fit, the most useful first.
-pub fn draw_hints(canvas: &mut Canvas<'_>, row: Rect, screen: &Snapshot, own: &UiState<'_>) {
-    let mut entries = screen.active.iter().flat_map(|active| &active.entries);
-    if let Some(entry) = entries.find(|entry| own.focus.entry() == Some(entry.id))
-        && own.switcher.is_none()
-    {
-        let selected = Selected { entry, screen };
-        return draw_selection_hints(canvas, row, &selection_hints(selected, own.focus));
+/// The text that the composer shows while it is empty.
+fn placeholder(active: Option<&ActiveConversation>) -> String {
+    match active {
+        Some(ActiveConversation { read_only_reason: Some(reason), .. }) => reason.clone(),
+        Some(ActiveConversation { thread: Some(_), .. }) => "Reply in thread".to_owned(),
+        Some(active) => format!("Message {}", active.name),
+        None => "Type /join ROOM to join a room".to_owned(),
     }
-
-    let mut line = String::new();
-    for key in hints(screen, own, &canvas.drawn) {
-        let gap = if line.is_empty() { "" } else { GAP };
-        if text_width(&line) + text_width(gap) + text_width(key) <= row.width {
-            line.push_str(gap);
-            line.push_str(key);
-        }
-    }
-    canvas.text(row.x, row.y, row.width, &line, canvas.theme.dim);
 }
 
-/// A key for the selected message, its label, and what a click on it does.
-type SelectionHint = (String, &'static str, SelectionAction);
-
-/// The keys that apply to the selected entry. The last is Esc.
-fn selection_hints(selected: Selected<'_>, focus: Focus) -> Vec<SelectionHint> {
-    let entry = selected.entry;
-    let leave = |key: &str, label, action| (key.to_owned(), label, SelectionAction::Leave(action));
-    if let Focus::ConfirmDelete(id) = focus {
-        let cancel = ("Esc".to_owned(), "cancel", SelectionAction::Stay);
-        return vec![leave("Enter", "delete", Some(Action::DeleteMessage(id))), cancel];
+/// Draws as many key hints as fit, the most useful first.
+pub fn draw_hints(canvas: &mut Canvas<'_>, row: Rect, screen: &Snapshot, ui: &UiState<'_>) {
+    let mut entries = screen.active.iter().flat_map(|active| &active.entries);
+    let selected_entry = entries.find(|entry| ui.focus.entry() == Some(entry.id));
+    // The emoji picker leaves the message selected, but takes the keys.
+    if let Some(entry) = selected_entry
+        && ui.switcher.is_none()
+    {
+        let selected = Selected { entry, screen };
+        return draw_selection_hints(canvas, row, &selection_hints(selected, ui.focus));
     }
 
+    // A hint that doesn't fit is skipped, and a shorter one may take its place.
+    let mut text = String::new();
+    for hint in current_hints(screen, ui, &canvas.drawn) {
+        let gap = if text.is_empty() { "" } else { GAP };
+        if text_width(&text) + text_width(gap) + text_width(hint) <= row.width {
+            text.push_str(gap);
+            text.push_str(hint);
+        }
+    }
+    canvas.text(row.x, row.y, row.width, &text, canvas.theme.dim);
+}
+
+/// A hint for the selected message, such as `r reply`.
+struct SelectionHint {
+    key: String,
+    label: &'static str,
+    /// What a click on the hint does, which is the same as pressing the key.
+    action: SelectionAction,
+}
+
+impl SelectionHint {
+    fn new(key: impl Into<String>, label: &'static str, action: SelectionAction) -> Self {
+        Self { key: key.into(), label, action }
+    }
+}
+
+/// The hints for the keys that apply to the selected entry. The last is Esc.
+fn selection_hints(selected: Selected<'_>, focus: Focus) -> Vec<SelectionHint> {
+    // `Leave` ends the selection, after performing an action if it has one.
+    let act_and_leave = |action: Action| SelectionAction::Leave(Some(action));
+    if let Focus::ConfirmDelete(id) = focus {
+        return vec![
+            SelectionHint::new("Enter", "delete", act_and_leave(Action::DeleteMessage(id))),
+            SelectionHint::new("Esc", "cancel", SelectionAction::Stay),
+        ];
+    }
+
+    let entry = selected.entry;
     let mut hints = Vec::new();
     if has_failed(entry) {
-        hints.push(leave("Enter", "resend", Some(Action::Retry(entry.id))));
-        hints.push(leave("Del", "discard", Some(Action::Dismiss(entry.id))));
+        hints.push(SelectionHint::new("Enter", "resend", act_and_leave(Action::Retry(entry.id))));
+        hints.push(SelectionHint::new("Del", "discard", act_and_leave(Action::Dismiss(entry.id))));
     } else {
         for binding in MESSAGE_KEYS.iter() {
+            // A key has no action for a message that it doesn't apply to.
             if let Some(action) = (binding.action)(selected) {
-                hints.push((binding.key.into(), binding.label, action));
+                hints.push(SelectionHint::new(binding.key, binding.label, action));
             }
         }
     }
-    hints.push(leave("Esc", "back", None));
+    hints.push(SelectionHint::new("Esc", "back", SelectionAction::Leave(None)));
     hints
 }
 
 /// Draws the hints for the selected message, closer together if that makes more of them fit.
 fn draw_selection_hints(canvas: &mut Canvas<'_>, row: Rect, hints: &[SelectionHint]) {
     let theme = canvas.theme;
-    let line = |gap: &'static str| {
-        let mut line: Row<'_> = Vec::new();
-        for (key, label, action) in hints {
-            let hint = [
-                StyledSpan::new(if line.is_empty() { "" } else { gap }, theme.dim),
-                StyledSpan::new(key, theme.accent)
-                    .clickable(ClickTarget::Selection(action.clone())),
-                StyledSpan::new(format!(" {label}"), theme.dim)
-                    .clickable(ClickTarget::Selection(action.clone())),
-            ];
-            if row_width(&line) + row_width(&hint) > row.width {
-                break;
-            }
-            line.extend(hint);
-        }
-        line
-    };
+    let layouts = [" ", "  ", GAP].map(|gap| lay_out_hints(hints, gap, theme, row.width));
 
-    // `max_by_key` returns the last of equally long lines, which has the widest gap.
-    let longest = [" ", "  ", GAP].map(line).into_iter().max_by_key(Vec::len);
-    canvas.put(row.x, row.y, row.width, &longest.unwrap_or_default());
+    // The layout with the most spans has the most hints. In a tie, `max_by_key` returns the last,
+    // which has the widest gap.
+    let best = layouts.into_iter().max_by_key(Vec::len).unwrap_or_default();
+    canvas.put(row.x, row.y, row.width, &best);
 }
 
-/// The hints for whatever receives the keys, other than a selected message. The most useful is
-/// first.
-fn hints(screen: &Snapshot, own: &UiState<'_>, drawn: &FrameLayout) -> Vec<&'static str> {
-    if own.quit_prompt == QuitPrompt::Asked {
+/// Puts hints side by side with `gap` between them, and stops at the first that doesn't fit.
+fn lay_out_hints<'h>(
+    hints: &'h [SelectionHint],
+    gap: &'static str,
+    theme: &Theme,
+    width: u16,
+) -> Row<'h> {
+    let mut row: Row<'h> = Vec::new();
+    for SelectionHint { key, label, action } in hints {
+        let target = || ClickTarget::Selection(action.clone());
+        let spans = [
+            StyledSpan::new(if row.is_empty() { "" } else { gap }, theme.dim),
+            StyledSpan::new(key, theme.accent).clickable(target()),
+            StyledSpan::new(format!(" {label}"), theme.dim).clickable(target()),
+        ];
+        if row_width(&row) + row_width(&spans) > width {
+            break;
+        }
+        row.extend(spans);
+    }
+    row
+}
+
+/// The hints for whatever receives the keys, other than a selected message.
+fn current_hints(screen: &Snapshot, ui: &UiState<'_>, drawn: &FrameLayout) -> Vec<&'static str> {
+    if ui.quit_prompt == QuitPrompt::Asked {
         return vec!["Ctrl-C again: quit", "any other key: stay"];
     }
-    if own.switcher.is_some() {
-        let enter = if own.focus == Focus::Composer { "Enter open" } else { "Enter add or remove" };
+    if ui.switcher.is_some() {
+        // With a message selected, this is the emoji picker, which adds or removes a reaction.
+        let enter = if ui.focus == Focus::Composer { "Enter open" } else { "Enter add or remove" };
         return vec![enter, "Up, Down choose", "Esc back"];
     }
 
-    if let Some(panel) = open_panel(screen).filter(|_| own.activity.is_some()) {
-        return match panel.filter {
-            _ if panel.items.is_empty() => vec!["Esc close", "Left, Right filter"],
-            ActivityFilter::Saved => vec!["Enter open", "x remove", "Esc close", "Tab filter"],
-            _ => {
-                vec!["Enter open", "x mark read", "Esc close", "Tab filter", "Alt-R mark all read"]
-            }
+    if ui.activity.is_some()
+        && let Some(activity_panel) = open_panel(screen)
+    {
+        return if activity_panel.items.is_empty() {
+            vec!["Esc close", "Left, Right filter"]
+        } else if activity_panel.filter == ActivityFilter::Saved {
+            vec!["Enter open", "x remove", "Esc close", "Tab filter"]
+        } else {
+            vec!["Enter open", "x mark read", "Esc close", "Tab filter", "Alt-R mark all read"]
         };
     }
 
-    match own.search {
-        Some(panel) if panel.has_results(screen.search.as_ref()) => {
-            return vec!["Enter open", "Up, Down choose", "Esc close"];
-        }
-        Some(_) => return vec!["Enter search", "Esc close"],
-        None => {}
+    if let Some(search_panel) = ui.search {
+        return if search_panel.has_results(screen.search.as_ref()) {
+            vec!["Enter open", "Up, Down choose", "Esc close"]
+        } else {
+            vec!["Enter search", "Esc close"]
+        };
     }
 
-    if !own.emoji.is_empty() {
+    if !ui.emoji.is_empty() {
         return vec!["Tab insert emoji", "Tab again: the next one"];
     }
 
@@ -180,99 +224,107 @@ fn hints(screen: &Snapshot, own: &UiState<'_>, drawn: &FrameLayout) -> Vec<&'sta
         None => {}
     }
 
-    if own.sidebars == Sidebars::Hidden {
+    // The user hides the sidebars in order to select text.
+    if ui.sidebars == Sidebars::Hidden {
         return vec!["Select with the mouse", "Esc back"];
     }
 
-    conversation_hints(screen, own, drawn)
+    conversation_hints(screen, ui, drawn)
 }
 
 /// The hints while the user reads a conversation or a thread, or writes a new message.
 fn conversation_hints(
     screen: &Snapshot,
-    own: &UiState<'_>,
+    ui: &UiState<'_>,
     drawn: &FrameLayout,
 ) -> Vec<&'static str> {
     let active = screen.active.as_ref();
-    let is_empty = own.composer.rows.iter().all(String::is_empty);
-    let select = if is_empty { "Tab select" } else { "Alt-S select" };
+    // Tab selects a message only while the composer is empty. Otherwise it completes a word.
+    let tab_selects = ui.composer.rows.iter().all(String::is_empty);
+    let select = if tab_selects { "Tab select" } else { "Alt-S select" };
+    let acknowledge =
+        if tab_selects { "Tab, then a: acknowledge" } else { "Alt-S, then a: acknowledge" };
 
-    let mut keys = Vec::new();
+    let mut hints = Vec::new();
     let entries = active.iter().flat_map(|active| &active.entries);
-    if entries.filter(|entry| drawn.shown.contains(&entry.id)).any(needs_acknowledgement) {
-        keys.push(if is_empty { "Tab, then a: acknowledge" } else { "Alt-S, then a: acknowledge" });
+    let mut visible_entries = entries.filter(|entry| drawn.shown.contains(&entry.id));
+    if visible_entries.any(needs_acknowledgement) {
+        hints.push(acknowledge);
     }
 
     if let Some(thread) = active.and_then(|active| active.thread.as_ref()) {
-        keys.push("Esc close thread");
-        if screen.activity.is_some() {
+        hints.push("Esc close thread");
+        // These two keys are part of the Activity feature.
+        let supports_activity = screen.activity.is_some();
+        if supports_activity {
             let follow = if thread.is_following { "Alt-T unfollow" } else { "Alt-T follow" };
-            keys.extend(["Alt-O also send", follow]);
+            hints.extend(["Alt-O also send", follow]);
         }
-        keys.extend([select, "PgUp scroll"]);
-        return keys;
+        hints.extend([select, "PgUp scroll"]);
+        return hints;
     }
 
-    add_timeline_hints(&mut keys, screen, own, drawn);
-    keys.extend(["PgUp scroll", "/help", select]);
-    if screen.search.is_none() {
-        keys.push("Ctrl-S search");
+    // These two go before all other hints.
+    if active.is_some_and(|active| is_away(active, &screen.me)) {
+        // Without a reminder, a user could stay marked as away forever.
+        hints.insert(0, "You are away: /back");
     }
-    keys
+    let has_search = screen.search.is_some();
+    if has_search {
+        hints.insert(0, "Ctrl-S results");
+    }
+
+    add_navigation_hints(&mut hints, screen, ui, drawn);
+    hints.extend(["PgUp scroll", "/help", select]);
+    if !has_search {
+        hints.push("Ctrl-S search");
+    }
+    hints
 }
 
-/// Adds the hints for moving between and within conversations. Some go before those in `keys`.
-fn add_timeline_hints(
-    keys: &mut Vec<&'static str>,
+/// Appends the hints for moving between and within conversations.
+fn add_navigation_hints(
+    hints: &mut Vec<&'static str>,
     screen: &Snapshot,
-    own: &UiState<'_>,
+    ui: &UiState<'_>,
     drawn: &FrameLayout,
 ) {
     let active = screen.active.as_ref();
-    let is_back = active.is_some_and(|active| is_scrolled_back(active, own));
-    let is_unread_above = drawn.unread == UnreadPosition::Above && !own.has_shown_unread;
-    let has_unread_elsewhere = screen
-        .conversations
-        .iter()
-        .any(|entry| !entry.is_active && (entry.unread > 0 || entry.mentions > 0));
+    let has_more_below = active.is_some_and(|active| is_scrolled_back(active, ui));
+    let has_unread_above = drawn.unread == UnreadPosition::Above && !ui.has_shown_unread;
+    let has_unread_elsewhere = screen.conversations.iter().any(|conversation| {
+        !conversation.is_active && (conversation.unread > 0 || conversation.mentions > 0)
+    });
 
-    keys.push("Ctrl-K jump");
+    hints.push("Ctrl-K jump");
     if let Some(activity) = &screen.activity {
         if activity.unread > 0 {
-            keys.push("Alt-0 activity");
+            hints.push("Alt-0 activity");
         }
         if activity.notifications.is_quiet {
-            keys.push("Notifications paused");
+            hints.push("Notifications paused");
         }
     }
 
-    if active.is_some_and(|active| is_away(active, &screen.me)) {
-        // Without a reminder, a user could stay marked as away forever.
-        keys.insert(0, "You are away: /back");
+    if has_more_below {
+        hints.extend(["End newest", "PgDn down"]);
     }
 
-    if screen.search.is_some() {
-        keys.insert(0, "Ctrl-S results");
+    // Unread messages on the screen are marked as read without a key.
+    let may_hide_unread = has_more_below || has_unread_above || ui.has_skipped_unread;
+    if may_hide_unread && active.is_some_and(|active| active.unread > 0) {
+        hints.push("Alt-R mark as read");
     }
-    if is_back {
-        keys.extend(["End newest", "PgDn down"]);
-    }
-
-    let is_behind = is_back || is_unread_above || own.has_skipped_unread;
-    if is_behind && active.is_some_and(|active| active.unread > 0) {
-        keys.push("Alt-R mark as read");
-    }
-    if is_unread_above {
-        keys.push("Alt-U first unread");
+    if has_unread_above {
+        hints.push("Alt-U first unread");
     }
     if has_unread_elsewhere {
-        keys.push("Alt-A next unread");
+        hints.push("Alt-A next unread");
     }
 }
 
 /// Whether the user has set themselves away, according to the room's member list.
-fn is_away(active: &ActiveConversation, me: &str) -> bool {
-    let is_me = |person: &&Member| person.nick == me;
-    let found = active.members.people.iter().find(is_me);
-    found.is_some_and(|person| matches!(person.presence, Presence::Away { .. }))
+fn is_away(active: &ActiveConversation, my_nick: &str) -> bool {
+    let me = active.members.people.iter().find(|member| member.nick == my_nick);
+    me.is_some_and(|member| matches!(member.presence, Presence::Away { .. }))
 }

@@ -1,5 +1,11 @@
-//! The top rows: the active conversation, its topic, and the cluster's status. Each server has an
-//! indicator: filled if it is up, ringed if it is the current one, hollow if it is down.
+//! Draws the top rows of the screen.
+//!
+//! - Above the conversation list are the user's nickname and an *indicator* for each of the
+//!   cluster's servers: `◉` for the current one, `●` for one that is up, `○` for one that is down.
+//! - Above the timeline are the active conversation's name and topic, with short *notes* such as
+//!   `2 pins` on the right. If the conversation list is hidden, the notes summarize it as well.
+//! - Below that, there can be a notice about the connection, and a rule that says that there are
+//!   unread messages further up.
 
 use chatty_protocol::features::majority::CUT_OFF_NOTICE;
 use chatty_view::{Action, ActiveConversation, ConnectionState, ServerStatus, Snapshot};
@@ -15,6 +21,8 @@ use crate::terminal::wrap::{Row, StyledSpan, row_width, rule, text_width, wrap};
 
 /// How long to be disconnected before telling the user. A failover usually takes less.
 const OUTAGE_NOTICE_MS: u64 = 2000;
+/// The columns between two parts of a row.
+const GAP: u16 = 2;
 
 /// Draws the user's name, the current server and the cluster's status, as far as they fit.
 pub fn draw_cluster(canvas: &mut Canvas<'_>, row: Rect, screen: &Snapshot) {
@@ -24,17 +32,17 @@ pub fn draw_cluster(canvas: &mut Canvas<'_>, row: Rect, screen: &Snapshot) {
         indicators.insert(0, StyledSpan::new(format!("{} ", current.name), theme.dim));
     }
 
-    let taken = row_width(&indicators);
-    let gap = 2;
+    // The nickname is left out if it doesn't fit beside the indicators.
     let mut x = row.x;
-    if taken + gap + text_width(&screen.me) <= row.width {
-        x += canvas.text(x, row.y, row.width, &screen.me, theme.unread) + gap;
+    if text_width(&screen.me) + GAP + row_width(&indicators) <= row.width {
+        let nick_width = canvas.text(x, row.y, row.width, &screen.me, theme.unread);
+        x += nick_width + GAP;
     }
     canvas.put(x, row.y, row.right().saturating_sub(x), &indicators);
 }
 
-/// An indicator for each server, with the current one first, next to its name. Too many to fit are
-/// shown as a count.
+/// An indicator for each server, with the current server's first. A large cluster gets a summary
+/// instead, such as `● 8 of 9`.
 fn server_indicators(servers: &[ServerStatus], theme: &Theme) -> Row<'static> {
     const INDICATORS_MAX: usize = 7;
     if servers.len() > INDICATORS_MAX {
@@ -66,10 +74,10 @@ fn server_indicator(server: &ServerStatus, theme: &Theme) -> StyledSpan<'static>
 /// Whether the conversation list is on the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ListVisibility {
-    /// It is shown.
+    /// The list is shown.
     Visible,
-    /// It doesn't fit, so the header shows Activity, the mentions elsewhere and the cluster's
-    /// status.
+    /// The list is hidden. So the header shows the number of unread items in the Activity pane, the
+    /// mentions in other conversations and the servers' indicators.
     Hidden,
 }
 
@@ -82,8 +90,8 @@ pub fn draw_conversation(
     list: ListVisibility,
 ) {
     let notes = status_notes(screen, active, list, canvas.theme);
-    let end = draw_notes(canvas, row, &notes, active);
-    draw_title(canvas, Rect { width: end.saturating_sub(row.x), ..row }, active);
+    let title_end = draw_notes(canvas, row, &notes, active);
+    draw_title(canvas, Rect { width: title_end.saturating_sub(row.x), ..row }, active);
 }
 
 /// The notes for the right of the header, from left to right.
@@ -94,11 +102,12 @@ fn status_notes(
     theme: &Theme,
 ) -> Vec<Row<'static>> {
     let mut notes: Vec<Row<'static>> = Vec::new();
+    // What the user has typed would go to this app (an external program), not to the conversation.
+    if let Some(app) = &screen.apps.draft_recipient {
+        notes.push(vec![StyledSpan::new(format!("sends to the app {app}"), theme.accent)]);
+    }
     if active.is_private && list == ListVisibility::Visible {
         notes.push(vec![StyledSpan::new("private", theme.dim)]);
-    }
-    if let Some(app) = &screen.apps.draft_recipient {
-        notes.insert(0, vec![StyledSpan::new(format!("sends to the app {app}"), theme.accent)]);
     }
 
     if let Some(call) = screen.calls.calls.iter().find(|call| call.conversation == active.id) {
@@ -117,8 +126,8 @@ fn status_notes(
             notes.push(vec![StyledSpan::new(text, theme.alert).clickable(ClickTarget::Activity)]);
         }
 
-        let others = screen.conversations.iter().filter(|entry| !entry.is_active);
-        let mentions: u32 = others.map(|entry| u32::from(entry.mentions)).sum();
+        let others = screen.conversations.iter().filter(|conversation| !conversation.is_active);
+        let mentions: u32 = others.map(|conversation| u32::from(conversation.mentions)).sum();
         if mentions > 0 {
             notes.push(vec![StyledSpan::new(format!("@{mentions}"), theme.alert)]);
         }
@@ -134,8 +143,8 @@ fn draw_notes(
     notes: &[Row<'_>],
     active: &ActiveConversation,
 ) -> u16 {
-    const GAP: u16 = 2;
-    // The name takes priority over the notes, and so does the thread's label.
+    // The notes must leave space for the name, up to half of the row, and for the label that
+    // `draw_title` adds to it in a thread.
     let label_width = if active.thread.is_some() { text_width("  Thread ×") } else { 0 };
     let reserved = text_width(&active.name).min(row.width / 2) + label_width;
 
@@ -153,58 +162,48 @@ fn draw_notes(
     end
 }
 
-/// Draws the conversation's name, followed by the open thread's label, the other user's summary or
-/// the topic.
+/// Draws the conversation's name. After it comes a label if a thread is open, or else a summary of
+/// the other user's profile in a direct conversation, or else the topic.
 fn draw_title(canvas: &mut Canvas<'_>, row: Rect, active: &ActiveConversation) {
     let theme = canvas.theme;
-    let room = row.width;
     let name_style = theme.unread.patch(theme.accent);
-    let mut taken = canvas.text(row.x, row.y, room, &active.name, name_style) + 1;
+    let mut used = canvas.text(row.x, row.y, row.width, &active.name, name_style);
     if active.is_private {
-        let left = room.saturating_sub(taken);
-        taken += canvas.text(row.x + taken, row.y, left, PRIVATE_MARK, theme.dim) + 1;
+        // One space separates the mark from the name.
+        used += 1;
+        let remaining = row.width.saturating_sub(used);
+        used += canvas.text(row.x + used, row.y, remaining, PRIVATE_MARK, theme.dim);
     }
+    used += GAP;
 
-    taken += 1;
-    let x = row.x + taken;
-    let room = room.saturating_sub(taken);
+    let x = row.x + used;
+    let remaining = row.width.saturating_sub(used);
     if active.thread.is_some() {
         let close =
             StyledSpan::new(" ×", theme.dim).clickable(ClickTarget::Act(Action::CloseThread));
-        canvas.put(x, row.y, room, &[StyledSpan::new("Thread", theme.unread), close]);
+        canvas.put(x, row.y, remaining, &[StyledSpan::new("Thread", theme.unread), close]);
     } else if let Some(peer) = &active.peer {
-        canvas.text(x, row.y, room, &peer.summary(), theme.dim);
+        canvas.text(x, row.y, remaining, &peer.summary(), theme.dim);
     } else {
-        canvas.text(x, row.y, room, &active.topic, theme.dim);
+        canvas.text(x, row.y, remaining, &active.topic, theme.dim);
     }
 }
 
-/// Draws the clickable indicator that there are unread messages above.
+/// Draws the horizontal rule that says that there are unread messages above. A click goes to them.
 pub fn draw_unread_above(canvas: &mut Canvas<'_>, row: Rect) {
     let line = rule("unread messages above, Alt-U to jump", row.width);
     canvas.text(row.x, row.y, row.width, &line, canvas.theme.alert);
     canvas.drawn.hits.push((row, ClickTarget::FirstUnread));
 }
 
-/// The notice shown while no server answers: for how long, which servers are tried, and why they
-/// fail. It also tells the user why the session has ended, or that their server is cut off from the
-/// majority.
+/// The rows that report a problem with the connection: no server answers, the session has ended, or
+/// the server is cut off from the majority. There are no rows if all is well.
 pub fn connection_notice(screen: &Snapshot, theme: &Theme, width: u16) -> Vec<Row<'static>> {
-    let status = match &screen.connection {
+    let paragraphs = match &screen.connection {
         ConnectionState::Connecting { elapsed_ms, errors } if *elapsed_ms >= OUTAGE_NOTICE_MS => {
-            let since = format!(
-                "No server has answered for {}. Messages are queued.",
-                format_duration(*elapsed_ms)
-            );
-            let mut status = vec![StyledSpan::new(since, theme.unread)];
-            if errors.is_empty() && !screen.servers.is_empty() {
-                let names: Vec<_> =
-                    screen.servers.iter().map(|server| server.name.as_str()).collect();
-                status.push(StyledSpan::new(format!("Trying {}", names.join(", ")), theme.dim));
-            }
-            status.extend(errors.iter().map(|error| StyledSpan::new(error.clone(), theme.dim)));
-            status
+            outage_paragraphs(*elapsed_ms, errors, &screen.servers, theme)
         }
+        // The reason is empty if the user has quit.
         ConnectionState::Closed(reason) if !reason.is_empty() => {
             vec![StyledSpan::new(format!("Session ended: {reason}"), theme.alert)]
         }
@@ -213,5 +212,25 @@ pub fn connection_notice(screen: &Snapshot, theme: &Theme, width: u16) -> Vec<Ro
         }
         _ => Vec::new(),
     };
-    status.iter().flat_map(|piece| wrap(std::slice::from_ref(piece), width)).collect()
+    paragraphs.into_iter().flat_map(|paragraph| wrap(&[paragraph], width)).collect()
+}
+
+/// Says for how long no server has answered, followed by each server's error. Until there are
+/// errors, it names the servers that are being tried.
+fn outage_paragraphs(
+    elapsed_ms: u64,
+    errors: &[String],
+    servers: &[ServerStatus],
+    theme: &Theme,
+) -> Vec<StyledSpan<'static>> {
+    let duration = format_duration(elapsed_ms);
+    let headline = format!("No server has answered for {duration}. Messages are queued.");
+    let mut paragraphs = vec![StyledSpan::new(headline, theme.unread)];
+
+    if errors.is_empty() && !servers.is_empty() {
+        let names: Vec<_> = servers.iter().map(|server| server.name.as_str()).collect();
+        paragraphs.push(StyledSpan::new(format!("Trying {}", names.join(", ")), theme.dim));
+    }
+    paragraphs.extend(errors.iter().map(|error| StyledSpan::new(error.clone(), theme.dim)));
+    paragraphs
 }

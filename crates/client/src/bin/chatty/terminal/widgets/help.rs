@@ -1,5 +1,10 @@
-//! The help screen: the commands of the active conversation, or the key bindings. It covers the
-//! whole window, because it is wider than the timeline.
+//! The help screen, which lists either commands or key bindings. This file has its contents, its
+//! keys and its drawing. It covers the whole window, because it is wider than the timeline.
+//!
+//! The help is a list of *entries* ([`HelpRow`]). An entry has what the user types (`typed`) and a
+//! description (`does`). The first entry of a group also has the group's `heading`. A wide window
+//! shows these in three columns, and a narrow one stacks them. Either way, one entry can take
+//! several *rows* of the screen.
 
 use chatty_protocol::event::Rank;
 use chatty_view::commands::grammar::{ParsedInput, parse};
@@ -16,7 +21,7 @@ use crate::terminal::wrap::{Row, StyledSpan, text_width, wrap};
 
 /// The arguments of `/help` that show the key bindings.
 const KEYS_WORDS: [&str; 3] = ["keys", "key", "keyboard"];
-/// What users need to know besides the key bindings.
+/// Further entries for the key bindings, each as what to type and its description.
 const EXTRA_KEYS: [(&str, &str); 5] = [
     ("Left, Right", "in Activity, choose a filter or the saved messages"),
     ("x, Del", "in Activity, mark an item as read, or remove a saved message"),
@@ -26,18 +31,27 @@ const EXTRA_KEYS: [(&str, &str); 5] = [
 ];
 /// The gap between two columns.
 const GAP: u16 = 2;
-/// A description is shown beside its entry if it has this many columns there, otherwise below.
+/// The narrowest column for descriptions. With less space, the parts of an entry are stacked.
 const DESCRIPTION_MIN_WIDTH: u16 = 24;
-/// The rows scrolled per wheel notch and per page.
+/// The rows scrolled per wheel notch.
 const WHEEL_ROWS: usize = 3;
+/// The rows scrolled per page.
 const PAGE_ROWS: usize = 15;
 
 /// The open help screen.
 #[derive(Debug)]
 pub struct Help {
     entries: Vec<HelpRow>,
-    /// The first visible row.
+    /// The first visible row. Scrolling can move it past the end, because the number of rows is
+    /// only known when drawing. [`draw`] reports the row that it used, which the event loop stores
+    /// here.
     pub at: usize,
+}
+
+/// A text, and the column at which it starts in its row.
+struct Segment<'a> {
+    column: u16,
+    spans: Row<'a>,
 }
 
 /// How the help screen responds to an event.
@@ -54,22 +68,27 @@ pub enum HelpOutcome {
 }
 
 impl Help {
-    /// The help screen that a typed line requests. Returns `None` if there is none, or if it asks
-    /// about one command, which the view explains. `rank` is the user's role in the active room, or
-    /// `None` without a room.
+    /// The help screen that a typed line asks for, if any. A question about a single command, such
+    /// as `/help join`, also returns `None`, because its answer appears in the timeline.
+    ///
+    /// `rank` is the user's role in the active room, or `None` without a room.
     pub fn for_command(line: &str, rank: Option<Rank>) -> Option<Self> {
         if line.trim() == "/keys" {
             return Some(Self::keys());
         }
-        let ParsedInput::Help(about) = parse(line) else { return None };
-        let Some(about) = about else { return Some(Self::commands(rank)) };
-        if KEYS_WORDS.contains(&about.to_lowercase().as_str()) {
+
+        let ParsedInput::Help(topic) = parse(line) else { return None };
+        let Some(topic) = topic else { return Some(Self::commands(rank)) };
+        if KEYS_WORDS.contains(&topic.to_lowercase().as_str()) {
             return Some(Self::keys());
         }
-        Some(Self { entries: specialist_group(&about)?, at: 0 })
+
+        // Some groups of commands have a page of their own, such as `/help ops`.
+        let entries = specialist_group(&topic)?;
+        Some(Self { entries, at: 0 })
     }
 
-    /// The commands available in the active conversation.
+    /// The help screen with the commands for a user of this rank. `None` means no room is active.
     pub fn commands(rank: Option<Rank>) -> Self {
         let mut entries = for_rank(rank);
         entries.push(HelpRow {
@@ -80,13 +99,16 @@ impl Help {
         Self { entries, at: 0 }
     }
 
-    /// The key bindings.
+    /// The help screen with the key bindings.
     pub fn keys() -> Self {
-        let keys = KEYS.iter().map(|key| (key.keys.join(", "), key.description));
-        let message =
-            MESSAGE_KEYS.iter().map(|key| (format!("Tab, then {}", key.key), key.description));
-        let keys =
-            keys.chain(message).chain(EXTRA_KEYS.map(|(typed, does)| (typed.to_owned(), does)));
+        let general = KEYS.iter().map(|binding| (binding.keys.join(", "), binding.description));
+        // Tab selects a message.
+        let for_messages = MESSAGE_KEYS
+            .iter()
+            .map(|binding| (format!("Tab, then {}", binding.key), binding.description));
+        let extra = EXTRA_KEYS.map(|(typed, does)| (typed.to_owned(), does));
+
+        let keys = general.chain(for_messages).chain(extra);
         let entries = keys.map(|(typed, does)| HelpRow { heading: "", typed, does });
         Self { entries: entries.collect(), at: 0 }
     }
@@ -128,35 +150,45 @@ impl Help {
         HelpOutcome::Handled
     }
 
-    /// Lays the help out for this width. Each row has spans with their start columns.
-    fn rows(&self, width: u16, theme: &Theme) -> Vec<Vec<(u16, Row<'_>)>> {
-        let headings = self.entries.iter().map(|entry| text_width(entry.heading)).max();
-        let headings = headings.filter(|widest| *widest > 0).map_or(0, |widest| widest + GAP);
-        let typed =
-            self.entries.iter().map(|entry| text_width(&entry.typed)).max().unwrap_or_default();
-        let beside = headings.saturating_add(typed).saturating_add(GAP);
-        let is_beside = width >= beside.saturating_add(DESCRIPTION_MIN_WIDTH);
+    /// Lays all entries out in rows of this width.
+    fn rows(&self, width: u16, theme: &Theme) -> Vec<Vec<Segment<'_>>> {
+        let heading_widths = self.entries.iter().map(|entry| text_width(entry.heading));
+        let heading_width = heading_widths.max().unwrap_or(0);
+        let typed_widths = self.entries.iter().map(|entry| text_width(&entry.typed));
+        let typed_width = typed_widths.max().unwrap_or(0);
+
+        // Where the second and third columns would start. The key bindings have no headings.
+        let typed_column = if heading_width > 0 { heading_width + GAP } else { 0 };
+        let description_column = typed_column.saturating_add(typed_width).saturating_add(GAP);
+        let columns_fit = width >= description_column.saturating_add(DESCRIPTION_MIN_WIDTH);
 
         let mut rows = Vec::new();
         for entry in &self.entries {
             let heading = vec![StyledSpan::new(entry.heading, theme.accent)];
             let typed = StyledSpan::new(entry.typed.as_str(), theme.unread);
-            let does = [StyledSpan::new(entry.does, Style::new())];
-            if is_beside {
-                let mut row = vec![(0, heading), (headings, vec![typed])];
-                for does in wrap(&does, width - beside) {
-                    row.push((beside, does));
+            let description = [StyledSpan::new(entry.does, Style::new())];
+
+            if columns_fit {
+                let mut row = vec![
+                    Segment { column: 0, spans: heading },
+                    Segment { column: typed_column, spans: vec![typed] },
+                ];
+                // `take` empties `row`, so any further rows have only the description.
+                for spans in wrap(&description, width - description_column) {
+                    row.push(Segment { column: description_column, spans });
                     rows.push(std::mem::take(&mut row));
                 }
-                continue;
+            } else {
+                if !entry.heading.is_empty() {
+                    rows.push(vec![Segment { column: 0, spans: heading }]);
+                }
+                for spans in wrap(&[typed], width) {
+                    rows.push(vec![Segment { column: 0, spans }]);
+                }
+                for spans in wrap(&description, width.saturating_sub(GAP)) {
+                    rows.push(vec![Segment { column: GAP, spans }]);
+                }
             }
-
-            if !entry.heading.is_empty() {
-                rows.push(vec![(0, heading)]);
-            }
-            rows.extend(wrap(&[typed], width).into_iter().map(|row| vec![(0, row)]));
-            let does = wrap(&does, width.saturating_sub(GAP));
-            rows.extend(does.into_iter().map(|row| vec![(GAP, row)]));
         }
         rows
     }
@@ -165,22 +197,27 @@ impl Help {
 /// Draws the help over everything else.
 pub fn draw(canvas: &mut Canvas<'_>, area: Rect, help: &Help) {
     canvas.clear(area);
+
+    // There is a margin of one column on each side, and the last row has the key hints.
+    let left = area.x + 1;
     let width = area.width.saturating_sub(2);
+    let hints_y = area.bottom().saturating_sub(1);
+    let height = usize::from(area.height.saturating_sub(1));
+
     let rows = help.rows(width, canvas.theme);
-    let fits = usize::from(area.height.saturating_sub(1));
-    let at = help.at.min(rows.len().saturating_sub(fits));
-    let last = area.bottom().saturating_sub(1);
-    for (row, y) in rows.iter().skip(at).zip(area.top()..last) {
-        for (column, pieces) in row {
-            canvas.put(area.x + 1 + column, y, width.saturating_sub(*column), pieces);
+    let first_row = help.at.min(rows.len().saturating_sub(height));
+    for (row, y) in rows.iter().skip(first_row).zip(area.top()..hints_y) {
+        for Segment { column, spans } in row {
+            canvas.put(left + column, y, width.saturating_sub(*column), spans);
         }
     }
 
-    let keys = if rows.len() > fits { "Up, Down, PgUp, PgDn more   Esc back" } else { "Esc back" };
-    canvas.text(area.x + 1, last, width, keys, canvas.theme.dim);
-    canvas.drawn.help_at = at;
+    let can_scroll = rows.len() > height;
+    let hints = if can_scroll { "Up, Down, PgUp, PgDn more   Esc back" } else { "Esc back" };
+    canvas.text(left, hints_y, width, hints, canvas.theme.dim);
+    canvas.drawn.help_at = first_row;
 
-    // No messages are visible, and there is no cursor.
+    // The help hides the cursor and the messages, which must therefore not be marked as read.
     canvas.drawn.shown.clear();
     canvas.drawn.cursor = None;
     canvas.drawn.lowest = None;
@@ -204,7 +241,7 @@ mod tests {
     /// The first word of each entry.
     fn words(help: Option<Help>) -> Vec<String> {
         let entries = help.unwrap().entries.into_iter();
-        entries.map(|entries| entries.typed.split([' ', ',']).next().unwrap().to_owned()).collect()
+        entries.map(|entry| entry.typed.split([' ', ',']).next().unwrap().to_owned()).collect()
     }
 
     #[test]
@@ -227,7 +264,8 @@ mod tests {
         for help in [Help::commands(Some(Rank::Founder)), Help::keys()] {
             for width in [38, 58, 78, 118] {
                 let rows = help.rows(width, &Theme::PLAIN);
-                let ends = rows.iter().flatten().map(|(at, row)| at + row_width(row));
+                let segments = rows.iter().flatten();
+                let ends = segments.map(|segment| segment.column + row_width(&segment.spans));
                 assert!(ends.max() <= Some(width), "{width}");
             }
         }
