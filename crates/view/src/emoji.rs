@@ -97,7 +97,7 @@ pub fn complete(typed: &str) -> Vec<NamedEmoji> {
 
 #[cfg(not(target_arch = "wasm32"))]
 mod data {
-    use super::NamedEmoji;
+    use crate::emoji::NamedEmoji;
 
     pub(super) fn qualified(emoji: &str) -> Option<&'static str> {
         emojis::get(emoji).map(emojis::Emoji::as_str)
@@ -125,7 +125,7 @@ mod data {
         None
     }
 
-    pub(super) const fn all() -> std::iter::Empty<super::NamedEmoji> {
+    pub(super) const fn all() -> std::iter::Empty<crate::emoji::NamedEmoji> {
         std::iter::empty()
     }
 }
