@@ -296,6 +296,10 @@ impl Transcript {
             }
         }
 
+        if history_count.is_some() {
+            // Older entries were not looked at, so their failures still count as reported.
+            failures.append(&mut printed.reported_failures);
+        }
         printed.reported_failures = failures;
         printed.advance(active);
 
@@ -473,6 +477,17 @@ mod tests {
         let rejected = snapshot(&[(1, "hi", DeliveryState::Rejected("read-only".into()))]);
         assert_eq!(update(&mut transcript, &rejected), ["! Not sent: read-only (\"hi\")"]);
         assert_eq!(update(&mut transcript, &rejected), [""; 0]);
+    }
+
+    #[test]
+    fn history_does_not_report_older_failures_again() {
+        let mut transcript = Transcript::new(Paint::None);
+        let rejected = |id, text| (id, text, DeliveryState::Rejected("read-only".into()));
+        let both = snapshot(&[rejected(1, "one"), rejected(2, "two")]);
+        update(&mut transcript, &both);
+
+        transcript.update(&both, &[], Some(1));
+        assert_eq!(update(&mut transcript, &both), [""; 0]);
     }
 
     #[test]
