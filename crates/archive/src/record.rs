@@ -1,7 +1,11 @@
-//! The lines of an export, as `docs/operate/export.md` documents them.
+//! The records of chatty's export format, which `docs/operate/export.md` documents. An export is a
+//! JSON Lines file with one [`Record`] on each line, and a folder with the files that they name.
 //!
-//! IDs are opaque strings that only need to be unique within the export, and a message's only within
-//! its room. Readers ignore unknown keys.
+//! An import converts Slack's and Mattermost's exports to the same types. The fields that are
+//! marked `#[serde(skip)]` are not part of the format: they are only filled in during an import.
+//!
+//! IDs are opaque strings that only need to be unique within the export. A message's ID only needs
+//! to be unique within its room. Unknown keys are ignored when a record is read.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -10,16 +14,16 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// The name of the JSON Lines file in an export's folder.
 pub const RECORDS_FILE: &str = "export.jsonl";
-/// The folder beside it that holds the files of messages.
+/// The name of the folder beside [`RECORDS_FILE`] that holds the files of messages.
 pub const FILES_FOLDER: &str = "files";
 /// The version of the format that this program writes.
 pub const VERSION: u32 = 1;
 
-/// One line.
+/// One line of an export.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Record {
-    /// The first line.
+    /// The header, which is the first line.
     Export(Header),
     /// An author or a member.
     User(User),
@@ -48,7 +52,7 @@ pub struct User {
     pub id: String,
     /// Their name.
     pub name: String,
-    /// Whether it is a program.
+    /// Whether the user is a program rather than a person.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub bot: bool,
     /// Their full name.
@@ -57,13 +61,13 @@ pub struct User {
     /// Their email address, which only the owner and operators see.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub email: String,
-    /// What they do.
+    /// Their job title.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub title: String,
     /// Their IANA time zone.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub time_zone: String,
-    /// Where their photo is, like [`File::path`].
+    /// The path of their photo, relative to the folder of [`RECORDS_FILE`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub photo: Option<String>,
     /// Where to download their photo, like [`File::url`].
@@ -96,7 +100,7 @@ pub struct Room {
     /// Whether it is archived.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub archived: bool,
-    /// Whether newcomers join it.
+    /// Whether it is a default room, which new users join automatically.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub default: bool,
     /// The IDs of the members who have it as a favourite.
@@ -109,7 +113,7 @@ pub struct Room {
 pub struct Emoji {
     /// Its name, without colons.
     pub name: String,
-    /// Where its image is, like [`File::path`].
+    /// The path of its image, relative to the folder of [`RECORDS_FILE`].
     pub path: String,
     /// Where to download its image if `path` is empty, like [`File::url`].
     #[serde(skip)]
@@ -120,16 +124,21 @@ pub struct Emoji {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RoomKind {
-    /// Everyone.
+    /// A room that everyone may read.
     Public,
-    /// Its members.
+    /// A room that only its members may read.
     #[default]
     Private,
-    /// Its members. It has no name, and may have more than two members.
+    /// A direct conversation, which only its members may read. It has no name, and may have more
+    /// than two members.
     Direct,
 }
 
-/// A message in its current state.
+/// A message as it was at the time of the export, after any edits.
+///
+/// A message in chatty has a limited length and at most one file. So an import may split one of
+/// these into several *parts*: the message itself, followed by further messages for the rest of its
+/// text and for its other files.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Message {
     /// The ID of its room.
@@ -164,10 +173,11 @@ pub struct Message {
     /// Its reactions, earliest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub reactions: Vec<Reaction>,
-    /// Its file.
+    /// The attached file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<File>,
-    /// Further files. Each becomes a message of its own, but the first may take the place of `file`.
+    /// Further attached files. An import makes each a part of its own, except that it may move the
+    /// first one to `file` if that is `None`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<File>,
     /// Whether it is pinned.
@@ -176,21 +186,24 @@ pub struct Message {
     /// Whether it is a reply that is shown only in its thread.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub thread_only: bool,
-    /// The author and the time of its thread's first message, which the export may lack.
+    /// The author's ID and the time of its thread's first message. With these, an import can refer
+    /// to that message even if the export lacks it.
     #[serde(skip)]
     pub thread_start: Option<(String, Timestamp)>,
-    /// The ID of the message whose file or further text this is.
+    /// For each part after the first, the ID of the message that it was split from.
     #[serde(skip)]
     pub part_of: Option<String>,
 }
 
 impl Message {
-    /// The part for a file. Files are numbered from 1, including missing ones.
+    /// Makes the part that holds one of this message's files. `number` counts the message's files
+    /// from 1, including those that the export lacks.
     pub(crate) fn file_part(&self, number: usize, file: File) -> Self {
         Self { file: Some(file), ..self.part(&format!("file{number}")) }
     }
 
-    /// An empty message that follows this one.
+    /// Makes an empty part of this message, with the same author, time and thread. The part's ID is
+    /// the message's ID, followed by `#` and `suffix`.
     pub(crate) fn part(&self, suffix: &str) -> Self {
         Self {
             room: self.room.clone(),
@@ -211,7 +224,7 @@ impl Message {
 /// The users who reacted to a message with one emoji.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reaction {
-    /// The emoji itself, not its name.
+    /// A standard emoji's characters, such as `👍`, or a custom emoji's `:name:`.
     pub emoji: String,
     /// The users' IDs, earliest first.
     pub users: Vec<String>,
@@ -230,28 +243,29 @@ pub struct File {
     /// Its BLAKE3 hash in hexadecimal. If given, the import checks it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hash: Option<String>,
-    /// Where its bytes are, relative to [`RECORDS_FILE`]. `None` if they could not be exported.
+    /// Its path, relative to the folder of [`RECORDS_FILE`]. `None` if the export lacks the file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,
-    /// Where to download it if the export lacks it. It may contain a token, so it is never shown.
+    /// Where to download the file if the export lacks it. The URL may contain a token, so it is
+    /// never shown.
     #[serde(skip)]
     pub url: Option<String>,
-    /// The line of text that stands for one of [`Message::files`] while its bytes are missing. If
-    /// empty, the line is its name.
+    /// The text, usually a link, that an import adds to the message if this file is missing. If
+    /// the text is empty, the file's name is added. It is only used for [`Message::files`].
     #[serde(skip)]
     pub link: String,
-    /// Where its thumbnail is.
+    /// The path of its thumbnail, like `path`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub thumbnail: Option<String>,
     /// The width of an image or a video in pixels.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub width: Option<u32>,
-    /// Its height.
+    /// The height of an image or a video in pixels.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub height: Option<u32>,
 }
 
-/// Unix milliseconds, written in RFC 3339 format.
+/// A time in Unix milliseconds. It is displayed and serialized in RFC 3339 format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct Timestamp(pub u64);
 
@@ -259,19 +273,20 @@ impl fmt::Display for Timestamp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let time =
             i64::try_from(self.0).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
+        // The precision is the number of digits after the seconds.
         write!(f, "{:.3}", time.unwrap_or(jiff::Timestamp::MAX))
     }
 }
 
 impl Serialize for Timestamp {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        to.collect_str(self)
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
     }
 }
 
 impl<'de> Deserialize<'de> for Timestamp {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        let time = Cow::<str>::deserialize(from)?.parse::<jiff::Timestamp>().ok();
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let time = Cow::<str>::deserialize(deserializer)?.parse::<jiff::Timestamp>().ok();
         let ms = time.and_then(|time| u64::try_from(time.as_millisecond()).ok());
         let reason = "a time must be after 1970 and look like 2026-01-31T12:00:00Z";
         ms.map(Self).ok_or_else(|| serde::de::Error::custom(reason))
