@@ -1,5 +1,12 @@
-//! Prepares images for chat: measures them, makes thumbnails, removes metadata, and shrinks profile
-//! photos and custom emoji. Servers never decode images, so uploads and imports do this work.
+//! Prepares images for chat. Servers never decode the images that they are sent, so the terminal
+//! client does this work before an upload, and an import does it for the images in an export.
+//!
+//! - [`preview`] measures an attachment and makes its thumbnail.
+//! - [`without_metadata`] removes private details, such as where a photo was taken.
+//! - [`fit`] shrinks a profile photo or a custom emoji until servers accept it.
+//!
+//! A camera often stores a photo rotated or mirrored, with an *orientation* tag that says how to
+//! turn it. An image is *upright* once it has been turned that way.
 
 mod orientation;
 mod pixels;
@@ -13,18 +20,20 @@ use orientation::Orientation;
 use pixels::Pixels;
 pub use strip::is_unsupported_photo;
 
-/// The largest image that an import reads into memory.
+/// The maximum size of an image file that an import reads into memory.
 pub const SOURCE_BYTES_MAX: usize = 32 << 20;
 /// The length of a thumbnail's longer side in pixels.
 const THUMBNAIL_SIDE: usize = 720;
-/// The longer sides that [`fit`] tries. The smallest fits even without compression.
+/// The lengths in pixels that [`fit`] tries for a photo's longer side, largest first. At the
+/// smallest, an image is within the servers' size limit even without compression.
 const PHOTO_SIDES: &[usize] = &[256, 192, 128, 96, 56];
+/// Like [`PHOTO_SIDES`], for a custom emoji.
 const EMOJI_SIDES: &[usize] = &[128, 96, 56];
 
-/// What a small image is for.
+/// What an image is used as, which decides how far [`fit`] shrinks it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// A user's profile.
+    /// A user's profile photo.
     Photo,
     /// A custom emoji.
     Emoji,
@@ -33,9 +42,10 @@ pub enum Kind {
 /// What clients show of an attachment before they load it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Preview {
-    /// The width and height once the image is turned upright. `None` if it is not an image.
+    /// The width and height of the upright image. `None` if the attachment is not an image.
     pub dimensions: Option<Dimensions>,
-    /// An upright thumbnail, if it is a common kind of JPEG that is too large to be shown itself.
+    /// An upright thumbnail in JPEG format. `None` unless the attachment is a common kind of JPEG,
+    /// and larger than a thumbnail.
     pub thumbnail: Option<Vec<u8>>,
 }
 
@@ -43,7 +53,7 @@ pub struct Preview {
 pub fn preview(image: impl Into<Bytes>) -> Preview {
     let image: Bytes = image.into();
     let orientation = Orientation::of(&image);
-    let dimensions = dimensions(&image, orientation);
+    let dimensions = upright_dimensions(&image, orientation);
 
     let is_large =
         dimensions.is_some_and(|size| size.width.max(size.height) as usize > THUMBNAIL_SIDE);
@@ -52,19 +62,19 @@ pub fn preview(image: impl Into<Bytes>) -> Preview {
 }
 
 fn jpeg_thumbnail(image: &[u8], orientation: Orientation) -> Option<Vec<u8>> {
-    let pixels = Pixels::of_jpeg(image, THUMBNAIL_SIDE)?;
+    let pixels = Pixels::decode_jpeg(image, THUMBNAIL_SIDE)?;
     pixels.shrunk(THUMBNAIL_SIDE, orientation)?.to_jpeg()
 }
 
-fn dimensions(image: &[u8], orientation: Orientation) -> Option<Dimensions> {
+fn upright_dimensions(image: &[u8], orientation: Orientation) -> Option<Dimensions> {
     let stored =
         imagesize::blob_size(image).ok().filter(|size| size.width > 0 && size.height > 0)?;
     let (width, height) = orientation.upright_size(stored.width, stored.height);
     Some(Dimensions { width: width.try_into().ok()?, height: height.try_into().ok()? })
 }
 
-/// A JPEG, PNG or WebP image without metadata, or `None` if it is malformed. Other formats are
-/// returned unchanged.
+/// Removes the metadata of a JPEG, PNG or WebP image, except for its orientation. Returns `None` if
+/// the image is malformed. Other formats are returned unchanged.
 pub fn without_metadata(image: &Bytes) -> Option<Bytes> {
     strip::strip(image.clone(), Orientation::of(image))
 }
@@ -73,12 +83,13 @@ pub fn without_metadata(image: &Bytes) -> Option<Bytes> {
 /// shrunk keeps only its first frame.
 ///
 /// # Errors
-/// What is wrong with the image.
+/// The image is too large, is damaged, or can't be shrunk. The error is a text for the user.
 pub fn fit(image: &[u8], kind: Kind) -> Result<Vec<u8>, &'static str> {
     if image.len() > SOURCE_BYTES_MAX {
         return Err("the image is larger than 32 MiB");
     }
     let image = without_metadata(&Bytes::copy_from_slice(image)).ok_or("the image is damaged")?;
+    // Servers apply the same check, which limits an image's bytes and pixels.
     if check_image(&image).is_ok() {
         return Ok(image.into());
     }
@@ -87,14 +98,17 @@ pub fn fit(image: &[u8], kind: Kind) -> Result<Vec<u8>, &'static str> {
         Kind::Photo => PHOTO_SIDES,
         Kind::Emoji => EMOJI_SIDES,
     };
-    let largest = Pixels::decode(&image, sides[0])?.shrunk(sides[0], Orientation::of(&image));
+    // The original is shrunk only once. Every attempt below starts from that smaller image.
+    let largest_side = sides[0];
+    let upright =
+        Pixels::decode(&image, largest_side)?.shrunk(largest_side, Orientation::of(&image));
 
     for &side in sides {
-        if let Some(largest) = &largest
-            && let Some(small) = encode_shrunk(largest, side)
-            && check_image(&small).is_ok()
+        if let Some(upright) = &upright
+            && let Some(encoded) = encode_shrunk(upright, side)
+            && check_image(&encoded).is_ok()
         {
-            return Ok(small);
+            return Ok(encoded);
         }
     }
     Err("the image can't be made small enough")

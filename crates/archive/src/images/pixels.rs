@@ -1,5 +1,12 @@
-//! Decodes, shrinks and encodes images, in bounded time and memory.
+//! Decodes, shrinks and encodes images, to make thumbnails, profile photos and custom emoji.
+//!
+//! A small file can describe a huge image, so each format has limits that bound the time and the
+//! memory that decoding takes.
+//!
+//! A *size* is a `(width, height)` in pixels. An image is shrunk to fit a square, whose side is
+//! `side_max` pixels long.
 
+use std::num::NonZeroU64;
 use std::ops::Range;
 
 use bytes::Bytes;
@@ -14,7 +21,9 @@ use zune_png::zune_core::options::DecoderOptions;
 use super::orientation::Orientation;
 use super::strip::count_scans;
 
+/// The quality of the JPEGs that are written, out of 100.
 const JPEG_QUALITY: u8 = 80;
+/// The compression level of the PNGs that are written.
 const DEFLATE_LEVEL: u8 = 9;
 /// The most pixels of a sequential JPEG, which is decoded at an eighth of its size.
 const SEQUENTIAL_PIXELS_MAX: usize = 250_000_000;
@@ -22,19 +31,26 @@ const SEQUENTIAL_PIXELS_MAX: usize = 250_000_000;
 const PROGRESSIVE_PIXELS_MAX: usize = 25_000_000;
 /// The most pixels of a PNG or a GIF, for which the decoder needs up to 20 bytes each.
 const LOSSLESS_PIXELS_MAX: usize = 9_000_000;
-/// Each scan takes a pass over all pixels, however few bytes it has. Encoders write about ten.
+/// The most scans of a JPEG. A scan is a block of compressed data that costs the decoder a pass
+/// over all pixels, however few bytes it has. Encoders write about ten.
 const SCANS_MAX: usize = 32;
-/// A larger colour profile is left out.
+/// The maximum size of a JPEG's colour profile. A larger one is left out.
 const PROFILE_BYTES_MAX: usize = 16 << 10;
-/// The chunks that are decoded. Others can be compressed too, and expand without a useful limit.
+/// The chunks of a PNG that are decoded: its header, palette, transparency, pixels and end. Other
+/// chunks can be compressed too, and would expand without a useful limit.
 const PNG_CHUNKS: [&[u8; 4]; 5] = [b"IHDR", b"PLTE", b"tRNS", b"IDAT", b"IEND"];
-/// The number of channels of an image with transparency.
+
+// The number of channels in each kind of pixel. Alpha, the opacity, is the last channel.
+const GREY: usize = 1;
+const GREY_ALPHA: usize = 2;
+const RGB: usize = 3;
 const RGBA: usize = 4;
 
-/// A decoded image, row by row.
+/// A decoded image.
 pub(super) struct Pixels {
+    /// The pixels, row by row, with one byte for each channel.
     pub(super) bytes: Vec<u8>,
-    /// 1 for grey, 3 for RGB, or [`RGBA`].
+    /// [`GREY`], [`RGB`] or [`RGBA`].
     channels: usize,
     /// The width and the height.
     pub(super) size: (usize, usize),
@@ -42,18 +58,19 @@ pub(super) struct Pixels {
     profile: Option<Vec<u8>>,
 }
 
-/// A size of the same shape whose longer side is at most `side`.
-fn within(size: (usize, usize), side: usize) -> (usize, usize) {
+/// Scales a size down until its longer side is at most `side_max`, and keeps its aspect ratio.
+fn shrunk_size(size: (usize, usize), side_max: usize) -> (usize, usize) {
     let (width, height) = size;
-    let longer = width.max(height).max(side);
-    ((width * side).div_ceil(longer), (height * side).div_ceil(longer))
+    // Both sides are multiplied by `side_max / divisor`, which is 1 if the size already fits.
+    let divisor = width.max(height).max(side_max);
+    ((width * side_max).div_ceil(divisor), (height * side_max).div_ceil(divisor))
 }
 
-/// The rows or columns of the original that row or column `at` covers, when a side of `large`
-/// pixels is shrunk to `small`.
-fn covered(at: usize, small: usize, large: usize) -> Range<usize> {
-    let start = at * large / small;
-    let end = ((at + 1) * large).div_ceil(small);
+/// The columns of the original that become column `index`, when a width of `original_length` is
+/// shrunk to `shrunk_length`. It works the same for rows.
+fn original_range(index: usize, shrunk_length: usize, original_length: usize) -> Range<usize> {
+    let start = index * original_length / shrunk_length;
+    let end = ((index + 1) * original_length).div_ceil(shrunk_length);
     start..end
 }
 
@@ -62,24 +79,27 @@ impl Pixels {
         Self { bytes, channels: RGBA, size, profile: None }
     }
 
-    /// Decodes the first frame of an image that will be shrunk to `side`.
-    pub(super) fn decode(image: &Bytes, side: usize) -> Result<Self, &'static str> {
+    /// Decodes an image, or the first frame of an animation. `side_max` is what the caller will
+    /// shrink it to, which saves work for a JPEG. The error is a text for the user.
+    pub(super) fn decode(image: &Bytes, side_max: usize) -> Result<Self, &'static str> {
         let decoded = match sniff(image) {
-            Some("image/jpeg") => Self::of_jpeg(image, side),
-            Some("image/png") => Self::of_png(image),
-            Some("image/gif") => Self::of_gif(image),
+            Some("image/jpeg") => Self::decode_jpeg(image, side_max),
+            Some("image/png") => Self::decode_png(image),
+            Some("image/gif") => Self::decode_gif(image),
             _ => return Err("only PNG, JPEG and GIF images can be scaled down"),
         };
         decoded.ok_or("the image is damaged, is of an unusual kind, or has too many pixels")
     }
 
-    pub(super) fn of_jpeg(image: &[u8], side: usize) -> Option<Self> {
+    /// Decodes a JPEG at the smallest scale that can still be shrunk to `side_max`. Returns `None`
+    /// if the JPEG is damaged, is of an unusual kind, or exceeds a limit.
+    pub(super) fn decode_jpeg(image: &[u8], side_max: usize) -> Option<Self> {
         let mut decoder = Decoder::new(image);
         decoder.read_info().ok()?;
         let info = decoder.info()?;
         let channels = match info.pixel_format {
-            PixelFormat::L8 => 1,
-            PixelFormat::RGB24 => 3,
+            PixelFormat::L8 => GREY,
+            PixelFormat::RGB24 => RGB,
             PixelFormat::L16 | PixelFormat::CMYK32 => return None,
         };
 
@@ -94,14 +114,18 @@ impl Pixels {
             return None;
         }
 
-        let (width, height) = within((width, height), side);
-        let (width, height) = decoder.scale(width as u16, height as u16).ok()?;
+        // The decoder can only scale by 1/2, 1/4 or 1/8, so the result may be larger than wanted.
+        let (wanted_width, wanted_height) = shrunk_size((width, height), side_max);
+        let (scaled_width, scaled_height) =
+            decoder.scale(wanted_width as u16, wanted_height as u16).ok()?;
+        let size = (usize::from(scaled_width), usize::from(scaled_height));
+
         let bytes = decoder.decode().ok()?;
         let profile = decoder.icc_profile().filter(|profile| profile.len() <= PROFILE_BYTES_MAX);
-        Some(Self { bytes, channels, size: (width.into(), height.into()), profile })
+        Some(Self { bytes, channels, size, profile })
     }
 
-    fn of_png(image: &Bytes) -> Option<Self> {
+    fn decode_png(image: &Bytes) -> Option<Self> {
         let mut png = Png::from_bytes(image.clone()).ok()?;
         png.chunks_mut().retain(|chunk| PNG_CHUNKS.contains(&&chunk.kind()));
         let options = DecoderOptions::default().png_set_strip_to_8bit(true);
@@ -109,45 +133,54 @@ impl Pixels {
             PngDecoder::new_with_options(ZCursor::new(png.encoder().bytes()), options);
         decoder.decode_headers().ok()?;
 
-        let size = decoder.dimensions().filter(|size| size.0 * size.1 <= LOSSLESS_PIXELS_MAX)?;
+        let size = decoder
+            .dimensions()
+            .filter(|&(width, height)| width * height <= LOSSLESS_PIXELS_MAX)?;
         let bytes = decoder.decode_raw().ok()?;
         let channels = decoder.colorspace()?.num_components();
-        if channels == 2 {
+        if channels == GREY_ALPHA {
             // The encoders here can't write grey with transparency, so it becomes RGBA.
-            let pixels = bytes.as_chunks().0.iter();
-            let rgba = pixels.flat_map(|&[grey, alpha]| [grey, grey, grey, alpha]).collect();
+            let (pixels, _) = bytes.as_chunks::<GREY_ALPHA>();
+            let rgba = pixels.iter().flat_map(|&[grey, alpha]| [grey, grey, grey, alpha]).collect();
             return Some(Self::rgba(rgba, size));
         }
         Some(Self { bytes, channels, size, profile: None })
     }
 
-    fn of_gif(image: &[u8]) -> Option<Self> {
+    fn decode_gif(image: &[u8]) -> Option<Self> {
         let mut options = gif::DecodeOptions::new();
         options.set_color_output(gif::ColorOutput::RGBA);
-        let limit = ((LOSSLESS_PIXELS_MAX * RGBA) as u64).try_into().ok()?;
-        options.set_memory_limit(gif::MemoryLimit::Bytes(limit));
+        let bytes_max = NonZeroU64::new((LOSSLESS_PIXELS_MAX * RGBA) as u64)?;
+        options.set_memory_limit(gif::MemoryLimit::Bytes(bytes_max));
+
         let mut decoder = options.read_info(image).ok()?;
         let frame = decoder.read_next_frame().ok()??;
         Some(Self::rgba(frame.buffer.to_vec(), (frame.width.into(), frame.height.into())))
     }
 
-    /// Shrinks the longer side to at most `side` by averaging, and turns the image upright.
-    pub(super) fn shrunk(&self, side: usize, orientation: Orientation) -> Option<Self> {
-        let (small_width, small_height) = within(self.size, side);
-        let (width, height) = orientation.upright_size(small_width, small_height);
+    /// A copy whose longer side is at most `side_max`, and which is turned upright, that is,
+    /// rotated and mirrored as `orientation` says. Each of its pixels is the average of a rectangle
+    /// of the original. Returns `None` if the original has fewer pixels than its size says.
+    pub(super) fn shrunk(&self, side_max: usize, orientation: Orientation) -> Option<Self> {
+        let (original_width, original_height) = self.size;
+        let (small_width, small_height) = shrunk_size(self.size, side_max);
+        let (upright_width, upright_height) = orientation.upright_size(small_width, small_height);
         let channels = self.channels;
 
-        let mut bytes = Vec::with_capacity(width * height * channels);
-        for upright_y in 0..height {
-            for upright_x in 0..width {
-                let (x, y) =
+        let mut bytes = Vec::with_capacity(upright_width * upright_height * channels);
+        for upright_y in 0..upright_height {
+            for upright_x in 0..upright_width {
+                // Undo the turning, and then the shrinking.
+                let (small_x, small_y) =
                     orientation.stored_position(upright_x, upright_y, small_width, small_height);
-                let columns = covered(x, small_width, self.size.0);
-                let rows = covered(y, small_height, self.size.1);
+                let columns = original_range(small_x, small_width, original_width);
+                let rows = original_range(small_y, small_height, original_height);
                 self.push_average(columns, rows, &mut bytes)?;
             }
         }
-        Some(Self { bytes, channels, size: (width, height), profile: self.profile.clone() })
+
+        let size = (upright_width, upright_height);
+        Some(Self { bytes, channels, size, profile: self.profile.clone() })
     }
 
     /// Appends one pixel to `out`: the average of a rectangle. Returns `None` if the image lacks
@@ -158,26 +191,31 @@ impl Pixels {
         rows: Range<usize>,
         out: &mut Vec<u8>,
     ) -> Option<()> {
+        let (width, _) = self.size;
         let channels = self.channels;
-        let mut sums = [0_u64; 3];
-        let mut weight = 0_u64;
+
+        // A pixel's weight is its alpha, so that the colour of a transparent pixel doesn't darken
+        // its neighbours. Without an alpha channel, every pixel has the weight 1.
+        let mut colour_sums = [0_u64; RGB];
+        let mut total_weight = 0_u64;
         for row in rows.clone() {
-            let start = (row * self.size.0 + columns.start) * channels;
-            let end = (row * self.size.0 + columns.end) * channels;
+            let start = (row * width + columns.start) * channels;
+            let end = (row * width + columns.end) * channels;
             for pixel in self.bytes.get(start..end)?.chunks(channels) {
-                // The colour of a transparent pixel must not darken its neighbours.
-                let alpha = pixel.get(RGBA - 1).map_or(1, |alpha| u64::from(*alpha));
-                weight += alpha;
-                for (sum, value) in sums.iter_mut().zip(pixel) {
-                    *sum += u64::from(*value) * alpha;
+                let weight = pixel.get(RGBA - 1).map_or(1, |alpha| u64::from(*alpha));
+                total_weight += weight;
+                for (sum, value) in colour_sums.iter_mut().zip(pixel) {
+                    *sum += u64::from(*value) * weight;
                 }
             }
         }
 
-        out.extend(sums.iter().take(channels).map(|sum| (sum / weight.max(1)) as u8));
+        // A grey image uses only the first sum.
+        out.extend(colour_sums.iter().take(channels).map(|sum| (sum / total_weight.max(1)) as u8));
         if channels == RGBA {
             let area = (rows.len() * columns.len()) as u64;
-            out.push(weight.checked_div(area)? as u8);
+            let average_alpha = total_weight.checked_div(area)?;
+            out.push(average_alpha as u8);
         }
         Some(())
     }
@@ -186,33 +224,39 @@ impl Pixels {
         self.channels != RGBA || self.bytes.chunks(RGBA).all(|pixel| pixel.ends_with(&[u8::MAX]))
     }
 
+    /// Encodes the image as a JPEG, which loses any transparency.
     pub(super) fn to_jpeg(&self) -> Option<Vec<u8>> {
-        let colors = match self.channels {
-            1 => ColorType::Luma,
+        let (width, height) = self.size;
+        let color_type = match self.channels {
+            GREY => ColorType::Luma,
             RGBA => ColorType::Rgba,
             _ => ColorType::Rgb,
         };
+
         let mut image = Vec::new();
         let mut encoder = Encoder::new(&mut image, JPEG_QUALITY);
         if let Some(profile) = &self.profile {
             encoder.add_icc_profile(profile).ok()?;
         }
-        encoder.encode(&self.bytes, self.size.0 as u16, self.size.1 as u16, colors).ok()?;
+        encoder.encode(&self.bytes, width as u16, height as u16, color_type).ok()?;
         Some(image)
     }
 
-    /// Encodes an RGBA image. `zune_png` has an encoder too, but it doesn't compress.
+    /// Encodes an RGBA image as a PNG. `zune_png` has an encoder too, but it doesn't compress.
     pub(super) fn to_png(&self) -> Vec<u8> {
-        let [width, height] = [self.size.0, self.size.1].map(|side| (side as u32).to_be_bytes());
+        let (width, height) = self.size;
+        let width_bytes = (width as u32).to_be_bytes();
+        let height_bytes = (height as u32).to_be_bytes();
         // Eight bits per channel, colour type 6 (RGBA), default compression and filters, and no
         // interlacing.
-        let header = [&width[..], &height, &[8, 6, 0, 0, 0]].concat();
+        let header = [&width_bytes[..], &height_bytes, &[8, 6, 0, 0, 0]].concat();
 
         // Each row starts with a zero, which selects the filter "none".
-        let rows = self.bytes.chunks(self.size.0 * RGBA).flat_map(|row| [&[0], row].concat());
+        let rows = self.bytes.chunks(width * RGBA).flat_map(|row| [&[0], row].concat());
         let data =
             miniz_oxide::deflate::compress_to_vec_zlib(&rows.collect::<Vec<_>>(), DEFLATE_LEVEL);
 
+        // The file is PNG's signature, followed by the chunks.
         let mut image = b"\x89PNG\r\n\x1a\n".to_vec();
         for (kind, contents) in [(b"IHDR", header), (b"IDAT", data), (b"IEND", Vec::new())] {
             image.extend(PngChunk::new(*kind, contents.into()).encoder().bytes());
