@@ -1,7 +1,15 @@
-//! Reads an export in any format, and yields its messages in time order.
+//! Reads an export in any format for an import, and yields its messages in time order.
 //!
-//! A first pass checks every record and keeps only its time and its position. The messages are then
-//! read again, a window of time at once, so that an export may be much larger than memory.
+//! An export may be much larger than memory, so an [`Archive`] reads it in two passes:
+//!
+//! 1. Opening it checks everything, and collects the users and rooms in a [`Catalog`]. Of each
+//!    message, only the time and the position are kept, in an *index* that is sorted by time.
+//! 2. [`Messages`] reads the messages again, one *window* at a time. A window is a run of the
+//!    index's entries whose messages fit in memory together.
+//!
+//! A *raw record* is the JSON text of one line or one array element in the export's own format.
+//! That format's `Reader` converts it to chatty's [`Record`]s, possibly several. A message with a
+//! long text or several files is then split into *parts*, each of which is a [`Message`].
 
 mod catalog;
 mod error;
@@ -35,7 +43,7 @@ pub use selection::Selection;
 use source::Source;
 use spool::Spool;
 
-/// The maximum number of users and rooms together.
+/// The maximum number of users, rooms and custom emoji together.
 pub(crate) const CATALOG_MAX: usize = 1_000_000;
 
 /// The program that wrote an export.
@@ -52,7 +60,7 @@ pub enum Format {
 /// The limits that an operator may raise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// The maximum size of a ZIP file's contents.
+    /// The maximum size of a ZIP file's contents once they are uncompressed.
     pub expanded_bytes: u64,
 }
 
@@ -65,27 +73,36 @@ impl Default for Limits {
 /// How to read an export.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Options {
-    /// How large it may be.
+    /// How large the export may be.
     pub limits: Limits,
     /// Which conversations to read.
     pub selection: Selection,
-    /// A folder with [`Catalog::downloads`], which count as part of the export. It need not exist.
+    /// The folder to which the files in [`Catalog::downloads`] are downloaded. Those that are there
+    /// count as part of the export. The folder need not exist.
     pub download_cache: Option<PathBuf>,
-    /// Identifies the Mattermost server, which its exports don't.
+    /// The operator's name for a Mattermost server, whose exports don't say where they are from.
+    /// [`Catalog::source`] is made from this name, or else from the oldest post.
     pub source_name: Option<String>,
     /// Where to put a temporary copy of the messages, instead of the system's temporary folder.
     pub temporary_folder: Option<PathBuf>,
 }
 
+/// The parts of one message, in order. Only the first has the message's additions, such as a
+/// poll's votes.
+type Parts = Vec<(Message, Additions)>;
+
 /// The files of an export, with the reader for their format.
 struct Input {
+    /// All the files in the export.
     source: Source,
     reader: Box<dyn Reader>,
-    /// The files that hold messages.
-    files: Vec<String>,
+    /// The names of the files that hold messages. [`Position::file`] is an index into this list.
+    message_files: Vec<String>,
 }
 
 impl Input {
+    /// Lists an export's files. For Slack and Mattermost, it also adds the users and the rooms to
+    /// `catalog`.
     fn open(
         path: &Path,
         format: Format,
@@ -100,8 +117,10 @@ impl Input {
                 Box::new(BulkExport::open(&mut source, path, name, catalog)?)
             }
             Format::Chatty => {
+                // The path may be that of the JSON Lines file itself, whatever its name.
                 source.list_single_file(RECORDS_FILE, &[FILES_FOLDER])?;
-                if !source.enter_folder_of(RECORDS_FILE)? {
+                let has_records_file = source.enter_folder_of(RECORDS_FILE)?;
+                if !has_records_file {
                     let advice = "pass the folder of an export, or use `import slack` or `import mattermost`";
                     return Err(source.invalid(format!("it has no {RECORDS_FILE}; {advice}")));
                 }
@@ -109,49 +128,63 @@ impl Input {
             }
         };
 
-        let files = reader.files(&source);
+        let message_files = reader.files(&source);
         if let Some(cache) = &options.download_cache {
             source.list_cache(cache)?;
         }
-        Ok(Self { source, reader, files })
+        Ok(Self { source, reader, message_files })
     }
 
-    fn split(&self, file: u32, mut visit: impl FnMut(Position, &[u8])) -> Result<(), Error> {
-        self.source.read(&self.files[file as usize], |bytes| {
-            json::split(bytes, self.reader.layout(), |number, record| {
-                visit(Position { file, number: u32::try_from(number).unwrap_or(u32::MAX) }, record);
+    fn file_name(&self, file: u32) -> &str {
+        &self.message_files[file as usize]
+    }
+
+    /// Calls `visit` with each raw record in one of the message files.
+    fn for_each_raw_record(
+        &self,
+        file: u32,
+        mut visit: impl FnMut(Position, &[u8]),
+    ) -> Result<(), Error> {
+        self.source.read(self.file_name(file), |bytes| {
+            json::split(bytes, self.reader.layout(), |number, raw| {
+                let number = u32::try_from(number).unwrap_or(u32::MAX);
+                visit(Position { file, number }, raw);
             })
         })
     }
 
-    fn parse(&self, position: Position, record: &[u8]) -> Parsed {
+    /// Converts a raw record, and looks for the files that are attached to its messages.
+    fn parse(&self, position: Position, raw: &[u8]) -> Parsed {
         let mut parsed = Parsed::default();
-        self.reader.read(&self.source, &self.files[position.file as usize], record, &mut parsed);
+        self.reader.read(&self.source, self.file_name(position.file), raw, &mut parsed);
         for record in &mut parsed.records {
             if let Ok(Record::Message(message)) = record {
-                files::locate(&self.source, message);
+                files::locate_attachments(&self.source, message);
             }
         }
         parsed
     }
 
+    /// A position as the import's report shows it, such as `export.jsonl, line 3`.
     fn describe(&self, position: Position) -> String {
         let unit = if self.reader.layout() == Layout::Array { "entry" } else { "line" };
-        format!("{}, {unit} {}", self.files[position.file as usize].escape_debug(), position.number)
+        format!("{}, {unit} {}", self.file_name(position.file).escape_debug(), position.number)
     }
 }
 
 /// An export that was checked and indexed.
 pub struct Archive {
     input: Input,
-    /// Only for JSON Lines. Slack has a file for each day, so a window needs few of them.
+    /// A temporary copy of the raw records that hold messages, from which each can be read
+    /// directly. It is only made for JSON Lines. Slack has a file for each day, so a window needs
+    /// only a few files, which are simply read again.
     spool: Option<Spool>,
     catalog: Catalog,
     index: Index,
 }
 
 impl Archive {
-    /// Reads all of an export.
+    /// Like [`Self::open_with`], with the default options apart from `limits`.
     ///
     /// # Errors
     /// See [`Self::open_with`].
@@ -159,69 +192,82 @@ impl Archive {
         Self::open_with(path, format, &Options { limits, ..Options::default() })
     }
 
-    /// Reads a ZIP file, a folder or a JSON Lines file once. The export may be in a folder within it.
+    /// Checks and indexes an export. `path` is a ZIP file, a folder or a JSON Lines file. In a ZIP
+    /// file or a folder, the export may be in a subfolder.
     ///
     /// # Errors
-    /// See [`Error`]. Bad records are counted in the [`Catalog`] instead.
+    /// The export can't be read at all. A bad record is only counted in [`Catalog::skipped`].
     pub fn open_with(path: &Path, format: Format, options: &Options) -> Result<Self, Error> {
         let mut catalog = Catalog::default();
         let input = Input::open(path, format, options, &mut catalog)?;
+
         let folder = options.temporary_folder.clone().unwrap_or_else(std::env::temp_dir);
-        let is_spooled = input.reader.layout() == Layout::Lines;
-        let mut spool = is_spooled.then(|| Spool::new(folder)).transpose()?;
+        let mut spool = match input.reader.layout() {
+            Layout::Lines => Some(Spool::new(folder)?),
+            Layout::Array => None,
+        };
+
         let index = Scan::new(&input, &options.selection, &mut catalog).run(spool.as_mut())?;
         Ok(Self { input, spool, catalog, index })
     }
 
-    /// Its users and rooms, and what is skipped.
+    /// The export's users and rooms, and the counts of what is left out.
     pub const fn catalog(&self) -> &Catalog {
         &self.catalog
     }
 
-    /// The section of the room with this ID.
+    /// The name of the section that the room with this ID is listed in, if it has one.
     pub fn section(&self, room: &str) -> Option<&str> {
         self.index.sections.get(room).map(String::as_str)
     }
 
-    /// Whether a user was a guest, who could see only the rooms that they were added to.
+    /// Whether a user was a guest, who could see only the rooms that they were added to. chatty
+    /// calls such a user an external member.
     pub fn is_guest(&self, user: &str) -> bool {
-        self.input.reader.is_guest(user) || self.index.external.contains(user)
+        self.input.reader.is_guest(user) || self.index.external_members.contains(user)
     }
 
-    /// Its messages, oldest first. Each has an author's name, a valid text and valid reactions.
+    /// The export's messages, oldest first, with each part as a message of its own. Each has an
+    /// author's name, a valid text and valid reactions.
     pub fn messages(&self) -> Messages<'_> {
-        Messages { archive: self, next: 0, window: Vec::new().into_iter().flatten() }
+        Messages { archive: self, next_entry: 0, window: Vec::new().into_iter().flatten() }
     }
 
-    /// The ID of the author whom an earlier release gave a message, if that may be another.
+    /// The ID of the user whom an import by an earlier release may have stored as a message's
+    /// author. `None` if all releases agree on the author. Version 0.3.0 attributed the posts of a
+    /// Mattermost webhook to the webhook's creator.
     pub fn former_author<'a>(&self, message: &'a Message) -> Option<&'a str> {
         self.input.reader.former_author(message)
     }
 
-    /// Whether a room was public in its Mattermost team, and is private because some users can't join that team.
+    /// Whether a room was public in its Mattermost team, and is private in the catalog because some
+    /// users can't join that team.
     pub fn is_in_closed_team(&self, room: &str) -> bool {
         self.input.reader.is_in_closed_team(room)
     }
 
-    /// Reads a message that another one replies to, if the export has it. A reply may be dated before it.
+    /// Reads the first part of a message that has replies. An import needs it ahead of its turn if
+    /// a reply is dated before it. Returns `None` if the export lacks the message, or if nothing
+    /// replies to it.
     ///
     /// # Errors
     /// The export can't be read again.
     pub fn read_parent(&self, room: &str, id: &str) -> Result<Option<Message>, Error> {
         let Some(entry) = self.index.parent(room, id) else { return Ok(None) };
-        let parts = self.read_window(std::slice::from_ref(entry))?.into_iter().flatten();
-        Ok(parts.map(|(part, _)| part).next())
+        let mut parts = self.read_window(std::slice::from_ref(entry))?.into_iter().flatten();
+        Ok(parts.next().map(|(first_part, _)| first_part))
     }
 
-    /// Whether any message names this one in [`Message::reply_to`] or [`Message::thread`].
+    /// Whether a message in `room` has `id` as its [`Message::reply_to`] or [`Message::thread`].
     pub fn is_replied_to(&self, room: &str, id: &str) -> bool {
         self.index.is_replied_to(room, id)
     }
 
-    /// Reads a file that a [`File`](crate::record::File) names.
+    /// Opens a file by its path in a record, such as [`File::path`](crate::record::File::path), and
+    /// passes its contents to `read`.
     ///
     /// # Errors
-    /// It is not in the export, it is damaged, or `read` failed.
+    /// The file is not in the export, it is damaged, or `read` failed.
     pub fn read_file<T>(
         &self,
         path: &str,
@@ -230,58 +276,58 @@ impl Archive {
         self.input.source.read(path, read)
     }
 
-    /// Reads these entries of the index again, and returns their messages in the same order.
-    fn read_window(
-        &self,
-        window: &[index::Entry],
-    ) -> Result<Vec<Vec<(Message, Additions)>>, Error> {
-        let wanted: BTreeMap<(Position, u32), usize> = window
+    /// Reads the messages of these index entries, and returns them in the same order.
+    fn read_window(&self, window: &[index::Entry]) -> Result<Vec<Parts>, Error> {
+        // The export is read in the order of its files, which differs from the window's. This map
+        // leads from a message's location in the export to its index in `window` and `messages`.
+        let window_indexes: BTreeMap<(Position, u32), usize> = window
             .iter()
             .enumerate()
-            .map(|(at, entry)| ((entry.position, entry.item), at))
+            .map(|(index, entry)| ((entry.position, entry.record_index), index))
             .collect();
-
         let positions: BTreeSet<Position> = window.iter().map(|entry| entry.position).collect();
-        let mut found: Vec<Vec<(Message, Additions)>> = vec![Vec::new(); window.len()];
-        self.read_records(&positions, |position, record| {
-            let mut parsed = self.input.parse(position, record);
-            for (item, record) in (0..).zip(parsed.records) {
-                if let Some(at) = wanted.get(&(position, item))
-                    && let Ok(Record::Message(mut message)) = record
-                    && window[*at].is_for(&message)
+
+        let mut messages: Vec<Parts> = vec![Vec::new(); window.len()];
+        self.read_raw_records(&positions, |position, raw| {
+            let Parsed { records, mut additions, .. } = self.input.parse(position, raw);
+            for (record_index, record) in (0..).zip(records) {
+                if let Some(&index) = window_indexes.get(&(position, record_index))
+                    && let Ok(Record::Message(message)) = record
+                    && window[index].is_for(&message)
                     && let Some(author) = self.catalog.users.get(&message.author)
                 {
-                    if message.name.is_empty() {
-                        message.name.clone_from(&author.name);
-                    }
-                    let parts = normalize::message(message, &mut |_| {}).into_iter();
-                    found[*at] =
-                        parts.map(|part| (part, std::mem::take(&mut parsed.additions))).collect();
+                    let additions = std::mem::take(&mut additions);
+                    messages[index] = split_into_parts(message, &author.name, additions);
                 }
             }
         })?;
 
-        if found.iter().any(Vec::is_empty) {
+        // The first pass saw every one of these messages.
+        if messages.iter().any(Vec::is_empty) {
             return Err(self.input.source.invalid("it changed while it was being read; try again"));
         }
-        Ok(found)
+        Ok(messages)
     }
 
-    fn read_records(
+    /// Calls `visit` with the raw record at each of these positions.
+    fn read_raw_records(
         &self,
         positions: &BTreeSet<Position>,
         mut visit: impl FnMut(Position, &[u8]),
     ) -> Result<(), Error> {
         if let Some(spool) = &self.spool {
-            return positions
-                .iter()
-                .try_for_each(|at| spool.read(*at).map(|line| visit(*at, &line)));
+            for &position in positions {
+                let raw = spool.read(position)?;
+                visit(position, &raw);
+            }
+            return Ok(());
         }
 
-        for file in positions.iter().map(|position| position.file).collect::<BTreeSet<_>>() {
-            self.input.split(file, |position, record| {
+        let wanted_files: BTreeSet<u32> = positions.iter().map(|position| position.file).collect();
+        for file in wanted_files {
+            self.input.for_each_raw_record(file, |position, raw| {
                 if positions.contains(&position) {
-                    visit(position, record);
+                    visit(position, raw);
                 }
             })?;
         }
@@ -289,12 +335,24 @@ impl Archive {
     }
 }
 
-/// The messages of an [`Archive`]. It ends after an error.
+/// Makes a message valid, and splits it. It gets `author_name` if it names no author itself.
+fn split_into_parts(mut message: Message, author_name: &str, mut additions: Additions) -> Parts {
+    if message.name.is_empty() {
+        author_name.clone_into(&mut message.name);
+    }
+
+    // The first pass has already reported the notes about what this changes.
+    let parts = normalize::message(message, &mut |_note| {});
+    parts.into_iter().map(|part| (part, std::mem::take(&mut additions))).collect()
+}
+
+/// An iterator over the messages of an [`Archive`]. It ends after an error.
 pub struct Messages<'a> {
     archive: &'a Archive,
     /// The first entry of the index that was not read yet.
-    next: usize,
-    window: std::iter::Flatten<std::vec::IntoIter<Vec<(Message, Additions)>>>,
+    next_entry: usize,
+    /// The parts in the current window that were not yielded yet.
+    window: std::iter::Flatten<std::vec::IntoIter<Parts>>,
 }
 
 impl Iterator for Messages<'_> {
@@ -306,18 +364,21 @@ impl Iterator for Messages<'_> {
 }
 
 impl Messages<'_> {
+    /// Like `next`, but also returns the keys of the format that [`Message`] has no fields for.
     #[doc(hidden)]
     pub fn next_with_additions(&mut self) -> Option<Result<(Message, Additions), Error>> {
-        if let Some(message) = self.window.next() {
-            return Some(Ok(message));
+        if let Some(part) = self.window.next() {
+            return Some(Ok(part));
         }
 
-        let entries = self.archive.index.window(self.next);
-        self.next += entries.len();
+        // Past the end of the index, the window is empty, which ends the iteration.
+        let entries = self.archive.index.window(self.next_entry);
+        self.next_entry += entries.len();
         match self.archive.read_window(entries) {
-            Ok(window) => self.window = window.into_iter().flatten(),
+            Ok(messages) => self.window = messages.into_iter().flatten(),
             Err(error) => {
-                self.next = usize::MAX;
+                // Move past the end, so that nothing follows the error.
+                self.next_entry = usize::MAX;
                 return Some(Err(error));
             }
         }

@@ -1,11 +1,13 @@
-//! Why an archive can't be read at all. A bad record is only skipped.
+//! The errors that stop an export from being read at all. Their texts are shown to the operator.
+//!
+//! A single bad record is not an error. It is skipped, and counted in the import's report.
 
 use std::io;
 use std::path::PathBuf;
 
 use chatty_protocol::types::file::format_size;
 
-/// Why an archive can't be read.
+/// Why an export can't be read.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
@@ -20,15 +22,15 @@ pub enum Error {
     /// The temporary copy of the messages can't be written or read.
     #[error("can't use a temporary file in {folder:?}: {source}")]
     Temporary {
-        /// Its folder.
+        /// The folder for temporary files.
         folder: PathBuf,
         /// The cause.
         source: io::Error,
     },
-    /// It is not an export in the given format.
+    /// The export is refused as a whole, for example because it is not in the expected format.
     #[error("{}: {problem}", path.display())]
     Invalid {
-        /// The archive.
+        /// The export's file or folder.
         path: PathBuf,
         /// What is wrong, and what to do.
         problem: String,
@@ -39,16 +41,17 @@ pub enum Error {
         path.display(), format_size(*expanded), format_size(*limit)
     )]
     TooLarge {
-        /// The archive.
+        /// The ZIP file.
         path: PathBuf,
-        /// The size of its contents.
+        /// The uncompressed size of its contents, in bytes.
         expanded: u64,
-        /// The limit.
+        /// The limit, in bytes.
         limit: u64,
     },
 }
 
 impl Error {
+    /// Returns a function for `map_err`, which makes an [`Error::Io`] about this path.
     pub(crate) fn io(path: impl Into<PathBuf>) -> impl FnOnce(io::Error) -> Self {
         move |source| Self::Io { path: path.into(), source }
     }
