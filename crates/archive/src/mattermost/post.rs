@@ -1,5 +1,12 @@
-//! Converts Mattermost's posts to chatty's messages. One line of the export holds a whole thread: a
-//! post and all its replies.
+//! Converts Mattermost's posts to chatty's messages, for an import. One line of the export holds a
+//! whole thread: its *root* post, which has all the replies in its `replies` field.
+//!
+//! Mattermost uses the word "attachments" for two things. A post's `attachments` are its files. Its
+//! `props.attachments` are the cards that a webhook or a plugin adds, in Slack's format. Cards are
+//! converted to text.
+//!
+//! Several functions take `notes`. They add a description of each thing that they change or leave
+//! out, and the import's report counts those.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +15,7 @@ use serde_json::{Value, json};
 use super::directory::usernames;
 use super::identity::{channel_id, direct_id};
 use super::markup::Names;
-use super::{BulkExport, file_path, name, time};
+use super::{BulkExport, file_path, lowercase_name, time_ms};
 use crate::markdown::simplify;
 use crate::read::Parsed;
 use crate::read::json::Malformed;
@@ -24,79 +31,93 @@ const YEAR_MS: u64 = 365 * 24 * 60 * 60 * 1000;
 
 /// A post with its replies.
 pub(super) struct Thread<'a> {
+    /// The ID of the channel or the direct conversation that the thread is in.
     pub(super) room: String,
-    /// The members of a direct conversation. Empty for a thread in a channel.
-    pub(super) members: BTreeSet<String>,
+    /// The usernames of the direct conversation's members. Empty for a thread in a channel.
+    pub(super) direct_members: BTreeSet<String>,
     pub(super) root: &'a Value,
 }
 
 impl<'a> Thread<'a> {
     /// The thread in a line, or `None` if the line is not a post.
-    pub(super) fn of(line: &'a Value) -> Option<Self> {
+    pub(super) fn from_line(line: &'a Value) -> Option<Self> {
+        // A line's type is also the key of its contents.
         let kind = text(line, "type");
         let root = &line[kind];
         match kind {
             "post" => {
-                let room = channel_id(&name(root, "team"), &name(root, "channel"));
-                Some(Self { room, members: BTreeSet::new(), root })
+                let room =
+                    channel_id(&lowercase_name(root, "team"), &lowercase_name(root, "channel"));
+                Some(Self { room, direct_members: BTreeSet::new(), root })
             }
             "direct_post" => {
                 let mut members = usernames(root, "channel_members");
                 // Without a list of members, only the author is known to have had access.
                 if members.is_empty() {
-                    let author = name(root, "user");
+                    let author = lowercase_name(root, "user");
                     if !author.is_empty() {
                         members.insert(author);
                     }
                 }
-                Some(Self { room: direct_id(&members), members, root })
+                Some(Self { room: direct_id(&members), direct_members: members, root })
             }
             _ => None,
         }
     }
 
+    /// The root, followed by its replies.
     pub(super) fn posts(&self) -> impl Iterator<Item = &'a Value> {
         std::iter::once(self.root).chain(list(self.root, "replies"))
     }
 
+    /// Adds a record to `out` for each post: its message, or the reason why it is skipped.
     pub(super) fn convert(&self, export: &BulkExport, source: &Source, out: &mut Parsed) {
-        let root_id = export.ids.of(self, self.root);
-        let root = self.message(export, source, self.root, &mut out.notes);
+        let root_id = export.post_ids.id_of(self, self.root);
+        let root = self.convert_post(export, source, self.root, &mut out.notes);
 
         // Replies carry the root's author and time, because a reply that is dated before the root
         // is imported first.
-        let start = root.as_ref().ok().map(|root| (root.author.clone(), root.time));
+        let thread_start = root.as_ref().ok().map(|root| (root.author.clone(), root.time));
         out.records.push(root.map(Record::Message));
 
         for post in list(self.root, "replies") {
-            let message = self.message(export, source, post, &mut out.notes).map(|reply| Message {
+            let converted = self.convert_post(export, source, post, &mut out.notes);
+            let reply = converted.map(|message| Message {
                 reply_to: Some(root_id.clone()),
-                thread_start: start.clone(),
+                thread_start: thread_start.clone(),
                 thread_only: true,
-                ..reply
+                ..message
             });
-            out.records.push(message.map(Record::Message));
+            out.records.push(reply.map(Record::Message));
         }
     }
 
-    fn message(
+    /// Converts the root or a reply, without the fields that link a reply to its thread. Fails with
+    /// the reason and its details if the post is skipped.
+    fn convert_post(
         &self,
         export: &BulkExport,
         source: &Source,
         post: &Value,
         notes: &mut Vec<&'static str>,
     ) -> Result<Message, Malformed> {
-        check(post)?;
-        let sent =
-            time(post, "create_at").ok_or(("its time is missing or malformed", String::new()))?;
-        if sent < YEAR_MS {
+        check_field_types(post)?;
+        if let Some(reason) = reason_to_skip(post) {
+            return Err((reason, String::new()));
+        }
+
+        let sent_ms = time_ms(post, "create_at")
+            .ok_or(("its time is missing or malformed", String::new()))?;
+        if sent_ms < YEAR_MS {
             notes.push("message dated 1970; create_at must be in milliseconds, not seconds");
         }
 
+        // First rewrite the Markdown that chatty can't show, and then the mentions and emoji codes.
+        let markdown = simplify(&text_with_cards(post, notes));
+        let team = lowercase_name(self.root, "team");
         let mut mentions = Vec::new();
-        let markdown = simplify(&body(post, notes));
-        let team = name(self.root, "team");
         let body = export.names.convert(&markdown, &team, &mut mentions);
+
         if !list(post, "flagged_by").is_empty() {
             notes.push("message not added to the saved messages of those who had saved it");
         }
@@ -111,16 +132,17 @@ impl<'a> Thread<'a> {
         let webhook = webhook_name(&post["props"]);
         let author = match &webhook {
             Some(webhook_name) => format!("{WEBHOOK_PREFIX}{webhook_name}"),
-            None => name(post, "user"),
+            None => lowercase_name(post, "user"),
         };
         Ok(Message {
             room: self.room.clone(),
-            id: export.ids.of(self, post),
+            id: export.post_ids.id_of(self, post),
             author,
+            // An empty name stands for the author's own.
             name: webhook.unwrap_or_default(),
-            time: Timestamp(sent),
+            time: Timestamp(sent_ms),
             text: body,
-            edited: time(post, "edit_at").map(Timestamp),
+            edited: time_ms(post, "edit_at").map(Timestamp),
             mentions,
             reactions: reactions(post, &export.names, notes),
             files: files.collect(),
@@ -130,8 +152,8 @@ impl<'a> Thread<'a> {
     }
 }
 
-/// Fails if a post is not to be imported.
-fn check(post: &Value) -> Result<(), Malformed> {
+/// Fails if one of a post's main fields has the wrong JSON type. They may be missing.
+fn check_field_types(post: &Value) -> Result<(), Malformed> {
     for key in ["replies", "attachments", "reactions", "message"] {
         let value = &post[key];
         let has_right_type = if key == "message" { value.is_string() } else { value.is_array() };
@@ -139,18 +161,27 @@ fn check(post: &Value) -> Result<(), Malformed> {
             return Err(("malformed", format!("{key} has the wrong type")));
         }
     }
+    Ok(())
+}
 
+/// Why a post of this type is not imported, or `None` if it is imported.
+fn reason_to_skip(post: &Value) -> Option<&'static str> {
     let kind = text(post, "type");
-    let reason = match kind.strip_prefix("system_") {
-        None if kind == "burn_on_read" => "meant to be deleted once read",
-        // A user wrote the text of an automatic reply.
-        None | Some("auto_responder") => return Ok(()),
-        // A notice that has replies is kept as the start of their thread.
-        Some(_) if !list(post, "replies").is_empty() => return Ok(()),
-        Some(action) if is_membership_change(action) => "notice that someone joined or left",
-        Some(_) => "notice about the channel",
-    };
-    Err((reason, String::new()))
+    if kind == "burn_on_read" {
+        return Some("meant to be deleted once read");
+    }
+
+    // The notices that Mattermost writes itself have this prefix. All other posts are imported.
+    let action = kind.strip_prefix("system_")?;
+
+    // A user wrote the text of an automatic reply, and a notice with replies starts their thread.
+    if action == "auto_responder" || !list(post, "replies").is_empty() {
+        None
+    } else if is_membership_change(action) {
+        Some("notice that someone joined or left")
+    } else {
+        Some("notice about the channel")
+    }
 }
 
 fn is_membership_change(action: &str) -> bool {
@@ -158,8 +189,8 @@ fn is_membership_change(action: &str) -> bool {
     prefixes.iter().any(|prefix| action.starts_with(prefix))
 }
 
-/// The name that a webhook's post is shown under, or `None` for other posts. The post's `user` is
-/// the webhook's creator.
+/// The name that a webhook's post is shown under, or `None` for other posts. The post's `user`
+/// won't do, because that is the webhook's creator.
 fn webhook_name(props: &Value) -> Option<String> {
     let is_webhook = props["from_webhook"] == "true" || props["from_webhook"] == true;
     if !is_webhook {
@@ -170,22 +201,25 @@ fn webhook_name(props: &Value) -> Option<String> {
     Some(nick(if name.is_empty() { "webhook" } else { name }))
 }
 
-/// The user who created the webhook of a message. Version 0.3.0 took them for its author.
+/// The user who created the webhook that sent a message, or `None` if no webhook sent it. Imports
+/// by version 0.3.0 stored that user as the message's author.
 pub(super) fn webhook_creator(message: &Message) -> Option<&str> {
     if !message.author.starts_with(WEBHOOK_PREFIX) {
         return None;
     }
 
-    // The ID is `TIME-USER`, which `/NUMBER` or `#PART` may follow.
-    let (_, user) = message.id.split_once('-')?;
-    user.split(['/', '#']).next()
+    // The message's ID is `TIME-USER`, which `/NUMBER` or `#PART` may follow.
+    let (_, after_time) = message.id.split_once('-')?;
+    after_time.split(['/', '#']).next()
 }
 
-/// A post's text, followed by what an integration attached to it.
-fn body(post: &Value, notes: &mut Vec<&'static str>) -> String {
+/// A post's text, followed by the text of its cards.
+fn text_with_cards(post: &Value, notes: &mut Vec<&'static str>) -> String {
     let kind = text(post, "type");
     let message = text(post, "message");
     let props = &post["props"];
+
+    // Mattermost stores `/me waves` as `*waves*`, in a post of the type `me`.
     let starred = message.strip_prefix('*').and_then(|rest| rest.strip_suffix('*'));
     let main_text = match starred {
         Some(action) if kind == "me" => format!("/me {action}"),
@@ -193,35 +227,40 @@ fn body(post: &Value, notes: &mut Vec<&'static str>) -> String {
     };
 
     let mut parts = vec![main_text];
-    for attachment in list(props, "attachments") {
-        parts.push(attachment_text(attachment.clone(), notes));
+    for card in list(props, "attachments") {
+        parts.push(card_text(card.clone(), notes));
     }
+    // Despite its key, this is only Markdown, which Mattermost shows in a side panel.
     parts.push(text(props, "card").to_owned());
     if kind.starts_with("custom_") || !list(props, "app_bindings").is_empty() {
         notes.push("plugin's post imported as its text only");
     }
+
     parts.retain(|part| !part.trim().is_empty());
     parts.join("\n")
 }
 
-/// An attachment has Slack's layout, but its texts are Markdown already.
-fn attachment_text(mut attachment: Value, notes: &mut Vec<&'static str>) -> String {
-    if !list(&attachment, "actions").is_empty() {
+/// Flattens a card to text with the converter for Slack's attachments.
+fn card_text(mut card: Value, notes: &mut Vec<&'static str>) -> String {
+    if !list(&card, "actions").is_empty() {
         notes.push("buttons and menus imported as their labels only");
     }
-    if !text(&attachment, "thumb_url").is_empty() {
+    if !text(&card, "thumb_url").is_empty() {
         notes.push("attachment's thumbnail left out");
     }
 
-    mark_as_markdown(&mut attachment, "pretext");
-    mark_as_markdown(&mut attachment, "text");
-    for field in items(&mut attachment, "fields") {
+    // Unlike Slack's, a card's texts are Markdown already.
+    mark_as_markdown(&mut card, "pretext");
+    mark_as_markdown(&mut card, "text");
+    for field in list_mut(&mut card, "fields") {
         mark_as_markdown(field, "value");
     }
-    for action in items(&mut attachment, "actions") {
+
+    // The converter would leave buttons and menus out, so replace each with its label.
+    for action in list_mut(&mut card, "actions") {
         *action = text(action, "name").into();
     }
-    payload_text(&json!({"attachments": [attachment]}))
+    payload_text(&json!({"attachments": [card]}))
 }
 
 /// Wraps a string field in a text object of the type `markdown`, so that it is not read as Slack's
@@ -234,26 +273,28 @@ fn mark_as_markdown(object: &mut Value, key: &str) {
     }
 }
 
-fn items<'a>(object: &'a mut Value, key: &str) -> impl Iterator<Item = &'a mut Value> {
+/// The elements of an array field. There are none if the field is missing or not an array.
+fn list_mut<'a>(object: &'a mut Value, key: &str) -> impl Iterator<Item = &'a mut Value> {
     object.get_mut(key).and_then(Value::as_array_mut).into_iter().flatten()
 }
 
 /// Groups a post's reactions by emoji, earliest first.
 fn reactions(post: &Value, names: &Names, notes: &mut Vec<&'static str>) -> Vec<Reaction> {
     let mut sorted: Vec<_> = list(post, "reactions").iter().collect();
-    sorted.sort_by_key(|reaction| time(reaction, "create_at"));
+    sorted.sort_by_key(|reaction| time_ms(reaction, "create_at"));
+
     let mut grouped: Vec<Reaction> = Vec::new();
     for reaction in sorted {
-        let user = name(reaction, "user");
+        let user = lowercase_name(reaction, "user");
         if user.is_empty() {
             notes.push("reaction left out, because it has no user");
             continue;
         }
 
-        let code = name(reaction, "emoji_name");
-        let emoji = names.emoji(&code).unwrap_or_else(|| {
+        let emoji_name = lowercase_name(reaction, "emoji_name");
+        let emoji = names.emoji_named(&emoji_name).unwrap_or_else(|| {
             notes.push("custom emoji shown by its name, because the export lacks its image");
-            format!(":{code}:")
+            format!(":{emoji_name}:")
         });
         match grouped.iter_mut().find(|group| group.emoji == emoji) {
             Some(group) => group.users.push(user),
