@@ -1,5 +1,9 @@
-//! Converts between Slack's formats and chatty's. Webhook payloads and exported messages have the
-//! same shape, so apps and imports share this code.
+//! Converts between Slack's formats and chatty's, for imports, webhooks and the Slack-compatible
+//! API. They share this code, because a message has the same JSON in all three.
+//!
+//! That JSON is called a *payload*. It can hold its content in three fields: `text` in Slack's
+//! markup, `blocks` such as sections and rows of buttons, and `attachments`, the older cards with a
+//! coloured bar. A payload is either flattened to Markdown, or turned into a layout for clients.
 //!
 //! - `mrkdwn.rs`: converts Slack's markup, *mrkdwn*, to chatty's Markdown
 //! - `to_mrkdwn.rs`: converts the other way
@@ -9,6 +13,8 @@
 //! - `files.rs`: describes a message's files in text
 //! - `emoji.rs`: looks up Slack's names for emoji
 //! - `export.rs`: reads a workspace's export
+//!
+//! This file has the entry points for text and reactions, and small functions for reading JSON.
 
 mod blocks;
 mod controls;
@@ -28,31 +34,36 @@ use serde_json::Value;
 pub use to_mrkdwn::to_mrkdwn;
 
 /// Flattens a message's `text`, `blocks` and `attachments` to chatty's Markdown. It ignores what it
-/// doesn't understand, so the result may be empty. It may also be longer than a message.
+/// doesn't understand, so the result may be empty. The result may also be too long for a message.
 pub fn payload_text(payload: &Value) -> String {
     mrkdwn::Converter::new(&mrkdwn::Names::default()).message(payload)
 }
 
-/// Like [`payload_text`], with the names of the users and channels whose IDs occur in it.
+/// Like [`payload_text`], but shows a mention such as `<@U123>` by name. `names` has the names of
+/// users and channels by their Slack IDs.
 pub fn payload_text_with(payload: &Value, names: &BTreeMap<String, String>) -> String {
-    let names =
-        mrkdwn::Names { users: names.clone(), channels: names.clone(), emoji: BTreeMap::new() };
-    mrkdwn::Converter::new(&names).message(payload)
+    mrkdwn::Converter::new(&converter_names(names)).message(payload)
 }
 
-/// Converts the mentions in Markdown that an app has written, given the names for their IDs.
+/// Converts only the mentions, such as `<@U123>`, in a text that an app has written in Markdown.
+/// `names` has the names of users and channels by their Slack IDs.
 pub fn markdown_with(markdown: &str, names: &BTreeMap<String, String>) -> String {
-    let names =
-        mrkdwn::Names { users: names.clone(), channels: names.clone(), emoji: BTreeMap::new() };
-    mrkdwn::Converter::new(&names).references(markdown)
+    mrkdwn::Converter::new(&converter_names(names)).references(markdown)
 }
 
-/// The reaction with one of Slack's names. Any other name is taken for a custom emoji.
+/// Prepares names by Slack ID for a converter. The same map serves for users and for channels,
+/// because their IDs never coincide.
+fn converter_names(names: &BTreeMap<String, String>) -> mrkdwn::Names {
+    mrkdwn::Names { users: names.clone(), channels: names.clone(), emoji: BTreeMap::new() }
+}
+
+/// Converts Slack's name for an emoji, such as `tada`, to a reaction in chatty, such as `🎉`. An
+/// unknown name is taken for a custom emoji, and becomes `:name:`.
 pub fn reaction_named(name: &str) -> String {
     emoji::by_name(name).map_or_else(|| format!(":{name}:"), str::to_owned)
 }
 
-/// The reverse of [`reaction_named`].
+/// Converts a reaction in chatty to Slack's name for it. This is the reverse of [`reaction_named`].
 pub fn reaction_name(reaction: &str) -> String {
     emoji::name_of(reaction).unwrap_or_else(|| reaction.trim_matches(':').to_owned())
 }
@@ -62,7 +73,7 @@ pub(crate) fn text<'a>(object: &'a Value, key: &str) -> &'a str {
     object[key].as_str().unwrap_or_default()
 }
 
-/// The first of these fields that has text.
+/// The text of the first of these fields that has any. Empty if none has.
 pub(crate) fn first_text<'a>(object: &'a Value, keys: &[&str]) -> &'a str {
     keys.iter().map(|key| text(object, key)).find(|text| !text.is_empty()).unwrap_or_default()
 }
@@ -72,15 +83,15 @@ pub(crate) fn list<'a>(object: &'a Value, key: &str) -> &'a [Value] {
     object[key].as_array().map_or(&[], Vec::as_slice)
 }
 
-/// A text's letters and digits, which don't depend on its markup.
+/// A text's letters and digits. Two texts can be compared by these even if their markup differs.
 fn letters(text: &str) -> impl Iterator<Item = char> {
     text.chars().filter(|c| c.is_alphanumeric())
 }
 
-/// Whether a text repeats part of another, apart from punctuation and case.
+/// Whether `whole` contains `part`, if only letters and digits are compared, and case is ignored.
 fn is_within(part: &str, whole: &str) -> bool {
-    let bare = |text| letters(text).collect::<String>().to_lowercase();
-    part.is_empty() || bare(whole).contains(&bare(part))
+    let lowercase_letters = |text| letters(text).collect::<String>().to_lowercase();
+    part.is_empty() || lowercase_letters(whole).contains(&lowercase_letters(part))
 }
 
 #[cfg(test)]

@@ -1,4 +1,17 @@
-//! Checks the blocks and attachments of a message or a view, and turns them into what clients draw.
+//! Checks the blocks and attachments that an app or a webhook sends in Slack's format, and converts
+//! them to the [`Layout`] that chatty's clients show. Here that conversion is called *drawing*.
+//!
+//! A *payload* is the JSON of a message or of a *view*, which is a modal or an App Home. Its
+//! `blocks` are sections, rows of buttons, inputs and so on. A message can also have `attachments`,
+//! Slack's older cards with a coloured bar. A payload is drawn as a list of [`Part`]s: one for its
+//! own blocks, and one for each attachment. `controls.rs` draws the buttons, menus and input
+//! fields, which are called *controls*.
+//!
+//! A layout also stores its *source*: the payload itself, compressed with [`pack`]. Apps get their
+//! own JSON back from it.
+//!
+//! A parameter named `path` is a JSON pointer to the value that is being drawn, such as
+//! `/blocks/1/element`. Errors report it.
 
 use std::collections::BTreeSet;
 
@@ -9,20 +22,26 @@ use serde_json::Value;
 
 use super::controls::{Directory, plain_label};
 use super::layout::{join, marked};
-use super::mrkdwn::{Converter, Names};
-use super::{list, text};
+use super::mrkdwn::Converter;
+use super::{converter_names, list, text};
 
-/// Slack's limits.
+// These five limits are Slack's.
 const MESSAGE_BLOCKS_MAX: usize = 50;
 const VIEW_BLOCKS_MAX: usize = 100;
 const ATTACHMENTS_MAX: usize = 100;
 const FIELDS_MAX: usize = 10;
 const ELEMENTS_MAX: usize = 25;
+
 /// The most bytes that a source is unpacked to. No request's body is larger.
 const SOURCE_BYTES_MAX: usize = 1 << 20;
+const DEFLATE_LEVEL: u8 = 6;
+/// The colour of an attachment's bar if it has no valid one, as `0xRRGGBB`.
 const GREY: u32 = 0xdd_dd_dd;
+/// The fields of an attachment that are left out of its main text, and handled separately.
+const SEPARATE_KEYS: [&str; 7] =
+    ["pretext", "color", "fields", "blocks", "actions", "footer", "fallback"];
 
-/// What has blocks.
+/// Where blocks are shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Surface {
@@ -30,97 +49,114 @@ pub enum Surface {
     Message,
     /// A modal, whose inputs are submitted together.
     Modal,
-    /// An App Home.
+    /// An App Home, the page that an app shows to each user.
     Home,
 }
 
-/// What is wrong with some blocks, in the form of Slack's explanations.
+/// Why a payload's blocks or attachments are refused. It is displayed like Slack's own errors.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error("[ERROR] {reason} [json-pointer:{path}]")]
 pub struct InvalidBlocks {
     reason: String,
+    /// A JSON pointer to the invalid value.
     path: String,
 }
 
+impl InvalidBlocks {
+    fn new(reason: &str, path: &str) -> Self {
+        Self { reason: reason.into(), path: path.into() }
+    }
+}
+
+/// Fails with `reason` unless the condition holds.
 pub(super) fn require(holds: bool, reason: &str, path: &str) -> Result<(), InvalidBlocks> {
-    if holds { Ok(()) } else { Err(InvalidBlocks { reason: reason.into(), path: path.into() }) }
+    if holds { Ok(()) } else { Err(InvalidBlocks::new(reason, path)) }
 }
 
-/// Compresses JSON.
+/// Compresses a payload, so that it can be stored as the source of a layout.
 pub fn pack(source: &Value) -> Vec<u8> {
-    miniz_oxide::deflate::compress_to_vec(source.to_string().as_bytes(), 6)
+    miniz_oxide::deflate::compress_to_vec(source.to_string().as_bytes(), DEFLATE_LEVEL)
 }
 
-/// The reverse of [`pack`]. Anything but an object gives an empty one.
+/// The reverse of [`pack`]. Returns an empty object if the bytes don't unpack to a JSON object.
 pub fn unpack(packed: &[u8]) -> Value {
     let json = miniz_oxide::inflate::decompress_to_vec_with_limit(packed, SOURCE_BYTES_MAX);
     let source = json.ok().and_then(|json| serde_json::from_slice(&json).ok());
     Value::Object(source.unwrap_or_default())
 }
 
-/// Gives each object that lacks this key a value that none of the others has.
-fn assign<'a>(objects: impl IntoIterator<Item = &'a mut Value>, key: &str) {
+/// Gives an ID such as `_0` to each object that has none under `id_key`. No other of these objects
+/// has the same ID.
+fn assign_missing_ids<'a>(objects: impl IntoIterator<Item = &'a mut Value>, id_key: &str) {
     let objects: Vec<_> = objects.into_iter().filter(|object| object.is_object()).collect();
-    let taken: BTreeSet<_> = objects.iter().map(|object| text(object, key).to_owned()).collect();
-    let mut free = (0..).map(|number| format!("_{number}")).filter(|id| !taken.contains(id));
-    for object in objects.into_iter().filter(|object| text(object, key).is_empty()) {
-        object[key] = free.next().into();
+    let used_ids: BTreeSet<_> =
+        objects.iter().map(|object| text(object, id_key).to_owned()).collect();
+    let mut unused_ids =
+        (0..).map(|number| format!("_{number}")).filter(|id| !used_ids.contains(id));
+    for object in objects.into_iter().filter(|object| text(object, id_key).is_empty()) {
+        object[id_key] = unused_ids.next().into();
     }
 }
 
-fn items<'a>(object: &'a mut Value, key: &str) -> impl Iterator<Item = &'a mut Value> + use<'a> {
+/// The elements of an array field. There are none if the field is missing or not an array.
+fn list_mut<'a>(object: &'a mut Value, key: &str) -> impl Iterator<Item = &'a mut Value> + use<'a> {
     object.get_mut(key).and_then(Value::as_array_mut).into_iter().flatten()
 }
 
-/// Gives each block and each control an ID if it has none, as Slack does. Apps find values by these.
+/// Gives each block a `block_id` and each control an `action_id` if it has none, as Slack does.
+/// Apps look up what a user has entered by these IDs.
 pub fn assign_ids(payload: &mut Value) {
+    // Iterating over the fields is the way to borrow two of them mutably at once.
     let mut blocks = Vec::new();
     let mut attachments = Vec::new();
     for (key, value) in payload.as_object_mut().into_iter().flatten() {
         match (key.as_str(), value) {
-            ("blocks", Value::Array(all)) => blocks.extend(all),
-            ("attachments", Value::Array(all)) => attachments.extend(all),
+            ("blocks", Value::Array(elements)) => blocks.extend(elements),
+            ("attachments", Value::Array(elements)) => attachments.extend(elements),
             _ => {}
         }
     }
+    blocks.extend(attachments.into_iter().flat_map(|attachment| list_mut(attachment, "blocks")));
 
-    blocks.extend(attachments.into_iter().flat_map(|attachment| items(attachment, "blocks")));
+    // An `action_id` only needs to be unique within its block.
     for block in &mut blocks {
         match text(block, "type") {
-            "actions" => assign(items(block, "elements"), "action_id"),
-            "input" => assign(block.get_mut("element"), "action_id"),
+            "actions" => assign_missing_ids(list_mut(block, "elements"), "action_id"),
+            "input" => assign_missing_ids(block.get_mut("element"), "action_id"),
             "section" if block["accessory"]["type"] != "image" => {
-                assign(block.get_mut("accessory"), "action_id");
+                assign_missing_ids(block.get_mut("accessory"), "action_id");
             }
             _ => {}
         }
     }
-    assign(blocks, "block_id");
+    assign_missing_ids(blocks, "block_id");
 }
 
-/// The parts that a payload's `text`, `blocks` and `attachments` are drawn as.
+/// Converts a payload's `text`, `blocks` and `attachments` to the parts of a layout. A view has
+/// only blocks, which need their IDs from [`assign_ids`] first. `directory` has the users and rooms
+/// that the payload refers to.
 ///
 /// # Errors
-/// The first thing that Slack would refuse too.
+/// The payload breaks one of Slack's rules. The error describes the first violation.
 pub fn draw(
     payload: &Value,
     surface: Surface,
     directory: &Directory,
 ) -> Result<Vec<Part>, InvalidBlocks> {
-    let names = Names {
-        users: directory.names.clone(),
-        channels: directory.names.clone(),
-        ..Names::default()
-    };
+    let names = converter_names(&directory.names);
     let mut drawing = Drawing { converter: Converter::new(&names), directory, surface };
-    let mut blocks = drawing.blocks(payload, "")?;
-    if surface != Surface::Message {
-        let ids: BTreeSet<_> =
-            list(payload, "blocks").iter().map(|block| text(block, "block_id")).collect();
-        require(ids.len() == list(payload, "blocks").len(), "block_id must be unique", "/blocks")?;
+    let root_path = "";
+    let mut blocks = drawing.blocks(payload, root_path)?;
+
+    let is_view = surface != Surface::Message;
+    if is_view {
+        let given_blocks = list(payload, "blocks");
+        let ids: BTreeSet<_> = given_blocks.iter().map(|block| text(block, "block_id")).collect();
+        require(ids.len() == given_blocks.len(), "block_id must be unique", "/blocks")?;
         return Ok(vec![Part { bar: None, blocks }]);
     }
 
+    // A message's `text` is only shown if it has no blocks.
     if blocks.is_empty() {
         blocks.extend(paragraph(drawing.converter.main_text(payload)));
     }
@@ -129,6 +165,7 @@ pub fn draw(
     let attachments = list(payload, "attachments");
     require(attachments.len() <= ATTACHMENTS_MAX, "too many attachments", "/attachments")?;
     for (index, attachment) in attachments.iter().enumerate() {
+        // A `pretext` is shown above its attachment, without the bar, so it is a part of its own.
         let pretext = paragraph(drawing.converter.field(attachment, "pretext"));
         parts.push(Part { bar: None, blocks: pretext.into_iter().collect() });
         parts.push(drawing.attachment(attachment, &format!("/attachments/{index}"))?);
@@ -137,182 +174,198 @@ pub fn draw(
     Ok(parts)
 }
 
-/// The layout of a message whose text and buttons take `used` bytes. One without blocks and attachments has none.
+/// Makes the layout of a message, or returns `None` if it has neither blocks nor attachments.
+///
+/// The layout shares the message's size limit with its text and buttons, which take `used_bytes`.
 ///
 /// # Errors
-/// Why it can only be stored as text.
+/// The payload is invalid, or its layout is too large. The message can still be stored as text.
 pub fn message_layout(
     payload: &Value,
     directory: &Directory,
-    used: usize,
+    used_bytes: usize,
 ) -> Result<Option<Layout>, InvalidBlocks> {
     if list(payload, "blocks").is_empty() && list(payload, "attachments").is_empty() {
         return Ok(None);
     }
 
-    let given = ["text", "mrkdwn", "blocks", "attachments"]
+    // The source keeps only the fields that are drawn.
+    let present_keys = ["text", "mrkdwn", "blocks", "attachments"]
         .into_iter()
         .filter(|key| !payload[*key].is_null());
-    let mut source = Value::from_iter(given.map(|key| (key, payload[key].clone())));
+    let mut source = Value::from_iter(present_keys.map(|key| (key, payload[key].clone())));
     assign_ids(&mut source);
+
     let too_large = format!("with its text and buttons, it must fit into {TEXT_BYTES_MAX} bytes");
-    require(used < TEXT_BYTES_MAX, &too_large, "/blocks")?;
-    let layout =
-        Layout { parts: draw(&source, Surface::Message, directory)?, source: pack(&source).into() };
-    require(used + to_bytes(&layout).len() <= TEXT_BYTES_MAX, &too_large, "/blocks")?;
+    require(used_bytes < TEXT_BYTES_MAX, &too_large, "/blocks")?;
+    let parts = draw(&source, Surface::Message, directory)?;
+    let layout = Layout { parts, source: pack(&source).into() };
+    require(used_bytes + to_bytes(&layout).len() <= TEXT_BYTES_MAX, &too_large, "/blocks")?;
     Ok(Some(layout))
 }
 
+/// A section with only this text, or `None` if the text is blank.
 fn paragraph(text: String) -> Option<Block> {
-    (!text.trim().is_empty()).then_some(Block::Section {
-        text,
-        fields: Vec::new(),
-        accessory: None,
-    })
+    if text.trim().is_empty() {
+        return None;
+    }
+    Some(Block::Section { text, fields: Vec::new(), accessory: None })
 }
 
-fn colour(name: &str) -> u32 {
-    let digits = name.trim_start_matches('#');
-    match name {
+/// Converts an attachment's `color` to `0xRRGGBB`. It is one of three names, `#rgb` or `#rrggbb`.
+fn parse_colour(colour: &str) -> u32 {
+    let digits = colour.trim_start_matches('#');
+    match colour {
         "good" => 0x2e_b6_7d,
         "warning" => 0xda_a0_38,
         "danger" => 0xd0_1e_1e,
         _ if digits.len() == 3 => {
-            colour(&digits.chars().flat_map(|digit| [digit; 2]).collect::<String>())
+            let doubled: String = digits.chars().flat_map(|digit| [digit; 2]).collect();
+            parse_colour(&doubled)
         }
-        _ => u32::from_str_radix(digits, 16).ok().filter(|_| digits.len() == 6).unwrap_or(GREY),
+        _ if digits.len() == 6 => u32::from_str_radix(digits, 16).unwrap_or(GREY),
+        _ => GREY,
     }
 }
 
+/// What is needed to draw one payload. `controls.rs` adds the methods that draw controls.
 pub(super) struct Drawing<'a> {
+    /// Converts texts to Markdown. Its `element` flattens any block or element to text, and its
+    /// `field` does so for one field of an object.
     pub(super) converter: Converter<'a>,
+    /// The users and rooms that the payload refers to.
     pub(super) directory: &'a Directory,
     surface: Surface,
 }
 
 impl Drawing<'_> {
-    fn blocks(&mut self, owner: &Value, path: &str) -> Result<Vec<Block>, InvalidBlocks> {
-        let all = list(owner, "blocks");
+    /// Draws the `blocks` of `parent`, which is the payload or one of its attachments.
+    fn blocks(&mut self, parent: &Value, path: &str) -> Result<Vec<Block>, InvalidBlocks> {
+        let blocks = list(parent, "blocks");
         let max =
             if self.surface == Surface::Message { MESSAGE_BLOCKS_MAX } else { VIEW_BLOCKS_MAX };
-        require(
-            all.len() <= max,
-            &format!("no more than {max} items allowed"),
-            &format!("{path}/blocks"),
-        )?;
-        let blocks = all.iter().enumerate();
-        blocks.map(|(index, block)| self.block(block, &format!("{path}/blocks/{index}"))).collect()
+        let list_path = format!("{path}/blocks");
+        require(blocks.len() <= max, &format!("no more than {max} items allowed"), &list_path)?;
+
+        let numbered = blocks.iter().enumerate();
+        numbered.map(|(index, block)| self.block(block, &format!("{list_path}/{index}"))).collect()
     }
 
     fn block(&mut self, block: &Value, path: &str) -> Result<Block, InvalidBlocks> {
+        match text(block, "type") {
+            "" => Err(InvalidBlocks::new("missing required field: type", path)),
+            "divider" => Ok(Block::Divider),
+            "header" => Ok(Block::Header(plain_label(&block["text"]))),
+            "context" => Ok(Block::Context(self.converter.element(block))),
+            "section" => self.section_block(block, path),
+            "actions" | "context_actions" => self.actions_block(block, path),
+            "input" => self.input_block(block, path),
+            // Any other block is flattened to its text, if it has any.
+            kind => {
+                let flattened = paragraph(self.converter.element(block));
+                Ok(flattened.unwrap_or_else(|| Block::Unsupported(kind.into())))
+            }
+        }
+    }
+
+    /// Draws a row of controls.
+    fn actions_block(&mut self, block: &Value, path: &str) -> Result<Block, InvalidBlocks> {
+        let elements = list(block, "elements");
+        let reason = format!("must have 1 to {ELEMENTS_MAX} elements");
+        require((1..=ELEMENTS_MAX).contains(&elements.len()), &reason, path)?;
+
         let block_id = text(block, "block_id");
-        Ok(match text(block, "type") {
-            "" => {
-                return require(false, "missing required field: type", path)
-                    .map(|()| Block::Divider);
-            }
-            "divider" => Block::Divider,
-            "header" => Block::Header(plain_label(&block["text"])),
-            "context" => Block::Context(self.converter.element(block)),
-            "section" => self.section(block, path)?,
-            "actions" | "context_actions" => {
-                let elements = list(block, "elements");
-                let reason = format!("must have 1 to {ELEMENTS_MAX} elements");
-                require((1..=ELEMENTS_MAX).contains(&elements.len()), &reason, path)?;
-                Block::Actions(self.controls(elements, block_id, &format!("{path}/elements"))?)
-            }
-            "input" => {
-                require(block["label"].is_object(), "missing required field: label", path)?;
-                let mut control =
-                    self.control(&block["element"], block_id, format!("{path}/element"))?;
-                require(control.kind != ControlKind::Button, "a button is no input", path)?;
-                control.is_reported = block["dispatch_action"] == true;
-                control.is_required = self.surface == Surface::Modal && block["optional"] != true;
-                Block::Input {
-                    label: plain_label(&block["label"]),
-                    hint: plain_label(&block["hint"]),
-                    control,
-                }
-            }
-            kind => paragraph(self.converter.element(block))
-                .unwrap_or_else(|| Block::Unsupported(kind.into())),
+        let controls = self.controls(elements, block_id, &format!("{path}/elements"))?;
+        Ok(Block::Actions(controls))
+    }
+
+    /// Draws one control with a label.
+    fn input_block(&mut self, block: &Value, path: &str) -> Result<Block, InvalidBlocks> {
+        require(block["label"].is_object(), "missing required field: label", path)?;
+        let block_id = text(block, "block_id");
+        let mut control = self.control(&block["element"], block_id, format!("{path}/element"))?;
+        require(control.kind != ControlKind::Button, "a button is no input", path)?;
+
+        // The app is notified of each use of an input only if it asks for that.
+        control.is_reported = block["dispatch_action"] == true;
+        control.is_required = self.surface == Surface::Modal && block["optional"] != true;
+        Ok(Block::Input {
+            label: plain_label(&block["label"]),
+            hint: plain_label(&block["hint"]),
+            control,
         })
     }
 
-    fn section(&mut self, block: &Value, path: &str) -> Result<Block, InvalidBlocks> {
+    /// Draws a text with its fields, and with its *accessory*: an image or a control beside it.
+    fn section_block(&mut self, block: &Value, path: &str) -> Result<Block, InvalidBlocks> {
         let fields = list(block, "fields");
-        require(
-            block["text"]["text"].is_string() || !fields.is_empty(),
-            "must define either text or fields",
-            path,
-        )?;
-        require(
-            fields.len() <= FIELDS_MAX,
-            &format!("no more than {FIELDS_MAX} fields allowed"),
-            path,
-        )?;
+        let has_text = block["text"]["text"].is_string();
+        require(has_text || !fields.is_empty(), "must define either text or fields", path)?;
+        let too_many_fields = format!("no more than {FIELDS_MAX} fields allowed");
+        require(fields.len() <= FIELDS_MAX, &too_many_fields, path)?;
 
         let mut body = self.converter.field(block, "text");
         let element = &block["accessory"];
         let mut accessory = None;
         if element["type"] == "image" {
+            // An image becomes a link below the text.
             body = join([body, self.converter.element(element)], "\n");
         } else if !element.is_null() {
-            accessory = Some(self.control(
-                element,
-                text(block, "block_id"),
-                format!("{path}/accessory"),
-            )?);
+            let block_id = text(block, "block_id");
+            accessory = Some(self.control(element, block_id, format!("{path}/accessory"))?);
         }
+
         let fields = fields.iter().map(|field| self.converter.element(field)).collect();
         Ok(Block::Section { text: body, fields, accessory })
     }
 
+    /// Draws an attachment, except for its `pretext`, as a part with a coloured bar.
     fn attachment(&mut self, attachment: &Value, path: &str) -> Result<Part, InvalidBlocks> {
-        let Some(mut main) = attachment.as_object().cloned() else {
-            return require(false, "must be an object", path).map(|()| Part::default());
+        let Some(mut main_content) = attachment.as_object().cloned() else {
+            return Err(InvalidBlocks::new("must be an object", path));
         };
 
-        let drawn_apart = ["pretext", "color", "fields", "blocks", "actions", "footer", "fallback"];
-        main.retain(|key, _| !drawn_apart.contains(&key.as_str()));
-        let mut blocks: Vec<_> =
-            paragraph(self.converter.attachment(&main.into(), true)).into_iter().collect();
-        for run in
-            list(attachment, "fields").chunk_by(|a, b| a["short"] == true && b["short"] == true)
-        {
-            let fields = run.iter().map(|field| {
-                let title = marked(&self.converter.field(field, "title"), "**");
-                join([title, self.converter.field(field, "value")], "\n")
-            });
-            blocks.push(Block::Section {
-                text: String::new(),
-                fields: fields.collect(),
-                accessory: None,
-            });
-        }
+        // The author, the title, the text and the image are flattened to one paragraph.
+        main_content.retain(|key, _| !SEPARATE_KEYS.contains(&key.as_str()));
+        let keeps_link_preview = true;
+        let main_text = self.converter.attachment(&Value::Object(main_content), keeps_link_preview);
+        let mut blocks: Vec<_> = paragraph(main_text).into_iter().collect();
 
+        // Consecutive short fields share a section. Every other field gets its own.
+        let both_short = |one: &Value, next: &Value| one["short"] == true && next["short"] == true;
+        for fields in list(attachment, "fields").chunk_by(both_short) {
+            blocks.push(self.attachment_fields(fields));
+        }
         blocks.extend(self.blocks(attachment, path)?);
-        if blocks.is_empty()
-            && text(attachment, "pretext").is_empty()
-            && list(attachment, "actions").is_empty()
-        {
+
+        // The `fallback` describes the attachment, and is shown only in place of other content.
+        let actions = list(attachment, "actions");
+        if blocks.is_empty() && text(attachment, "pretext").is_empty() && actions.is_empty() {
             blocks.extend(paragraph(self.converter.field(attachment, "fallback")));
         }
 
-        let actions = list(attachment, "actions");
         require(actions.len() <= ELEMENTS_MAX, "too many actions", path)?;
         if !actions.is_empty() {
+            // An attachment's `callback_id` takes the place of a `block_id`.
             let callback_id = text(attachment, "callback_id");
-            blocks.push(Block::Actions(self.controls(
-                actions,
-                callback_id,
-                &format!("{path}/actions"),
-            )?));
+            let controls = self.controls(actions, callback_id, &format!("{path}/actions"))?;
+            blocks.push(Block::Actions(controls));
         }
 
         let footer = self.converter.field(attachment, "footer");
-        blocks.extend((!footer.is_empty()).then_some(Block::Context(footer)));
-        Ok(Part { bar: Some(colour(text(attachment, "color"))), blocks })
+        if !footer.is_empty() {
+            blocks.push(Block::Context(footer));
+        }
+        Ok(Part { bar: Some(parse_colour(text(attachment, "color"))), blocks })
+    }
+
+    /// Draws some of an attachment's fields as one section. Each has a bold title above its value.
+    fn attachment_fields(&mut self, fields: &[Value]) -> Block {
+        let texts = fields.iter().map(|field| {
+            let bold_title = marked(&self.converter.field(field, "title"), "**");
+            join([bold_title, self.converter.field(field, "value")], "\n")
+        });
+        Block::Section { text: String::new(), fields: texts.collect(), accessory: None }
     }
 }
 
@@ -414,7 +467,8 @@ mod tests {
         );
     }
 
-    fn json() -> impl Strategy<Value = Value> {
+    /// Generates nested JSON from the keys and the values that occur in payloads.
+    fn arbitrary_json() -> impl Strategy<Value = Value> {
         let words = [
             "section",
             "actions",
@@ -457,12 +511,15 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_json_is_drawn_or_refused_and_gets_its_ids_once(blocks in json(), attachments in json()) {
+        fn any_json_is_drawn_or_refused_and_gets_its_ids_once(
+            blocks in arbitrary_json(), attachments in arbitrary_json(),
+        ) {
             let mut payload = json!({ "blocks": [blocks], "attachments": [attachments] });
             assign_ids(&mut payload);
-            let mut again = unpack(&pack(&payload));
-            assign_ids(&mut again);
-            prop_assert_eq!(&again, &payload);
+            let mut assigned_twice = unpack(&pack(&payload));
+            assign_ids(&mut assigned_twice);
+            prop_assert_eq!(&assigned_twice, &payload);
+
             for part in draw(&payload, Surface::Message, &Directory::default()).unwrap_or_default() {
                 for control in part.blocks.iter().flat_map(Block::controls) {
                     prop_assert!(payload.pointer(&control.path).is_some() && control.allows(&control.initial));
