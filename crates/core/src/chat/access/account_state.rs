@@ -1,5 +1,12 @@
-//! Whether an account is active, and what each reason for being inactive stops. That depends on the
-//! [`Scope`], which is the kind of credential in use, such as a login, an API token or a webhook.
+//! Decides whether an account is active, which means that it can act and receive messages.
+//!
+//! An account can be inactive for several reasons, which [`Inactivity`] lists. Whether a reason
+//! stops the account depends on the [`Scope`], which is the kind of credential in use. For example,
+//! an account that lacks a required second factor can't use its logins, but its API tokens and
+//! webhooks still work.
+//!
+//! The gate calls [`check_active`] for sessions. Pushes, webhooks and links have no session, and
+//! call it themselves. A [`Refusal`] is an error code with a message for the user.
 
 #![deny(clippy::wildcard_enum_match_arm)]
 
@@ -21,18 +28,20 @@ const HOUR_MS: u64 = 3_600_000;
 /// Why an account is not active.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Inactivity {
+    /// The account was deleted.
     Deleted,
+    /// The account is suspended, or belongs to an external member whose access has ended.
     Suspended,
-    /// The sign-on provider no longer admits its user.
+    /// The single sign-on provider no longer admits the account's user.
     RefusedByProvider,
     /// The chat requires a second factor, and the account has none.
     LacksFactor,
-    /// Its user has to log in at the sign-on provider again.
+    /// The account's user has to log in at the single sign-on provider again.
     SignOnExpired,
 }
 
 impl Inactivity {
-    /// All reasons, in the order in which they are reported.
+    /// All reasons. If several apply to an account, the first is reported.
     pub(crate) const ALL: [Self; 5] = [
         Self::Deleted,
         Self::Suspended,
@@ -48,14 +57,15 @@ impl Inactivity {
                 true
             }
             Scope::ApiToken | Scope::Bot | Scope::PostingBot => !matches!(self, Self::LacksFactor),
-            // A room's alerts must not stop because someone has left or is on holiday.
+            // The account is the webhook's creator. A room's alerts must not stop because that
+            // user has left or is on holiday.
             Scope::Webhook => matches!(self, Self::Suspended | Self::RefusedByProvider),
         }
     }
 
     /// The refusal for an account, or `None` if this reason does not apply to it.
     fn refusal(self, state: &ReplicatedState, now_ms: u64, account: AccountId) -> Option<Refusal> {
-        let expired = || {
+        let sign_on_expired = || {
             let reason = text!(
                 "login-expired",
                 "your single sign-on has expired; log in to the web app again, which also resumes your other devices"
@@ -65,14 +75,17 @@ impl Inactivity {
 
         match self {
             Self::Deleted => state.account_deletion(account).map(|_| {
+                // An erased account was deleted together with its messages.
                 let is_erased = state.is_account_erased(account);
                 let cause = if is_erased { Cause::AccountErased } else { Cause::AccountDeleted };
                 (ErrorReason::BadToken, cause.text())
             }),
-            Self::Suspended => Some((ErrorReason::Forbidden, suspension(state, now_ms, account)?)),
-            Self::RefusedByProvider => state.is_refused_by_provider(account).then(expired),
+            Self::Suspended => {
+                suspension(state, now_ms, account).map(|message| (ErrorReason::Forbidden, message))
+            }
+            Self::RefusedByProvider => state.is_refused_by_provider(account).then(sign_on_expired),
             Self::LacksFactor => state.lacks_required_factor(account).then(factor_required),
-            Self::SignOnExpired => state.is_login_expired(account).then(expired),
+            Self::SignOnExpired => state.is_login_expired(account).then(sign_on_expired),
         }
     }
 
@@ -92,22 +105,22 @@ impl Inactivity {
 
 /// Checks that an account can act, and receive, with credentials of this scope.
 pub(crate) fn check_active(
-    replicated: &ReplicatedState,
+    state: &ReplicatedState,
     now_ms: u64,
     account: AccountId,
     scope: Scope,
 ) -> Result<(), Refusal> {
-    let is_ignored = |inactivity| match inactivity {
+    let is_skipped_by_bug = |inactivity| match inactivity {
         Inactivity::Deleted => bug!(DeletedAccountAttaches),
         Inactivity::RefusedByProvider => bug!(RefusedUsersWebhookPosts),
         Inactivity::Suspended | Inactivity::LacksFactor | Inactivity::SignOnExpired => false,
     };
 
-    // An app depends on its responsible user. That user can't be an external member, who could read
-    // the app's rooms with its token.
-    if let Some((user, _)) = replicated.app(account)
-        && (check_active(replicated, now_ms, user, Scope::Webhook).is_err()
-            || replicated.is_external(user))
+    // An app is paused by the same reasons that stop a webhook of its responsible user. That user
+    // also must not be an external member, who could read the app's rooms with its token.
+    if let Some((responsible_user, _setup)) = state.app(account)
+        && (check_active(state, now_ms, responsible_user, Scope::Webhook).is_err()
+            || state.is_external(responsible_user))
     {
         let reason = text!(
             "app-paused",
@@ -117,20 +130,22 @@ pub(crate) fn check_active(
     }
 
     for inactivity in Inactivity::ALL {
-        if inactivity.stops(scope) && !is_ignored(inactivity) {
-            inactivity.check(replicated, now_ms, account)?;
+        if inactivity.stops(scope) && !is_skipped_by_bug(inactivity) {
+            inactivity.check(state, now_ms, account)?;
         }
     }
     Ok(())
 }
 
-/// Whether an account is inactive for a reason that its user can't end. It then gets no roles and
-/// no rooms.
-pub(crate) fn is_removed(replicated: &ReplicatedState, now_ms: u64, account: AccountId) -> bool {
-    [Inactivity::Deleted, Inactivity::Suspended, Inactivity::RefusedByProvider]
-        .into_iter()
-        .any(|inactivity| inactivity.check(replicated, now_ms, account).is_err())
-        || replicated.is_replaced(account)
+/// Whether an account is inactive for a reason that its user can't remedy, unlike an expired
+/// sign-on or a missing second factor. Such an account is given no roles and no rooms.
+pub(crate) fn is_removed(state: &ReplicatedState, now_ms: u64, account: AccountId) -> bool {
+    let reasons = [Inactivity::Deleted, Inactivity::Suspended, Inactivity::RefusedByProvider];
+    let is_inactive =
+        reasons.into_iter().any(|reason| reason.check(state, now_ms, account).is_err());
+
+    // An account is replaced when its user links another account to their single sign-on.
+    is_inactive || state.is_replaced(account)
 }
 
 /// The refusal for an account that has to set up a second factor.
@@ -142,8 +157,8 @@ pub(crate) fn factor_required() -> Refusal {
     (ErrorReason::SecondFactorRequired, reason)
 }
 
-/// The message for a user who is suspended now, or `None` if they are not. An external member whose
-/// access has ended counts as suspended. A suspension never applies to the owner.
+/// The message for a user who is suspended at `now_ms`, or `None` if they are not. An external
+/// member whose access has ended counts as suspended. A suspension never applies to the owner.
 pub(crate) fn suspension(state: &ReplicatedState, now_ms: u64, account: AccountId) -> Option<Text> {
     let access_ends_ms = state.external(account).and_then(|external| external.ends_ms);
     if access_ends_ms.is_some_and(|ends_ms| ends_ms <= now_ms) {
@@ -153,14 +168,12 @@ pub(crate) fn suspension(state: &ReplicatedState, now_ms: u64, account: AccountI
         ));
     }
 
-    let (term, reason, _) = state.get(registers::suspension(account))?;
-    let duration = match term {
+    let (term, reason, _visitor_trace) = state.get(registers::suspension(account))?;
+    let remaining_time = match term {
         Term::Over => return None,
-        Term::Until(until_ms) => {
-            // The suspension is over if no time remains.
-            let remaining_ms = until_ms.checked_sub(now_ms)?;
-            Some(format_duration(remaining_ms)?)
-        }
+        Term::Until(until_ms) if until_ms <= now_ms => return None,
+        Term::Until(until_ms) => format_duration(until_ms - now_ms),
+        // A permanent suspension has no remaining time to show.
         Term::ForGood => None,
     };
     if owner(state) == Some(account) || bug!(SuspendedStays) {
@@ -168,7 +181,7 @@ pub(crate) fn suspension(state: &ReplicatedState, now_ms: u64, account: AccountI
     }
 
     let reason = if reason.is_empty() { String::new() } else { format!(": {reason}") };
-    Some(match duration {
+    Some(match remaining_time {
         Some(duration) => text!(
             "account-suspended-for",
             "your account is suspended for {duration}{reason}",
@@ -179,7 +192,7 @@ pub(crate) fn suspension(state: &ReplicatedState, now_ms: u64, account: AccountI
     })
 }
 
-/// Formats a remaining time, or returns `None` if it is zero.
+/// Formats a duration, rounded up to hours, or to days from two days on. Returns `None` for zero.
 fn format_duration(ms: u64) -> Option<Text> {
     let hours = ms.div_ceil(HOUR_MS);
     match hours {
@@ -196,8 +209,9 @@ mod tests {
 
     #[test]
     fn remaining_time_is_shown_in_hours_then_days() {
-        let texts = [0, 1, HOUR_MS, HOUR_MS + 1, 47 * HOUR_MS, 47 * HOUR_MS + 1, 72 * HOUR_MS];
-        let texts = texts.map(|ms| format_duration(ms).unwrap_or_default());
+        let durations_ms =
+            [0, 1, HOUR_MS, HOUR_MS + 1, 47 * HOUR_MS, 47 * HOUR_MS + 1, 72 * HOUR_MS];
+        let texts = durations_ms.map(|ms| format_duration(ms).unwrap_or_default());
         assert_eq!(texts, ["", "an hour", "an hour", "2 hours", "47 hours", "2 days", "3 days"]);
     }
 }

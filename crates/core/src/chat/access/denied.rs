@@ -1,4 +1,13 @@
-//! Messages for denied requests. They reveal no more about a room than the user is allowed to know.
+//! The reasons for which a user is denied a permission in a room, and the messages that explain
+//! them.
+//!
+//! The access checks return a [`Denied`]. [`Denied::to_refusal`] turns it into a [`Refusal`], which
+//! is the error code and the message that the client receives. A message reveals no more about a
+//! room than the user is allowed to know. For example, a user who tries to read a hidden private
+//! room is told that there is no such room.
+//!
+//! The file also has the refusals for rooms that don't exist, or that this server may not have
+//! received yet.
 
 use chatty_protocol::features::room::flags::archived_reason;
 use chatty_protocol::features::room::policy::{Door, Writers};
@@ -18,7 +27,7 @@ pub(crate) struct Removal {
     pub(crate) by: String,
     /// The reason that the moderator gave, which may be empty.
     pub(crate) reason: String,
-    /// `None` for a kick.
+    /// How much longer the ban lasts, or `None` for a kick.
     pub(crate) ban: Option<BanRemaining>,
 }
 
@@ -63,33 +72,36 @@ pub(crate) enum BanRemaining {
 }
 
 impl BanRemaining {
-    /// Converts from milliseconds; 0 means permanent.
+    /// Converts the remaining time of a ban from milliseconds, where 0 stands for a permanent ban.
     pub(crate) const fn of(ms: u64) -> Self {
         if ms == 0 { Self::Permanent } else { Self::Ms(ms) }
     }
 }
 
 impl ToArg for BanRemaining {
+    /// Words the remaining time for use inside a message, as in "for 3 more hours".
     fn to_arg(&self) -> Arg {
         const MINUTE_MS: u64 = 60_000;
         const HOUR_MINUTES: u64 = 60;
         const DAY_MINUTES: u64 = 24 * HOUR_MINUTES;
 
-        // Hours are used from two hours on, and days from two days on. Every unit is rounded up.
-        Arg::Text(match self {
-            Self::Permanent => text!("ban-permanent", "permanently"),
-            Self::Ms(ms) => match ms.div_ceil(MINUTE_MS) {
-                0 | 1 => text!("ban-last-minute", "for 1 more minute"),
-                count @ 2..120 => text!("ban-minutes-left", "for {count} more minutes", count),
-                minutes @ 120..2880 => {
-                    let count = minutes.div_ceil(HOUR_MINUTES);
-                    text!("ban-hours-left", "for {count} more hours", count)
-                }
-                minutes => {
-                    let count = minutes.div_ceil(DAY_MINUTES);
-                    text!("ban-days-left", "for {count} more days", count)
-                }
-            },
+        let minutes = match self {
+            Self::Permanent => return Arg::Text(text!("ban-permanent", "permanently")),
+            Self::Ms(ms) => ms.div_ceil(MINUTE_MS),
+        };
+
+        // Every unit is rounded up.
+        Arg::Text(if minutes <= 1 {
+            text!("ban-last-minute", "for 1 more minute")
+        } else if minutes < 2 * HOUR_MINUTES {
+            let count = minutes;
+            text!("ban-minutes-left", "for {count} more minutes", count)
+        } else if minutes < 2 * DAY_MINUTES {
+            let count = minutes.div_ceil(HOUR_MINUTES);
+            text!("ban-hours-left", "for {count} more hours", count)
+        } else {
+            let count = minutes.div_ceil(DAY_MINUTES);
+            text!("ban-days-left", "for {count} more days", count)
         })
     }
 }
@@ -97,27 +109,28 @@ impl ToArg for BanRemaining {
 /// The reason that a permission is denied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Denied {
-    /// The user must not learn that the room exists.
+    /// The room is private and hidden, so the user must not learn that it exists.
     Unknown,
-    /// The user sees only the room's name in the directory.
+    /// The room is private but listed in the directory, and the user has not been admitted.
     Uninvited,
-    /// The user can join, but has not.
+    /// The user was admitted to the room, but has not joined it yet.
     Unjoined,
-    /// The user was removed from a room with this join policy.
+    /// The user was kicked or banned. The room's join policy decides whether a kicked user can
+    /// rejoin by themselves.
     Removal(Removal, Door),
-    /// The account is new, and a user at the same address was banned.
+    /// The account is new, and a user at the same IP address was banned.
     AddressBanned,
     /// The user needs at least this access level.
     BelowLevel(AccessLevel),
-    /// The user is read-only.
+    /// A moderator has made the user read-only.
     Quiet,
-    /// Only this group can post.
+    /// The room's write policy lets only these users post.
     Writers(Writers),
-    /// The user is not a member, and matches a ban mask.
+    /// The user is not a member, and matches a ban mask: an IRC-style pattern of banned users.
     MaskBanned,
-    /// The user is a member, and matches a ban mask.
+    /// The user is a member and matches a ban mask, so they can read but not post.
     Silenced,
-    /// The room has a key, and the user has not presented one.
+    /// The room has a key, which is its password, and the user has not presented one.
     NeedsKey,
     /// The user presented the wrong key for the room.
     WrongKey,
@@ -127,15 +140,17 @@ pub(crate) enum Denied {
     SteppedDown,
     /// The room is archived.
     Archived,
-    /// Only the user's role in the chat would allow it, and their app password or certificate can't use that role.
+    /// The request needs the user's role in the whole chat, such as administrator. They are logged
+    /// in with an app password or a certificate, which can't use that role.
     LimitedLogin,
     /// The room is a group conversation, whose members are equals. It has no moderators.
     Equals,
-    /// The user is an external member, and shares no room with someone in this group conversation.
+    /// The user is an external member, and no longer shares a room with someone in this group
+    /// conversation. This has nothing to do with a server that is cut off.
     CutOff,
 }
 
-/// The refusal for a room that does not exist.
+/// The refusal for a room name that does not exist.
 pub(crate) fn no_such_room(name: &str) -> Refusal {
     let message = text!(
         "no-such-room-name",
@@ -150,11 +165,11 @@ pub(crate) fn no_such_room_id() -> Refusal {
     (ErrorReason::NoSuchRoom, text!("no-such-room", "there is no such room"))
 }
 
-/// The refusal for a room whose events this server may lack. `away` lists the unreachable servers, which may know
-/// the room.
-pub(crate) fn room_not_replicated(name: &str, away: &[ServerName]) -> Refusal {
-    let away: Vec<&str> = away.iter().map(ServerName::as_str).collect();
-    let reason = if away.is_empty() {
+/// The refusal for a room name that this server doesn't know, but whose events it may still lack.
+/// `unreachable` lists the servers that it can't reach, which may know the room.
+pub(crate) fn room_not_replicated(name: &str, unreachable: &[ServerName]) -> Refusal {
+    let unreachable: Vec<&str> = unreachable.iter().map(ServerName::as_str).collect();
+    let message = if unreachable.is_empty() {
         text!(
             "room-not-synced",
             "this server has no record of room {name} yet: try again in a moment",
@@ -165,16 +180,19 @@ pub(crate) fn room_not_replicated(name: &str, away: &[ServerName]) -> Refusal {
             "room-unreachable",
             "this server has no record of room {name}, and cannot reach {servers} to check: try again later",
             name,
-            servers = away.join(", ")
+            servers = unreachable.join(", ")
         )
     };
-    (ErrorReason::NotHere, reason)
+    (ErrorReason::NotHere, message)
 }
 
 impl Denied {
-    /// Builds the refusal. `name` is the room name that the requester used.
+    /// Builds the refusal for a request that needed `permission`. `name` is the room name that the
+    /// requester used.
     pub(crate) fn to_refusal(&self, name: impl ToArg, permission: Permission) -> Refusal {
-        let reason = match self {
+        let message = match self {
+            // These requests would create the room if its name were free. So the user has to be
+            // told that they can't use the name, but nothing more.
             Self::Unknown
                 if matches!(permission, Permission::Join | Permission::Watch | Permission::Say) =>
             {
@@ -254,14 +272,15 @@ impl Denied {
                 )
             }
         };
-        (self.reason_code(permission), reason)
+        (self.error_code(permission), message)
     }
 
-    /// The machine-readable reason.
-    fn reason_code(&self, permission: Permission) -> ErrorReason {
+    /// The error code for a request that needed `permission`.
+    fn error_code(&self, permission: Permission) -> ErrorReason {
         match self {
             Self::Removal(Removal { ban: None, .. }, _) => ErrorReason::Kicked,
             Self::Removal(..) => ErrorReason::Banned,
+            // Apart from a kick or a ban, every denial of a post has the same code.
             _ if permission == Permission::Say => ErrorReason::CannotWrite,
             Self::Unknown | Self::Uninvited => ErrorReason::ByInvitation,
             Self::Unjoined => ErrorReason::JoinFirst,
@@ -282,8 +301,8 @@ impl Denied {
         }
     }
 
-    /// Builds the refusal for a room that was requested by ID. If the user was removed from the room, the refusal
-    /// does not reveal the room's name.
+    /// Builds the refusal for a room that was requested by ID. If the user was removed from the
+    /// room, the refusal does not reveal the room's name.
     pub(crate) fn to_refusal_by_id(
         &self,
         state: &ReplicatedState,
@@ -316,7 +335,8 @@ fn who_can_post(writers: Writers, name: impl ToArg) -> Text {
     }
 }
 
-/// The error for an app password or a certificate that tries something which only a full login can do.
+/// The message for a user who is logged in with an app password or a certificate, and tries
+/// something that only a full login can do.
 pub(crate) fn limited_login() -> Text {
     text!(
         "app-login-restricted",
