@@ -1,14 +1,22 @@
-//! Account state besides the nickname: registered name, password and devices, and which tokens are
-//! accepted.
+//! Reads an account's password and devices from its registers, and decides which session tokens the
+//! account accepts. Names are in [`nicknames`].
 //!
-//! All of it is stored in registers of the account's own room. Every token carries the
-//! [generation](Generation) of the credentials under which it was issued. A new password therefore
-//! invalidates all older tokens on each server as soon as it arrives, and no list of tokens is
-//! needed.
+//! A token's [`LoginClaims`] name a [`Generation`], which is one version of the account's
+//! credentials: its password, its second factor and its link to a single sign-on provider. Changing
+//! any of them starts a new generation. That invalidates all older tokens on each server as soon as
+//! the change arrives, so no list of tokens is needed. A guest has no credentials, and so no
+//! generation.
 //!
-//! A token also names its device, so a single device can be revoked. A device gets its access from a login, or from
-//! another device that approves it. App passwords and certificates are stored as devices too, and the device that
-//! added one is called its source. [`DeviceOrigin`] records these links, along which a revocation spreads.
+//! A token also names its device, so a single device can be revoked. Each device has a register,
+//! its "record". A device gets its access in one of three ways:
+//!
+//! - It logs in.
+//! - Another device, its "approver", approves it.
+//! - It is an app password or a certificate that another device, its "source", has added.
+//!
+//! [`DeviceOrigin`] lists a device's approvers and sources. Revoking a source also revokes the
+//! devices that it added. Revoking an approver only invalidates the approvals that it gives
+//! afterwards.
 
 pub(crate) mod cache;
 pub(crate) mod nicknames;
@@ -16,7 +24,7 @@ pub(crate) mod nicknames;
 use std::collections::BTreeSet;
 
 use chatty_protocol::features::account::app_passwords::APP_PASSWORD_PREFIX;
-use chatty_protocol::features::account::certificate::DEVICE_PREFIX;
+use chatty_protocol::features::account::certificate::DEVICE_PREFIX as CERTIFICATE_PREFIX;
 use serde::{Deserialize, Serialize};
 
 use super::state::ReplicatedState;
@@ -34,19 +42,22 @@ use crate::types::time::Hlc;
 use crate::types::token::{DeviceScope, LoginClaims};
 use crate::types::translatable::Text;
 
-/// The subkey of the registered name under [`ACCOUNT`].
+/// The subkey of the registered name. An account has several registers of the kind [`ACCOUNT`],
+/// which their subkeys tell apart.
 pub(crate) const NAME: u128 = 1;
-/// The subkey of the password: the event's ID and the hash (a PHC string).
+/// The subkey of the password. The register holds the ID of the change that set the password, and
+/// its hash.
 pub(crate) const PASSWORD: u128 = 2;
-/// The subkey of a guest's last visit, if their name can expire: a [`GuestUsage`].
+/// The subkey of the register that holds a guest's [`GuestUsage`].
 pub(crate) const LAST_USED: u128 = 3;
 
-/// Stands for the device on which a guest joined, which has no record.
+/// Stands for a guest's first device when it approves another one. That device never logged in, so
+/// it has no record.
 pub(crate) const GUEST_DEVICE: DeviceId = DeviceId::new(0);
 /// The maximum number of devices per account.
 pub(crate) const DEVICES_MAX: usize = 1000;
 
-/// The state of a guest's name.
+/// Whether a guest still uses their name, which is released after a long absence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum GuestUsage {
     /// The guest was connected at the time of the write.
@@ -58,40 +69,47 @@ pub(crate) enum GuestUsage {
 /// The password of an account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Password<'a> {
-    /// The ID of the event that set it.
+    /// The ID of the change that set the password.
     pub(crate) event: Mid,
-    /// When it was set.
+    /// When the password was set.
     pub(crate) set_at: Hlc,
-    /// The stored hash.
+    /// The password's hash, in the PHC string format.
     pub(crate) hash: &'a str,
 }
 
-/// A device as stored in its register.
+/// A device's record, as stored in its register.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct StoredDevice {
     /// The name that its user gave it.
     pub(crate) name: String,
-    /// The generation with which it last logged in.
+    /// The ID of the [`Generation`] with which the device last logged in.
     pub(crate) password: Mid,
     /// Whether its tokens are accepted.
     pub(crate) access: DeviceAccess,
 }
 
-/// The devices through which a device got its access. It follows the [`StoredDevice`] in its register.
+/// The devices through which a device got its access. They are stored after the [`StoredDevice`] in
+/// the device's register.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub(crate) struct DeviceOrigin {
-    /// For a certificate or an app password, the devices that added it. Revoking any of them revokes this device too.
+    /// For a certificate or an app password, the devices that added it. Revoking any of them
+    /// revokes this device too.
     pub(crate) sources: BTreeSet<DeviceId>,
-    /// The devices that approved this device, or one through which it got its access. This device counts as revoked
-    /// if an approver was already revoked at the time, or is an app password or a certificate. A server of 0.3.0
-    /// accepted such an approval while it lacked the approver's record.
+    /// The devices that approved this device, or that approved any device through which it got its
+    /// access.
+    ///
+    /// This device counts as revoked if an approver had already been revoked when this record was
+    /// written, or if an approver is an app password or a certificate. A server of 0.3.0 accepted
+    /// such an approval while it lacked the approver's record.
     pub(crate) approvers: BTreeSet<DeviceId>,
 }
 
 impl DeviceOrigin {
-    /// The origin that a new device inherits from the device `from`, which adds it. Revoked approvers are left out.
-    pub(crate) fn inherited(state: &ReplicatedState, account: AccountId, from: DeviceId) -> Self {
-        let mut origin = state.device_origin(account, from);
+    /// The origin that a new device inherits from the device `parent`, which approves or adds it.
+    /// The parent's revoked approvers are left out, or the new device would count as revoked at
+    /// once.
+    pub(crate) fn inherited(state: &ReplicatedState, account: AccountId, parent: DeviceId) -> Self {
+        let mut origin = state.device_origin(account, parent);
         origin.approvers.retain(|approver| state.revoked_at(account, *approver).is_none());
         origin
     }
@@ -100,16 +118,18 @@ impl DeviceOrigin {
 /// Whether a device's tokens are accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum DeviceAccess {
-    /// They are accepted.
+    /// The device's tokens are accepted.
     Open,
-    /// Permanently revoked. Its holder must log in with the password, and then counts as a new
-    /// device.
+    /// The device is permanently revoked. Its holder must log in with the password, and then counts
+    /// as a new device.
     TakenBack,
 }
 
 impl DeviceAccess {
-    /// A server that has not received a revocation may log in a device of the same name. That must
-    /// not restore the lost device's access.
+    /// How a write of this value is merged with other writes to the device's register.
+    ///
+    /// A revocation is final. A server that has not received it may log in a device of the same
+    /// name, and that later write must not restore the revoked device's access.
     pub(crate) const fn merge(self) -> Merge {
         match self {
             Self::Open => Merge::Last,
@@ -123,6 +143,8 @@ impl ReplicatedState {
     pub(crate) fn password(&self, account: AccountId) -> Option<Password<'_>> {
         let password = self.stored_password(account)?;
 
+        // Linking an account to a sign-on provider ends the password that it had before, unless the
+        // account is the owner's.
         let predates_link = password.set_at < self.credential_changes(account).link.since;
         let is_replaced_by_link = predates_link && !self.link_keeps_password(account);
         if is_replaced_by_link || self.is_provider_managed(account) {
@@ -138,7 +160,9 @@ impl ReplicatedState {
         Some(Password { event, set_at: key.hlc, hash })
     }
 
-    /// The time of a device's last change, and its state. The state includes revocations through its origin.
+    /// A device's record, with the time at which it was last written, or `None` if this server has
+    /// none. A device that counts as revoked because of its [`DeviceOrigin`] is returned as
+    /// revoked.
     pub(crate) fn device(
         &self,
         account: AccountId,
@@ -155,7 +179,7 @@ impl ReplicatedState {
         Some((key.hlc, stored))
     }
 
-    /// Whether a device counts as revoked because of the devices from which it got its access. `written_at` is when
+    /// Whether a device counts as revoked because of its sources or approvers. `written_at` is when
     /// its record was written.
     fn is_revoked_through_origin(
         &self,
@@ -178,12 +202,15 @@ impl ReplicatedState {
             return true;
         }
 
-        // App passwords and certificates can't approve devices, but a server of 0.3.0 may have let one do so.
-        self.approvers(account, device).iter().any(|approver| self.is_app(account, *approver))
+        // App passwords and certificates can't approve devices, but a server of 0.3.0 may have let
+        // one do so.
+        self.all_approvers(account, device)
+            .iter()
+            .any(|approver| self.is_app_password_or_certificate(account, *approver))
     }
 
-    /// Extends `sources` with their own sources, and so on. The server that wrote a device's record may not have known
-    /// all of them.
+    /// Extends `sources` with their own sources, and so on. The server that wrote a device's record
+    /// may not have known all of them.
     fn all_sources(
         &self,
         account: AccountId,
@@ -191,40 +218,41 @@ impl ReplicatedState {
     ) -> BTreeSet<DeviceId> {
         let mut pending: Vec<_> = sources.iter().copied().collect();
         while let Some(source) = pending.pop() {
-            for earlier in self.device_origin(account, source).sources {
-                if sources.insert(earlier) {
-                    pending.push(earlier);
+            for ancestor in self.device_origin(account, source).sources {
+                if sources.insert(ancestor) {
+                    pending.push(ancestor);
                 }
             }
         }
         sources
     }
 
-    /// Whether a device is an app password or a certificate.
-    fn is_app(&self, account: AccountId, device: DeviceId) -> bool {
-        let Some((stored, sources, _)) = self.get(registers::device(account, device)) else {
+    fn is_app_password_or_certificate(&self, account: AccountId, device: DeviceId) -> bool {
+        let Some((stored, sources, _approvers)) = self.get(registers::device(account, device))
+        else {
             return false;
         };
         if !sources.or_default().is_empty() {
             return true;
         }
 
-        // Servers before 0.4.0 drop the sources when they revoke a device, so only its name is left to tell.
-        let has_app_name =
-            stored.name.starts_with(APP_PASSWORD_PREFIX) || stored.name.starts_with(DEVICE_PREFIX);
-        stored.access == DeviceAccess::TakenBack && has_app_name
+        // Servers before 0.4.0 drop the sources when they revoke a device, so only the prefix of
+        // its name still shows its kind.
+        let has_app_password_name = stored.name.starts_with(APP_PASSWORD_PREFIX);
+        let has_certificate_name = stored.name.starts_with(CERTIFICATE_PREFIX);
+        stored.access == DeviceAccess::TakenBack && (has_app_password_name || has_certificate_name)
     }
 
     /// All devices whose approval a device depends on, directly or through other devices.
-    fn approvers(&self, account: AccountId, device: DeviceId) -> BTreeSet<DeviceId> {
+    fn all_approvers(&self, account: AccountId, device: DeviceId) -> BTreeSet<DeviceId> {
         let mut approvers = BTreeSet::new();
         let mut visited = BTreeSet::new();
         let mut pending = vec![device];
         while let Some(current) = pending.pop() {
             let origin = self.device_origin(account, current);
-            for earlier in origin.approvers.union(&origin.sources) {
-                if visited.insert(*earlier) {
-                    pending.push(*earlier);
+            for ancestor in origin.approvers.union(&origin.sources) {
+                if visited.insert(*ancestor) {
+                    pending.push(*ancestor);
                 }
             }
             approvers.extend(origin.approvers);
@@ -232,14 +260,16 @@ impl ReplicatedState {
         approvers
     }
 
-    /// What a device can do. It is `Unknown` while this server lacks the record of the device, or of one that approved it.
+    /// Whether a device has full access (`Full`), or is an app password or a certificate (`App`).
+    /// The answer is `Unknown` while this server lacks the record of the device or of one of its
+    /// approvers.
     pub(crate) fn device_scope(&self, account: AccountId, device: DeviceId) -> DeviceScope {
-        if self.is_app(account, device) {
+        if self.is_app_password_or_certificate(account, device) {
             return DeviceScope::App;
         }
 
         let has_all_records = self
-            .approvers(account, device)
+            .all_approvers(account, device)
             .into_iter()
             .filter(|approver| *approver != GUEST_DEVICE)
             .chain([device])
@@ -247,25 +277,32 @@ impl ReplicatedState {
         if has_all_records { DeviceScope::Full } else { DeviceScope::Unknown }
     }
 
-    /// Whether the chat was restored from a backup after this Unix millisecond.
-    pub(crate) fn is_restored_since(&self, ms: u64) -> bool {
-        Some(ms) < self.restored_ms
+    /// Whether the chat was restored from a backup after `since_ms`, in Unix milliseconds.
+    pub(crate) fn is_restored_since(&self, since_ms: u64) -> bool {
+        self.restored_ms.is_some_and(|restored_ms| since_ms < restored_ms)
     }
 
-    /// When a device itself was revoked. This ignores revocations through its origin.
+    /// When a device itself was revoked, or `None` if it wasn't. This ignores revocations through
+    /// its origin.
     fn revoked_at(&self, account: AccountId, device: DeviceId) -> Option<Hlc> {
         let Written { value: (stored, ..), key, .. } =
             self.written(registers::device(account, device))?;
         (stored.access == DeviceAccess::TakenBack).then_some(key.hlc)
     }
 
-    /// When an account last revoked a device, in Unix milliseconds, or 0.
+    /// When an account last revoked a device, in Unix milliseconds, or 0 if it never has.
     pub(crate) fn last_revocation_ms(&self, account: AccountId) -> u64 {
-        let devices = self.subjects(DEVICE, RoomId::own(account)).map(DeviceId::new);
-        devices.filter_map(|id| self.revoked_at(account, id)).max().unwrap_or_default().ms()
+        let revocations = self.device_ids(account).filter_map(|id| self.revoked_at(account, id));
+        revocations.max().unwrap_or_default().ms()
     }
 
-    /// The origin that is stored with a device. It is empty if this server has no record of the device.
+    /// The IDs of all devices of an account that have a record, including revoked ones.
+    fn device_ids(&self, account: AccountId) -> impl Iterator<Item = DeviceId> {
+        self.subjects(DEVICE, RoomId::own(account)).map(DeviceId::new)
+    }
+
+    /// The origin that is stored with a device. It is empty if this server has no record of the
+    /// device.
     pub(crate) fn device_origin(&self, account: AccountId, device: DeviceId) -> DeviceOrigin {
         let Some((_, sources, approvers)) = self.get(registers::device(account, device)) else {
             return DeviceOrigin::default();
@@ -273,28 +310,34 @@ impl ReplicatedState {
         DeviceOrigin { sources: sources.or_default(), approvers: approvers.or_default() }
     }
 
-    /// The claims for a token of a device, if it has access.
+    /// The claims to put into a new token for a device, or `None` unless the device is
+    /// [active](Self::active_device).
     pub(crate) fn claims_of(&self, account: AccountId, device: DeviceId) -> Option<LoginClaims> {
         self.active_device(account, device)?;
         Some(self.generation(account).unwrap_or_default().claims(device))
     }
 
-    /// A guest's last visit, if their name can expire.
+    /// When a guest's [`GuestUsage`] was last written: at their last recorded visit, or when their
+    /// name was released. It is `None` if neither has happened.
     pub(crate) fn last_used(&self, account: AccountId) -> Option<Hlc> {
         let register = registers::guest_usage(account).raw();
         self.winner(&register).map(|key| key.hlc)
     }
 
-    /// The devices that can connect without the password, each with the time of its last change.
+    /// An account's [active](Self::active_device) devices, each with the time at which its record
+    /// was last written.
     pub(crate) fn devices(&self, account: AccountId) -> Vec<(DeviceId, Hlc, StoredDevice)> {
-        let ids = self.subjects(DEVICE, RoomId::own(account)).map(DeviceId::new);
-        ids.filter_map(|id| {
-            self.active_device(account, id).map(|(since, device)| (id, since, device))
-        })
-        .collect()
+        self.device_ids(account)
+            .filter_map(|id| {
+                let (written_at, device) = self.active_device(account, id)?;
+                Some((id, written_at, device))
+            })
+            .collect()
     }
 
-    /// Like [`Self::device`], but `None` unless the device can connect without the password.
+    /// Like [`Self::device`], but `None` unless the device is active, which means that it can
+    /// connect without logging in again. An active device is not revoked, has logged in with the
+    /// current generation, and did so after the cluster's keys were last replaced.
     pub(crate) fn active_device(
         &self,
         account: AccountId,
@@ -308,30 +351,32 @@ impl ReplicatedState {
         })
     }
 
-    /// The ID that a device of this name gets at a password login. It stays the same until the device is revoked.
-    /// Returns `None` if all IDs for the name were revoked: see [`device_name_exhausted`].
+    /// The ID that a device of this name gets at a password login. Each name has a fixed sequence
+    /// of IDs, and the first that is not revoked is used. Returns `None` if all were revoked: see
+    /// [`device_name_exhausted`].
     pub(crate) fn device_named(&self, account: AccountId, name: &str) -> Option<DeviceId> {
-        let is_open = |id: &DeviceId| {
+        let is_unrevoked = |id: &DeviceId| {
             self.device(account, *id).is_none_or(|(_, device)| device.access == DeviceAccess::Open)
         };
-        (0..DEVICES_MAX).map(|nth| device_id(name, nth)).find(is_open)
+        (0..DEVICES_MAX).map(|nth| device_id(name, nth)).find(is_unrevoked)
     }
 
-    /// Checks that an account accepts a token issued with these credentials.
+    /// Checks that an account accepts a token with these claims. `claims` is `None` for a token
+    /// that was issued without a login, such as a guest's.
     ///
     /// # Errors
-    /// The reason, and what to do about it.
+    /// A message that tells the user why the token is refused, and what to do about it.
     pub(crate) fn accepts_token(
         &self,
         account: AccountId,
-        given: Option<&LoginClaims>,
+        claims: Option<&LoginClaims>,
     ) -> Result<(), Text> {
         if bug!(TokenForEver) {
             return Ok(());
         }
 
-        // If the password was lost, so was whatever may have revoked the token.
-        if given.is_some_and(|given| self.is_password_lost_in_restore(account, given)) {
+        // A backup that lacks the token's password also lacks any later revocation of the token.
+        if claims.is_some_and(|claims| self.is_password_lost_in_restore(account, claims)) {
             return Err(text!(
                 "password-not-in-backup",
                 "the chat was restored from a backup that lacks this password; log in \
@@ -339,15 +384,16 @@ impl ReplicatedState {
             ));
         }
 
-        // A guest has no generation, nor has an account whose password has not reached this server yet.
+        // A guest has no generation, nor has an account whose password has not reached this server
+        // yet. Once there is a generation, a token without claims is outdated too.
         if let Some(generation) = self.generation(account)
-            && given.is_none_or(|given| is_superseded(given, generation))
+            && claims.is_none_or(|claims| is_superseded(claims, generation))
         {
-            return Err(self.outdated_login(account, given));
+            return Err(self.outdated_token_message(account, claims));
         }
 
-        let is_revoked = given
-            .and_then(|given| self.device(account, given.device))
+        let is_revoked = claims
+            .and_then(|claims| self.device(account, claims.device))
             .is_some_and(|(_, device)| device.access == DeviceAccess::TakenBack);
         if is_revoked && !bug!(DeviceStays) {
             if self.password(account).is_none() {
@@ -361,26 +407,32 @@ impl ReplicatedState {
         Ok(())
     }
 
-    /// Whether a token names credentials that were set before the chat was restored, but that the backup lacked.
-    fn is_password_lost_in_restore(&self, account: AccountId, given: &LoginClaims) -> bool {
-        self.is_restored_since(given.set_at.ms())
-            && self
-                .generation(account)
-                .is_none_or(|known| known.id != given.password && known.since < given.set_at)
+    /// Whether a token names a generation that began before the chat was restored, but that the
+    /// backup lacked.
+    fn is_password_lost_in_restore(&self, account: AccountId, claims: &LoginClaims) -> bool {
+        let is_newer_than =
+            |known: Generation| known.id != claims.password && known.since < claims.set_at;
+        self.is_restored_since(claims.set_at.ms())
+            && self.generation(account).is_none_or(is_newer_than)
     }
 
-    /// The error for a token of an older generation. It says which of the account's credentials has changed.
-    fn outdated_login(&self, account: AccountId, given: Option<&LoginClaims>) -> Text {
+    /// The error for a token of an older generation. It says which of the account's credentials has
+    /// changed.
+    fn outdated_token_message(&self, account: AccountId, claims: Option<&LoginClaims>) -> Text {
         let changes = self.credential_changes(account);
-        let token_since = given.map(|given| given.set_at).unwrap_or_default();
-        if self.password(account).is_none() || changes.link.since > token_since {
+        let token_since = claims.map(|claims| claims.set_at).unwrap_or_default();
+        let has_link_changed = changes.link.since > token_since;
+        let has_password_changed = changes.password.since > token_since;
+        let has_used_second_factor = changes.factor != Generation::default();
+
+        if self.password(account).is_none() || has_link_changed {
             text!(
                 "provider-link-changed",
                 "this account's single sign-on was changed; log in again"
             )
-        } else if given.is_none() {
+        } else if claims.is_none() {
             text!("password-now-required", "this account has a password now; log in with it")
-        } else if changes.factor != Generation::default() && changes.password.since <= token_since {
+        } else if has_used_second_factor && !has_password_changed {
             text!("second-factor-changed", "this account's second factor was changed; log in again")
         } else {
             text!(
@@ -391,10 +443,10 @@ impl ReplicatedState {
     }
 }
 
-/// Whether `current` has replaced the credentials that a token names. A token with newer credentials is not
-/// superseded, because another server may know of a change that has not arrived here yet.
-fn is_superseded(given: &LoginClaims, current: Generation) -> bool {
-    given.password != current.id && given.set_at <= current.since
+/// Whether `current` has replaced the generation that a token names. A token of a newer generation
+/// is not superseded, because another server may know of a change that has not arrived here yet.
+fn is_superseded(claims: &LoginClaims, current: Generation) -> bool {
+    claims.password != current.id && claims.set_at <= current.since
 }
 
 /// The ID of the `nth` device with this name.
@@ -421,66 +473,78 @@ mod tests {
     use crate::types::time::Key;
 
     const ANN: AccountId = AccountId::new(1);
-    const OLD: &str = "this account's password was changed; log in with the new one";
+    const PASSWORD_CHANGED: &str = "this account's password was changed; log in with the new one";
 
-    fn keep(
+    /// Writes one of Ann's registers, with the timestamp `at`.
+    fn write_register(
         state: &mut ReplicatedState,
-        register: (u16, u128),
+        (kind, subkey): (u16, u128),
         merge: Merge,
         value: &impl Serialize,
         at: u64,
     ) {
         let key = Key { hlc: Hlc::from_bits(at), origin: Origin::new(1), seq: at };
         let value = postcard::to_allocvec(value).unwrap();
-        let name = RegisterKey::Feature(register.0, RoomId::own(ANN), register.1);
-        state.write_for_tests(name, Register::Feature { key, merge, value, by: ANN });
+        let register = RegisterKey::Feature(kind, RoomId::own(ANN), subkey);
+        state.write_for_tests(register, Register::Feature { key, merge, value, by: ANN });
     }
 
-    fn set_password(state: &mut ReplicatedState, event: u128, at: u64) {
-        keep(state, (ACCOUNT, PASSWORD), Merge::Last, &(Mid::new(event), "hash"), at);
+    fn set_password(state: &mut ReplicatedState, password_id: u128, at: u64) {
+        write_register(
+            state,
+            (ACCOUNT, PASSWORD),
+            Merge::Last,
+            &(Mid::new(password_id), "hash"),
+            at,
+        );
     }
 
     fn set_device(
         state: &mut ReplicatedState,
         device: DeviceId,
-        password: u128,
+        password_id: u128,
         access: DeviceAccess,
         at: u64,
     ) {
-        let stored = StoredDevice { name: "laptop".into(), password: Mid::new(password), access };
-        keep(state, (DEVICE, device.bits()), access.merge(), &stored, at);
+        let stored =
+            StoredDevice { name: "laptop".into(), password: Mid::new(password_id), access };
+        write_register(state, (DEVICE, device.bits()), access.merge(), &stored, at);
     }
 
-    fn given(password: u128, at: u64) -> LoginClaims {
+    /// The claims of a token for Ann's laptop, issued under the password that was set at `at`.
+    fn laptop_claims(password_id: u128, at: u64) -> LoginClaims {
         let device = device_id("laptop", 0);
-        LoginClaims { password: Mid::new(password), set_at: Hlc::from_bits(at), device }
+        LoginClaims { password: Mid::new(password_id), set_at: Hlc::from_bits(at), device }
     }
 
-    fn accepts(state: &ReplicatedState, given: Option<&LoginClaims>) -> Result<(), String> {
-        Ok(state.accepts_token(ANN, given)?)
+    fn accepts(state: &ReplicatedState, claims: Option<&LoginClaims>) -> Result<(), String> {
+        Ok(state.accepts_token(ANN, claims)?)
     }
 
     #[test]
     fn account_accepts_only_tokens_of_current_password() {
         let mut state = ReplicatedState::default();
-        assert_eq!((accepts(&state, None), accepts(&state, Some(&given(1, 10)))), (Ok(()), Ok(())));
+        assert_eq!(
+            (accepts(&state, None), accepts(&state, Some(&laptop_claims(1, 10)))),
+            (Ok(()), Ok(()))
+        );
         set_password(&mut state, 1, 10);
         let reason = "this account has a password now; log in with it";
         assert_eq!(
-            (accepts(&state, None), accepts(&state, Some(&given(1, 10)))),
+            (accepts(&state, None), accepts(&state, Some(&laptop_claims(1, 10)))),
             (Err(reason.into()), Ok(()))
         );
         set_password(&mut state, 2, 20);
-        assert_eq!(accepts(&state, Some(&given(1, 10))), Err(OLD.into()));
+        assert_eq!(accepts(&state, Some(&laptop_claims(1, 10))), Err(PASSWORD_CHANGED.into()));
         assert_eq!(
-            accepts(&state, Some(&given(1, 20))),
-            Err(OLD.into()),
-            "of two at once one counts"
+            accepts(&state, Some(&laptop_claims(1, 20))),
+            Err(PASSWORD_CHANGED.into()),
+            "of two passwords that were set at the same time, only the stored one counts"
         );
         assert_eq!(
-            accepts(&state, Some(&given(3, 30))),
+            accepts(&state, Some(&laptop_claims(3, 30))),
             Ok(()),
-            "of a change that is not here yet"
+            "a token of a password that has not arrived yet is accepted"
         );
     }
 
@@ -495,14 +559,14 @@ mod tests {
         set_device(&mut state, laptop, 1, DeviceAccess::TakenBack, 12);
         let reason = "this device was taken back (logged out); log in with the password";
         assert_eq!(
-            (accepts(&state, Some(&given(1, 10))), state.devices(ANN).len()),
+            (accepts(&state, Some(&laptop_claims(1, 10))), state.devices(ANN).len()),
             (Err(reason.into()), 0)
         );
         assert_eq!(state.device_named(ANN, "laptop"), Some(device_id("laptop", 1)));
         assert_eq!(
-            accepts(&state, Some(&given(2, 20))),
+            accepts(&state, Some(&laptop_claims(2, 20))),
             Err(reason.into()),
-            "after a lost password change"
+            "the device stays revoked under a password that this server lacks"
         );
     }
 
@@ -515,7 +579,7 @@ mod tests {
             let mut state = ReplicatedState::default();
             set_password(&mut state, 1, 10);
             writes.iter().for_each(|(access, at)| set_device(&mut state, laptop, 1, *access, *at));
-            let is_revoked = accepts(&state, Some(&given(1, 10))).is_err();
+            let is_revoked = accepts(&state, Some(&laptop_claims(1, 10))).is_err();
             assert!(is_revoked && state.devices(ANN).is_empty(), "{writes:?}");
             writes.reverse();
         }

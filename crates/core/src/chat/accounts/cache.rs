@@ -1,65 +1,79 @@
-//! A bounded map of timestamped per-account values. It keeps only the most recent, because there
-//! may be a million accounts.
+//! A map from accounts to timestamped values, which has a fixed capacity.
+//!
+//! A server uses it for what it remembers about users only in memory, such as their away status or
+//! their last address. There may be a million accounts, so a full cache evicts the entry with the
+//! oldest timestamp. The caller supplies the timestamps, and reading an entry doesn't renew it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::types::id::AccountId;
 
-/// The capacity. When it is reached, the oldest entry is evicted.
+/// The most entries in a cache.
 const ACCOUNTS_MAX: usize = 65_536;
 
 /// A value per account, with a timestamp in Unix milliseconds.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct AccountCache<T> {
-    of: BTreeMap<AccountId, (u64, T)>,
-    /// The same accounts by time.
-    times: BTreeSet<(u64, AccountId)>,
+    /// Each account's timestamp and value.
+    entries: BTreeMap<AccountId, (u64, T)>,
+    /// The timestamp and account of every entry, oldest first, to find the entry to evict.
+    by_time: BTreeSet<(u64, AccountId)>,
 }
 
 impl<T> Default for AccountCache<T> {
     fn default() -> Self {
-        Self { of: BTreeMap::new(), times: BTreeSet::new() }
+        Self { entries: BTreeMap::new(), by_time: BTreeSet::new() }
     }
 }
 
 impl<T> AccountCache<T> {
-    /// Inserts or replaces an account's value.
+    /// Inserts or replaces an account's value, with the timestamp `since_ms`. If there is no space
+    /// for it, the oldest entry is evicted.
     pub(crate) fn set(&mut self, account: AccountId, since_ms: u64, value: T) {
         self.forget(account);
-        if self.of.len() >= ACCOUNTS_MAX
-            && let Some((_, oldest)) = self.times.pop_first()
-        {
-            self.of.remove(&oldest);
+        if self.entries.len() >= ACCOUNTS_MAX {
+            self.evict_oldest();
         }
-        self.times.insert((since_ms, account));
-        self.of.insert(account, (since_ms, value));
+
+        self.by_time.insert((since_ms, account));
+        self.entries.insert(account, (since_ms, value));
     }
 
+    fn evict_oldest(&mut self) {
+        if let Some((_, oldest)) = self.by_time.pop_first() {
+            self.entries.remove(&oldest);
+        }
+    }
+
+    /// Removes an account's entry, if it has one.
     pub(crate) fn forget(&mut self, account: AccountId) {
-        if let Some((since_ms, _)) = self.of.remove(&account) {
-            self.times.remove(&(since_ms, account));
+        if let Some((since_ms, _)) = self.entries.remove(&account) {
+            self.by_time.remove(&(since_ms, account));
         }
     }
 
+    /// An account's timestamp and value.
     pub(crate) fn get(&self, account: AccountId) -> Option<(u64, &T)> {
-        self.of.get(&account).map(|(since_ms, value)| (*since_ms, value))
+        self.entries.get(&account).map(|(since_ms, value)| (*since_ms, value))
     }
 
+    /// Every account with its timestamp and value, in the order of the account IDs.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (AccountId, u64, &T)> {
-        self.of.iter().map(|(account, (since_ms, value))| (*account, *since_ms, value))
+        self.entries.iter().map(|(account, (since_ms, value))| (*account, *since_ms, value))
     }
 
     pub(crate) fn assert_invariants(&self) {
-        assert!(self.of.len() <= ACCOUNTS_MAX, "accounts remembered over their bound");
-        assert_eq!(self.of.len(), self.times.len(), "each has its time once");
+        assert!(self.entries.len() <= ACCOUNTS_MAX, "accounts remembered over their bound");
+        // Every entry has exactly one timestamp in `by_time`.
+        assert_eq!(self.entries.len(), self.by_time.len(), "each has its time once");
     }
 }
 
 #[cfg(test)]
 impl<T> AccountCache<T> {
-    /// A cache with an orphaned timestamp, which violates an invariant.
+    /// A cache with a timestamp that belongs to no entry, which violates an invariant.
     pub(crate) fn broken() -> Self {
-        Self { times: BTreeSet::from([(1, AccountId::new(1))]), ..Self::default() }
+        Self { by_time: BTreeSet::from([(1, AccountId::new(1))]), ..Self::default() }
     }
 }
 
@@ -69,20 +83,24 @@ mod tests {
 
     #[test]
     fn oldest_entry_is_evicted() {
-        let mut latest = AccountCache::default();
+        const LATER_MS: u64 = 1 << 20;
+
+        let mut cache = AccountCache::default();
         let account = |n: usize| AccountId::new(n as u128);
         for n in 0..ACCOUNTS_MAX {
-            latest.set(account(n), n as u64, ());
+            cache.set(account(n), n as u64, ());
         }
-        // The first is no longer the oldest.
-        latest.set(account(0), 1 << 20, ());
-        latest.set(account(ACCOUNTS_MAX), 1 << 20, ());
-        latest.assert_invariants();
-        let known = [0, 1, 2, ACCOUNTS_MAX].map(|n| latest.get(account(n)).map(|(at, ())| at));
-        assert_eq!(known, [Some(1 << 20), None, Some(2), Some(1 << 20)]);
-        latest.forget(account(2));
-        latest.assert_invariants();
-        assert_eq!(latest.get(account(2)), None);
+
+        // Account 0 is renewed, so the new entry evicts account 1.
+        cache.set(account(0), LATER_MS, ());
+        cache.set(account(ACCOUNTS_MAX), LATER_MS, ());
+        cache.assert_invariants();
+        let timestamps = [0, 1, 2, ACCOUNTS_MAX].map(|n| cache.get(account(n)).map(|(ms, ())| ms));
+        assert_eq!(timestamps, [Some(LATER_MS), None, Some(2), Some(LATER_MS)]);
+
+        cache.forget(account(2));
+        cache.assert_invariants();
+        assert_eq!(cache.get(account(2)), None);
     }
 
     #[test]
