@@ -1,9 +1,13 @@
-//! Records how a call has ended, by editing the message that announced it: how long the call
-//! lasted, or that it was declined or not answered.
+//! Records how a call has ended: how long it lasted, or that it was declined or not answered.
 //!
-//! Every server follows each call, and the one that loses the last participant writes the edit in
-//! the caller's name. If that server has vanished, the others do, so there may be several edits.
-//! The edit that reports the longest call has the greatest ID, and wins.
+//! A call starts with an ordinary message that has its link. In this file, that message is the
+//! "announcement". The "ending" is added to its text by an edit in the caller's name, as in `(3 min
+//! 20 s)`.
+//!
+//! Every server follows each call through the [`Stage`]s, using its table of participants
+//! (`routes`). The server that had the last participant writes the edit. If that server becomes
+//! unreachable, all others write one after a delay, so there may be several edits. The edit that
+//! reports the longest call has the greatest ID, and wins.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -23,176 +27,219 @@ use crate::types::time::{Hlc, Now, Time};
 
 /// How long a call without participants is still followed, in case they come back.
 const IDLE_LASTS: Duration = Duration::from_mins(10);
-/// How long participants who have vanished with their server have to come back before their call
-/// counts as ended.
+/// How long a call stays in [`Stage::Vanished`] before it counts as ended.
 const VANISHED_LASTS: Duration = Duration::from_secs(20);
 /// The most calls that are followed.
 const CALLS_MAX: usize = 10_000;
-/// A call that starts longer than this after an announcement is another one.
+/// How long an announcement waits for its first participant. A call that starts later is not taken
+/// to belong to that announcement.
 const STARTS_WITHIN_MS: u64 = 120_000;
 
+/// The calls that this server follows in order to record their endings.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Endings {
-    latest: BTreeMap<RoomId, Followed>,
-    /// Vanished calls that a newer one has replaced, until their endings are written.
-    replaced: Vec<Followed>,
+    /// The call of the latest announcement in each conversation.
+    latest: BTreeMap<RoomId, FollowedCall>,
+    /// Vanished calls that a newer announcement has replaced in `latest`. The next [`record`]
+    /// writes their endings without further delay.
+    replaced: Vec<FollowedCall>,
 }
 
-/// A conversation's latest announcement, and its call.
+/// An announcement, and what this server has seen of its call.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Followed {
-    message: Identity,
+struct FollowedCall {
+    /// The room, author and ID of the announcement.
+    announcement: Identity,
+    /// The announcement's text, without an ending.
     text: String,
-    /// When the call first and last had two participants, in Unix milliseconds.
+    /// When the call first and last had at least two participants, in Unix milliseconds, or `None`
+    /// if it never had. This span is reported as its duration.
     together_ms: Option<RangeInclusive<u64>>,
     /// Whether the call had at least two participants at the last update.
     is_together: bool,
+    /// Whether any user has declined the call.
     is_declined: bool,
     stage: Stage,
-    /// When the call last had a participant.
+    /// When the call last had a participant, or else when its announcement arrived.
     active_at: Time,
 }
 
+/// How far a call has got. A vanished or ended call runs again if a participant comes back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Stage {
-    /// The message has been sent, but nobody has joined yet.
+    /// The announcement has been sent, but nobody has joined yet.
     Announced,
+    /// The call has at least one connected participant.
     Running {
-        /// Whether it has a participant on this server.
+        /// Whether one of the participants is connected to this server.
         is_here: bool,
     },
-    /// Its last participants were on a server that can't be reached.
+    /// The last participants were on another server, and became unreachable without leaving. They
+    /// may still come back.
     Vanished,
+    /// The call is over, and this server or another one has had its turn to write the ending.
     Ended,
 }
 
 impl Endings {
     /// Starts to follow a call if the event announces one.
     pub(super) fn on_event(&mut self, now: Time, event: &Event) {
+        // The test of the text is cheaper than finding the message's kind, so it comes first.
         let Some(text) = event.text().filter(|text| may_be_announcement(text)) else { return };
-        let Some(message) = event.identity() else { return };
+        let Some(announcement) = event.identity() else { return };
         if event.message_kind() != Kind::Call {
             return;
         }
 
         self.latest.retain(|_, call| now < call.active_at + IDLE_LASTS);
-        let latest = self.latest.get(&message.room);
-        let is_newest = latest.is_none_or(|call| call.message.mid < message.mid);
-        if is_newest && Ending::split(text).is_none() && self.latest.len() < CALLS_MAX {
-            let call = Followed {
-                message,
-                text: text.to_owned(),
-                together_ms: None,
-                is_together: false,
-                is_declined: false,
-                stage: Stage::Announced,
-                active_at: now,
-            };
-            let earlier = self.latest.insert(message.room, call);
-            if let Some(earlier) = earlier
-                && earlier.stage == Stage::Vanished
-            {
-                self.replaced.push(earlier);
-            }
+
+        // Message IDs begin with their time, so the greater ID is the newer announcement.
+        let followed = self.latest.get(&announcement.room);
+        let is_newest = followed.is_none_or(|call| call.announcement.mid < announcement.mid);
+        let has_ending = Ending::split(text).is_some();
+        if !is_newest || has_ending || self.latest.len() >= CALLS_MAX {
+            return;
+        }
+
+        let call = FollowedCall {
+            announcement,
+            text: text.to_owned(),
+            together_ms: None,
+            is_together: false,
+            is_declined: false,
+            stage: Stage::Announced,
+            active_at: now,
+        };
+        let earlier = self.latest.insert(announcement.room, call);
+        if let Some(earlier) = earlier
+            && earlier.stage == Stage::Vanished
+        {
+            self.replaced.push(earlier);
         }
     }
 
+    /// Notes that a user has declined a conversation's call.
     pub(super) fn on_declined(&mut self, room: RoomId) {
         self.latest.entry(room).and_modify(|call| call.is_declined = true);
     }
 
-    /// Whether an ending will become due without another event.
+    /// Whether an ending will become due by the passing of time alone, so that [`record`] has to
+    /// run again.
     pub(super) fn is_waiting(&self) -> bool {
         !self.replaced.is_empty() || self.latest.values().any(|call| call.stage == Stage::Vanished)
     }
 }
 
-impl Followed {
-    /// Updates the call from the table. Returns whether this server has to write its ending now.
+impl FollowedCall {
+    /// Advances the call to match the table of participants. Returns whether this server has to
+    /// write the call's ending now.
     fn update(&mut self, calls: &Calls, room: RoomId, now: Time, now_ms: u64) -> bool {
-        let participants = calls.present(room).count();
-        if participants > 0 || matches!(self.stage, Stage::Running { .. }) {
+        let connected = calls.present(room).count();
+        // A call that was running at the last update has been active until now.
+        let was_running = matches!(self.stage, Stage::Running { .. });
+        if connected > 0 || was_running {
             self.active_at = now;
         }
 
+        // The span also extends to the update at which the second-to-last participant is gone.
         let was_together = self.is_together;
-        self.is_together = participants > 1;
+        self.is_together = connected > 1;
         if was_together || self.is_together {
             let start_ms = self.together_ms.as_ref().map_or(now_ms, |span| *span.start());
             self.together_ms = Some(start_ms..=now_ms);
         }
 
-        if participants > 0 {
+        if connected > 0 {
             let is_here = routes_of(calls, room).any(|route| matches!(route, Route::Here(Some(_))));
             self.stage = Stage::Running { is_here };
             return false;
         }
 
-        let have_all_left = routes_of(calls, room).next().is_some()
-            && routes_of(calls, room).all(|route| !matches!(route, Route::Lost(_)));
-        let (stage, is_due) = match self.stage {
+        // Nobody is connected. Users who leave stay in the table for a while, but a call whose
+        // participants are all lost is dropped from it. So no routes at all means lost, not left.
+        let is_in_table = routes_of(calls, room).next().is_some();
+        let have_all_left = is_in_table && !routes_of(calls, room).any(Route::is_lost);
+
+        let (stage, must_write_ending) = match self.stage {
             Stage::Running { is_here: true } => (Stage::Ended, true),
             // The last participant was on another server, which writes the ending.
-            Stage::Running { .. } if have_all_left => (Stage::Ended, false),
-            Stage::Running { .. } => (Stage::Vanished, false),
+            Stage::Running { is_here: false } if have_all_left => (Stage::Ended, false),
+            Stage::Running { is_here: false } => (Stage::Vanished, false),
             Stage::Vanished if now >= self.active_at + VANISHED_LASTS => (Stage::Ended, true),
-            stage => (stage, false),
+            unchanged => (unchanged, false),
         };
         self.stage = stage;
-        is_due
+        must_write_ending
+    }
+
+    /// The call's ending, and its priority. If several servers write an ending, the one with the
+    /// highest priority wins: a longer call beats a shorter one, any duration beats "declined", and
+    /// that beats "no answer".
+    fn ending_and_priority(&self) -> (Ending, u128) {
+        match &self.together_ms {
+            None if self.is_declined => (Ending::Declined, 2),
+            None => (Ending::Unanswered, 1),
+            Some(span) => {
+                let seconds = span.end().saturating_sub(*span.start()) / 1000;
+                let ending = Ending::Lasted(u32::try_from(seconds).unwrap_or(u32::MAX));
+                (ending, 3 + u128::from(seconds))
+            }
+        }
     }
 }
 
-/// The routes to all seats of a call, including those of users who have left or are lost.
+/// The routes to all participants of a call, including those who have left or are lost.
 fn routes_of(calls: &Calls, room: RoomId) -> impl Iterator<Item = Route> {
-    let seats = calls.table.get(&room).into_iter().flat_map(BTreeMap::values);
-    seats.map(|(_, route)| *route)
+    let participants = calls.table.get(&room).into_iter().flat_map(BTreeMap::values);
+    participants.map(|participant| participant.route)
 }
 
-/// Follows the new table, and writes the endings that this server is responsible for.
+/// Advances every followed call to match the new table of participants, and writes the endings that
+/// this server is responsible for.
 pub(super) fn record(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64) {
+    // The endings are taken out for now, because writing one borrows all of `chat`.
     let mut endings = std::mem::take(&mut chat.calls.endings);
     for call in endings.replaced.drain(..) {
-        write(chat, node, now, now_ms, &call);
+        write_ending(chat, node, now, now_ms, &call);
     }
 
     endings.latest.retain(|_, call| {
-        let is_recent = now_ms < call.message.mid.unix_ms().saturating_add(STARTS_WITHIN_MS);
-        now.time < call.active_at + IDLE_LASTS && (call.stage != Stage::Announced || is_recent)
+        let is_idle = now.time >= call.active_at + IDLE_LASTS;
+        let start_deadline_ms = call.announcement.mid.unix_ms().saturating_add(STARTS_WITHIN_MS);
+        let never_started = call.stage == Stage::Announced && now_ms >= start_deadline_ms;
+        !is_idle && !never_started
     });
 
     for (room, call) in &mut endings.latest {
-        let is_due = call.update(&chat.calls, *room, now.time, now_ms);
-        if is_due {
-            write(chat, node, now, now_ms, call);
+        let must_write_ending = call.update(&chat.calls, *room, now.time, now_ms);
+        if must_write_ending {
+            write_ending(chat, node, now, now_ms, call);
         }
     }
     chat.calls.endings = endings;
 }
 
-/// Edits a call's announcement to add its ending.
-fn write(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64, call: &Followed) {
-    let author = call.message.account;
+/// Edits a call's announcement to add its ending. It does nothing if this server can't write, the
+/// caller's account is removed (for example deleted or suspended), or the room is deleted.
+fn write_ending(chat: &mut Chat, node: &mut Node, now: Now, now_ms: u64, call: &FollowedCall) {
+    let author = call.announcement.account;
     if node.writable().is_err()
         || is_removed(&chat.state, now_ms, author)
-        || chat.state.is_deleted(call.message.room)
+        || chat.state.is_deleted(call.announcement.room)
     {
         return;
     }
 
-    // The rank is added to the edit's ID, so it decides which of several servers' edits wins.
-    let (ending, rank) = match &call.together_ms {
-        None if call.is_declined => (Ending::Declined, 2),
-        None => (Ending::Unanswered, 1),
-        Some(span) => {
-            let seconds = span.end().saturating_sub(*span.start()) / 1000;
-            (Ending::Lasted(u32::try_from(seconds).unwrap_or(u32::MAX)), 3 + u128::from(seconds))
-        }
-    };
+    // Of several edits, the one with the greatest ID wins. So the priority is added to the ID.
+    let (ending, priority) = call.ending_and_priority();
+    let edit_id = Mid::new(call.announcement.mid.bits().saturating_add(priority));
     let text = ending.added_to(&call.text);
-    let mid = Mid::new(call.message.mid.bits().saturating_add(rank));
-    let edit = (call.message, AnnotationKind::Edit { text, salt: chat.salts.next() });
+    let edit = (call.announcement, AnnotationKind::Edit { text, salt: chat.salts.next() });
 
-    // After a failure, the announcement only lacks its ending.
-    _ = chat.append_annotation(node, now, Hlc::default(), (author, mid), edit, |_| Vec::new());
+    // The edit comes from no session, so there is no timestamp that its author has seen.
+    let seen = Hlc::default();
+    let no_trailing_bytes = |_: usize| Vec::new();
+
+    // A failure is ignored: the announcement then only lacks its ending.
+    _ = chat.append_annotation(node, now, seen, (author, edit_id), edit, no_trailing_bytes);
 }

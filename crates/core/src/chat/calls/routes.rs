@@ -1,10 +1,17 @@
-//! Builds the table of each call's participants, with the link that leads to each of them.
+//! Builds the [`Table`] of each call's participants, with the route by which this server reaches
+//! each of them.
 //!
-//! This is path-vector routing. A server tells each neighbour of the participants that it can
-//! reach, with the servers on the way, and takes the shortest path that doesn't pass through
-//! itself. So the main site relays between two other sites, and any server relays between two that
-//! can't reach each other. Of the links to another site, only the one that carries its events is
-//! used, so media crosses between the sites once.
+//! A user who joins a call gets a [`Seat`] on their own server. Seats spread by path-vector
+//! routing. A server sends each neighbour (a server that it has a link to) an [`Announcement`] of
+//! the seats that it can reach, each with the path of servers on the way. The neighbour takes the
+//! shortest path that doesn't pass through itself.
+//!
+//! So any server relays between two that can't reach each other. In a cluster with several sites,
+//! the main site relays between two other sites. Of the links to another site, only the one that
+//! carries events there is used, so media crosses between the sites once.
+//!
+//! A user who becomes unreachable without leaving is "lost". They stay in the table for a while,
+//! because they may come back.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,48 +32,66 @@ use crate::types::to_bytes;
 use crate::wire::frame::RawEphemeral;
 use crate::wire::session::LinkState;
 
-/// The most servers on a path: two at each of two sites, and two at the main site, less the last.
+/// The most servers in [`Seat::path`]. The longest route has six: two at the user's site, two at
+/// the main site and two at the receiving site. The receiving server is not part of the path.
 pub(super) const PATH_MAX: usize = 5;
-/// How long a participant who has vanished is still listed.
+/// How long a lost participant stays in the table.
 pub(super) const LOST_LASTS: Duration = Duration::from_secs(20);
 /// Like [`LOST_LASTS`], for a participant at another site, whose link may be down for a while.
 const LOST_SITE_LASTS: Duration = Duration::from_mins(10);
 
-/// A user's place in a call. If a user has several, the one that joined last counts.
+/// The record of a user's participation in a call, which servers announce to each other. Each join
+/// makes a new seat. If a user has several, [`Precedence`] decides which one counts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Seat {
     pub(super) account: AccountId,
+    /// A random number that the user's device keeps until it leaves the call, even if it
+    /// reconnects.
     pub(super) device: u32,
+    /// When the user joined, in Unix milliseconds. The IDs of their streams are derived from it.
     pub(super) joined_ms: u64,
-    /// When the call started, as far as its server knew.
+    /// When the call started, in Unix milliseconds, as far as the user's server knew.
     pub(super) started_ms: u64,
+    /// Whether the user may send any media, which needs the permission to post.
     pub(super) can_speak: bool,
+    /// Whether the user's microphone, camera and screen sharing are on.
     pub(super) sending: Sending,
+    /// Whether the user has left. Their seat is still announced for a while, so that other servers
+    /// don't take them for lost.
     pub(super) has_left: bool,
-    /// Whether the user's media connection is taking long. The set of such users is sent after the
-    /// [`Announcement`], where version 0.4.0 stops reading.
+    /// Whether the user's media connection is taking long to be established. The set of such users
+    /// is encoded after the [`Announcement`], where version 0.4.0 stops reading.
     #[serde(skip)]
     pub(super) is_connecting: bool,
+    /// The site of the user's server, or `None` for the main site.
     pub(super) site: Option<ServerName>,
-    /// The strongest throttle of any link on the path.
+    /// Which media is left out because a link is too slow. It is the strongest throttle of any link
+    /// on the path.
     pub(super) throttle: Throttle,
-    /// The other servers that lead to the user, starting with the user's own.
+    /// The other servers that lead to the user, starting with the user's own. It is empty on the
+    /// user's own server.
     pub(super) path: Vec<ServerName>,
 }
 
 impl Seat {
-    /// The user's stream of a track, if they may send it. A muted voice keeps its route, so that
-    /// unmuting loses no word.
+    /// The ID of the user's stream of a track, or `None` if that track is off or they may not send
+    /// it. A muted voice keeps its stream, so that the route is ready and unmuting loses no word.
     pub(super) fn stream(&self, room: RoomId, track: Track) -> Option<StreamId> {
         let is_on = match track {
             Track::Voice => true,
             Track::Screen => self.sending.has_screen,
+            // The other tracks are the small and the large picture of the camera.
             _ => self.sending.has_camera,
         };
         if !is_on || !self.can_speak || self.has_left {
             return None;
         }
-        Some(StreamId::voice(room, self.account, self.joined_ms).with(track))
+        Some(self.stream_id(room, track))
+    }
+
+    /// The ID of the user's stream of a track, whether or not they send it.
+    pub(super) fn stream_id(&self, room: RoomId, track: Track) -> StreamId {
+        StreamId::voice(room, self.account, self.joined_ms).with(track)
     }
 }
 
@@ -81,22 +106,42 @@ pub(super) enum Route {
     Lost(Time),
 }
 
-/// For each call, the seat of each participant and the route to them.
-pub(super) type Table = BTreeMap<RoomId, BTreeMap<AccountId, (Seat, Route)>>;
+impl Route {
+    pub(super) const fn is_lost(self) -> bool {
+        matches!(self, Self::Lost(_))
+    }
+}
 
-/// What a server tells one neighbour about one call. It replaces the previous announcement, and
-/// ends with their link.
+/// A user's entry in the table of a call. They may be connected, lost, or have just left.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Participant {
+    pub(super) seat: Seat,
+    pub(super) route: Route,
+}
+
+/// The participants of one call.
+pub(super) type Participants = BTreeMap<AccountId, Participant>;
+
+/// The participants of every call, by the call's room.
+pub(super) type Table = BTreeMap<RoomId, Participants>;
+
+/// What a server tells one neighbour about one call. It is valid until the next announcement
+/// replaces it, or until the link between them goes down.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Announcement {
+    /// The seats that the neighbour can reach through the sender.
     pub(super) seats: Vec<Seat>,
     /// The streams that the sender asks that neighbour for.
     pub(super) wanted: BTreeSet<StreamId>,
 }
 
-/// The links that can carry media.
+/// The links that can carry media: those that are up, lead to a server whose version has calls, and
+/// are not spare. A spare link leads to another site, but is not the one that carries events there.
 pub(super) fn usable_links(node: &Node) -> impl Iterator<Item = LinkId> {
-    let is_usable =
-        |link: LinkId| node.health.link(link).0 == LinkState::Up && !node.broadcast.is_spare(link);
+    let is_usable = |link: LinkId| {
+        let (state, _round_trip) = node.health.link(link);
+        state == LinkState::Up && !node.broadcast.is_spare(link)
+    };
     node.links
         .iter()
         .filter(move |(link, peer)| peer.minor >= CALLS_SINCE && is_usable(**link))
@@ -104,8 +149,10 @@ pub(super) fn usable_links(node: &Node) -> impl Iterator<Item = LinkId> {
 }
 
 impl Calls {
-    /// Handles a neighbour's announcement. One without seats withdraws the previous one.
+    /// Handles an ephemeral event with an announcement from the neighbour `server`. An announcement
+    /// without seats withdraws the previous one.
     pub(crate) fn receive(&mut self, node: &Node, server: &ServerName, event: &RawEphemeral) {
+        // A peer's `slot` is its server name.
         let Some((link, _)) = node.links.iter().find(|(_, peer)| peer.slot == *server) else {
             return;
         };
@@ -114,6 +161,7 @@ impl Calls {
             return;
         };
 
+        // The users who are still connecting follow the announcement, unless it comes from 0.4.0.
         let connecting: BTreeSet<AccountId> = postcard::from_bytes(rest).unwrap_or_default();
         for seat in &mut announcement.seats {
             seat.is_connecting = connecting.contains(&seat.account);
@@ -127,44 +175,58 @@ impl Calls {
         self.is_outdated = true;
     }
 
+    /// Forgets the announcements and the throttle of a link that has gone down.
     pub(crate) fn link_down(&mut self, link: LinkId) {
         self.received.retain(|(_, other), _| *other != link);
         self.sent.retain(|(_, other), _| *other != link);
         self.throttles.remove(&link);
     }
 
-    /// Sends the announcements that have changed, and withdraws those that are gone.
+    /// Sends those of the `current` announcements that have changed. An earlier announcement that
+    /// is not among them is withdrawn by sending an empty one.
     pub(super) fn announce(
         &mut self,
         node: &mut Node,
         current: BTreeMap<(RoomId, LinkId), Announcement>,
     ) {
-        let nothing = Announcement::default();
+        let empty = Announcement::default();
         let withdrawn =
-            self.sent.keys().filter(|key| !current.contains_key(key)).map(|key| (key, &nothing));
+            self.sent.keys().filter(|key| !current.contains_key(key)).map(|key| (key, &empty));
         let changed =
             current.iter().filter(|(key, announcement)| self.sent.get(key) != Some(announcement));
         for (&(room, link), announcement) in changed.chain(withdrawn) {
-            let connecting = announcement.seats.iter().filter(|seat| seat.is_connecting);
-            let connecting: BTreeSet<_> = connecting.map(|seat| seat.account).collect();
-            let event = RawEphemeral {
-                account: AccountId::new(0),
-                room,
-                number: CALL_EVENT,
-                what: to_bytes(&(announcement, connecting)),
-            };
-            ephemeral::send(node, &[link], vec![event]);
+            send_announcement(node, room, link, announcement);
         }
         self.sent = current;
     }
 }
 
-/// A seat that may enter the table, with its call and its route.
-type Candidate<'a> = (RoomId, &'a Seat, Route);
+/// Sends an announcement to one neighbour, followed by the set of its users who are still
+/// connecting.
+fn send_announcement(node: &mut Node, room: RoomId, link: LinkId, announcement: &Announcement) {
+    let connecting_seats = announcement.seats.iter().filter(|seat| seat.is_connecting);
+    let connecting: BTreeSet<_> = connecting_seats.map(|seat| seat.account).collect();
+    let no_user = AccountId::new(0);
+    let event = RawEphemeral {
+        account: no_user,
+        room,
+        number: CALL_EVENT,
+        what: to_bytes(&(announcement, connecting)),
+    };
+    ephemeral::send(node, &[link], vec![event]);
+}
 
-/// Builds the table. It has only the participants whom this server's own access rules allow,
-/// whatever their server says.
-pub(super) fn table(chat: &Chat, node: &Node, now: Time, now_ms: u64) -> Table {
+/// A seat that may enter the table, with its call's room and its route.
+struct Candidate<'a> {
+    room: RoomId,
+    seat: &'a Seat,
+    route: Route,
+}
+
+/// Builds a new table from this server's seats, the neighbours' announcements and the previous
+/// table. It has only the users whom this server's own access rules allow, whatever their server
+/// says.
+pub(super) fn build_table(chat: &Chat, node: &Node, now: Time, now_ms: u64) -> Table {
     let mut table = Table::new();
     if !is_enabled(&node.settings) {
         return table;
@@ -174,11 +236,12 @@ pub(super) fn table(chat: &Chat, node: &Node, now: Time, now_ms: u64) -> Table {
     let me = &node.members().me;
     let candidates =
         local_seats(calls).chain(announced_seats(calls)).chain(lost_seats(calls, node, now));
-    for (room, seat, route) in candidates {
+    for Candidate { room, seat, route } in candidates {
         let is_loop = seat.path.contains(me);
-        let rival = table.get(&room).and_then(|seats| seats.get(&seat.account));
-        let is_outranked = rival
-            .is_some_and(|(rival, rival_route)| rank(rival, *rival_route) >= rank(seat, route));
+        let best_so_far = table.get(&room).and_then(|participants| participants.get(&seat.account));
+        let is_outranked = best_so_far.is_some_and(|best| {
+            Precedence::of(&best.seat, best.route) >= Precedence::of(seat, route)
+        });
         if is_loop || is_outranked {
             continue;
         }
@@ -191,30 +254,50 @@ pub(super) fn table(chat: &Chat, node: &Node, now: Time, now_ms: u64) -> Table {
 
         let can_speak = seat.can_speak && (can(Permission::Say) || bug!(ReadOnlySpeaks));
         let sending = if can_speak { seat.sending } else { Sending::default() };
-        let allowed = Seat { can_speak, sending, ..seat.clone() };
-        table.entry(room).or_default().insert(seat.account, (allowed, route));
+        let participant = Participant { seat: Seat { can_speak, sending, ..seat.clone() }, route };
+        table.entry(room).or_default().insert(seat.account, participant);
     }
 
     // A call is over once all its participants are lost.
-    table.retain(|_, seats| seats.values().any(|(_, route)| !matches!(route, Route::Lost(_))));
+    table.retain(|_, participants| {
+        participants.values().any(|participant| !participant.route.is_lost())
+    });
     table
 }
 
-/// Orders the seats of one user, of which the greatest counts. A reachable seat beats a lost one,
-/// then the later join wins, then the greater device number, and then the shorter path.
-fn rank(seat: &Seat, route: Route) -> (bool, u64, u32, Reverse<usize>) {
-    let is_reachable = !matches!(route, Route::Lost(_));
-    (is_reachable, seat.joined_ms, seat.device, Reverse(seat.path.len()))
+/// Decides between several seats of one user, of which the greatest counts. The fields are compared
+/// in order: a reachable seat beats a lost one, then the later join wins, then the greater device
+/// number, and then the shorter path.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Precedence {
+    is_reachable: bool,
+    joined_ms: u64,
+    device: u32,
+    path_len: Reverse<usize>,
+}
+
+impl Precedence {
+    fn of(seat: &Seat, route: Route) -> Self {
+        Self {
+            is_reachable: !route.is_lost(),
+            joined_ms: seat.joined_ms,
+            device: seat.device,
+            path_len: Reverse(seat.path.len()),
+        }
+    }
 }
 
 /// The seats of the users who are connected to this server, or have just left it.
 fn local_seats(calls: &Calls) -> impl Iterator<Item = Candidate<'_>> {
-    let connected = calls.connections.iter().filter_map(|(id, connection)| {
+    let connected = calls.connections.iter().filter_map(|(session, connection)| {
         let (room, seat) = connection.seat.as_ref()?;
-        Some((*room, seat, Route::Here(Some(*id))))
+        Some(Candidate { room: *room, seat, route: Route::Here(Some(*session)) })
     });
-    let departed =
-        calls.departures.iter().map(|((room, _), (seat, _))| (*room, seat, Route::Here(None)));
+    let departed = calls.departures.iter().map(|((room, _), departure)| Candidate {
+        room: *room,
+        seat: &departure.seat,
+        route: Route::Here(None),
+    });
     connected.chain(departed)
 }
 
@@ -222,32 +305,38 @@ fn local_seats(calls: &Calls) -> impl Iterator<Item = Candidate<'_>> {
 fn announced_seats(calls: &Calls) -> impl Iterator<Item = Candidate<'_>> {
     let received = calls.received.iter().filter(move |((_, link), _)| calls.links.contains(link));
     received.flat_map(|(&(room, link), announcement)| {
-        announcement.seats.iter().map(move |seat| (room, seat, Route::Link(link)))
+        announcement.seats.iter().map(move |seat| Candidate {
+            room,
+            seat,
+            route: Route::Link(link),
+        })
     })
 }
 
-/// The seats of the previous table, as lost. Each only counts if its user has no other seat.
+/// Every seat of the previous table, with a lost route. Such a candidate has the lowest precedence,
+/// so it only enters the new table if its user has no reachable seat any more.
 fn lost_seats<'a>(
     calls: &'a Calls,
     node: &'a Node,
     now: Time,
 ) -> impl Iterator<Item = Candidate<'a>> {
-    calls.table.iter().flat_map(move |(&room, seats)| {
-        seats.values().filter_map(move |(seat, route)| {
+    calls.table.iter().flat_map(move |(&room, participants)| {
+        participants.values().filter_map(move |Participant { seat, route }| {
             let until = listed_until(node, now, seat, *route)?;
-            Some((room, seat, Route::Lost(until)))
+            Some(Candidate { room, seat, route: Route::Lost(until) })
         })
     })
 }
 
-/// Until when a seat stays listed if it is lost, or `None` if it is to be dropped now.
-fn listed_until(node: &Node, now: Time, seat: &Seat, route: Route) -> Option<Time> {
+/// Until when a seat stays in the table if it is lost, or `None` if it is to be dropped now.
+/// `previous_route` is its route in the previous table.
+fn listed_until(node: &Node, now: Time, seat: &Seat, previous_route: Route) -> Option<Time> {
     if seat.has_left {
         return None;
     }
 
     let own_site = node.members().site(&node.members().me);
-    let until = match route {
+    let until = match previous_route {
         Route::Lost(until) => until,
         _ if seat.site.as_ref() == own_site => now + LOST_LASTS,
         _ => now + LOST_SITE_LASTS,
