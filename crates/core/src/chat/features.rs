@@ -1,12 +1,19 @@
-//! The handlers of the requests that [`chatty_protocol::features`] declares, in files of the same names.
+//! The handlers of the requests that [`chatty_protocol::features`] declares, in files of the same
+//! names. This file has what connects them to the rest of the server:
 //!
-//! A handler declares who may send the request and what it costs, writes its registers and responds. It reaches the rest of
-//! the server only through its `RequestContext`. Once a change is on a server's disk, `changed` applies its effects there,
-//! only through its `CommitContext`.
+//! - `FeatureHandler` is the trait that each request implements. It declares who may send the
+//!   request and what it costs. Its `execute` writes registers and responds, and reaches the rest
+//!   of the server only through its `RequestContext`.
+//! - `feature` decodes a request into its handler. Most requests are "numbered": they arrive as a
+//!   number and a payload. The "legacy" requests of the first release each have their own variant
+//!   of `Request`.
+//! - `follow_up` runs on every server once an event is on that server's disk. It calls the feature
+//!   that applies the event's effects, which uses only its `CommitContext`.
+//! - `room_updates`, `conversation_updates` and `account_updates` collect the features' current
+//!   state for clients.
 //!
-//! Messages and requests about the session or server (attach, ping) are not features: `chat/sessions` handles them.
-//!
-//! `docs/internals/adding-a-feature.md` walks through an example.
+//! Messages, and requests about the session or server such as attach and ping, are not features:
+//! `chat/sessions` handles them. `docs/internals/adding-a-feature.md` walks through an example.
 
 pub mod admin;
 pub mod apps;
@@ -63,10 +70,12 @@ use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{NICK_CHARS_MAX, ROOM_CHARS_MAX, RawRequest, RawUpdate, Request};
 use crate::wire::{DecodeError, Raw, Wire};
 
-// Generates the dispatch for the protocol's list of numbered requests.
+// Generates `numbered_handler`. `with_requests!` calls this macro with the types of all numbered
+// requests.
 macro_rules! dispatch {
     ($($request:ty),*) => {
-        /// Decodes a numbered request into its handler. Returns `None` if this version cannot decode it.
+        /// Decodes a numbered request into its handler. Returns `None` if this version cannot
+        /// decode it.
         fn numbered_handler(request: &RawRequest) -> Option<Box<dyn Handler>> {
             match request.number {
                 $(<$request>::NUMBER => decode_handler::<$request>(&request.what),)*
@@ -80,18 +89,20 @@ macro_rules! dispatch {
 }
 chatty_protocol::with_requests!(dispatch);
 
-// Generates the dispatch for the first release's requests, each of which has its own variant of `Request`. Some of them
-// also have a number.
+// Generates `feature`. `with_legacy_requests!` calls this macro with a row for each legacy request.
+// For example, `Nick or 101 => Nick` says that the variant `Request::Nick`, and also the numbered
+// request 101, decode to the type `Nick`. Some rows have no number.
 macro_rules! dispatch_legacy {
-    ($($kind:ident $(or $number:literal)? => $request:ty,)*) => {
+    ($($variant:ident $(or $number:literal)? => $request:ty,)*) => {
         /// Decodes a request into its feature's handler. Returns `None` for session requests and
         /// those this version cannot decode.
         pub(crate) fn feature(request: &Request) -> Option<Box<dyn Handler>> {
             match request {
-                $(Request::$kind(Raw(body)) => decode_handler::<$request>(body),)*
-                Request::Feature(request) => match request.number {
-                    $($($number => decode_handler::<$request>(&request.what),)?)*
-                    _ => numbered_handler(request),
+                $(Request::$variant(Raw(body)) => decode_handler::<$request>(body),)*
+                Request::Feature(numbered) => match numbered.number {
+                    // One arm for each legacy request that also has a number.
+                    $($($number => decode_handler::<$request>(&numbered.what),)?)*
+                    _ => numbered_handler(numbered),
                 },
                 _ => None,
             }
@@ -100,7 +111,8 @@ macro_rules! dispatch_legacy {
         /// All request numbers.
         #[cfg(test)]
         pub(crate) fn numbers() -> Vec<u16> {
-            let mut numbers = [&[$($($number,)?)*], DECLARED_NUMBERS].concat();
+            let legacy_numbers: &[u16] = &[$($($number,)?)*];
+            let mut numbers = [legacy_numbers, DECLARED_NUMBERS].concat();
             numbers.sort_unstable();
             numbers
         }
@@ -108,13 +120,17 @@ macro_rules! dispatch_legacy {
 }
 chatty_protocol::with_legacy_requests!(dispatch_legacy);
 
-/// Applies the effects of a committed change, and notifies the audiences that its kind of register declares.
-fn changed(context: &mut CommitContext<'_>) {
-    if matches!(context.change.feature, kinds::ROOM | kinds::ROOM_MODES | kinds::ARCHIVED) {
+/// Applies the effects of a committed `Change` event, which has written a register. Then it sends
+/// the new state to the audiences that this kind of register declares in `chat/registers`.
+fn register_changed(context: &mut CommitContext<'_>) {
+    let kind = context.change.feature;
+
+    // These kinds also affect the list of default rooms.
+    if matches!(kind, kinds::ROOM | kinds::ROOM_MODES | kinds::ARCHIVED) {
         room::defaults::room_changed(context);
     }
 
-    match context.change.feature {
+    match kind {
         kinds::SETTINGS => account::settings::changed(context),
         kinds::ROOM | kinds::IMPORTED_ROOM => room::policy::changed(context),
         kinds::BANS => moderation::ban::changed(context),
@@ -144,34 +160,36 @@ fn changed(context: &mut CommitContext<'_>) {
         kinds::PROFILE | kinds::PHOTO | kinds::CUSTOM_EMOJI | kinds::NOTIFICATIONS => {
             profiles::changed(context)
         }
+        // The previous address must not stay on disk.
         kinds::EMAIL => context.erase_superseded(),
+        // The sessions of a revoked API token have to end.
         kinds::API_TOKEN => context.review_sessions(context.event.actor),
         _ => {}
     }
 
     context.erase_if_room_is_deleted();
 
-    if let Some(kind) = RegisterKind::of(context.change.feature) {
-        for audience in kind.notifies {
+    if let Some(declaration) = RegisterKind::of(kind) {
+        for audience in declaration.notifies {
             context.notify(*audience);
         }
     }
 }
 
+// Generates `follow_up` from rows of an event type and the function that applies its effects.
 macro_rules! follow_up {
-    ($($kind:ident => $changed:path,)*) => {
-        /// Applies the effects of a persisted event, if a feature wrote it.
-        pub(crate) fn follow_up(after: CommitContext<'_, ()>) {
-            match after.event.kind {
-                $(event::$kind::KIND => after.decode_and_run::<event::$kind>($changed),)*
+    ($($kind:ident => $apply:path,)*) => {
+        /// Applies the effects of a committed event, if a feature wrote it.
+        pub(crate) fn follow_up(context: CommitContext<'_, ()>) {
+            match context.event.kind {
+                $(event::$kind::KIND => context.decode_and_run::<event::$kind>($apply),)*
                 _ => {}
             }
         }
     };
 }
 follow_up! {
-    // The events that features write, and their handlers. First-release events have their own
-    // kinds.
+    // The features of the first release each have their own type of event.
     RoomCreate => room::naming::created,
     Join => room::open::joined,
     Leave => room::open::left,
@@ -179,12 +197,15 @@ follow_up! {
     Role => moderation::roles::changed,
     Nick => account::nick::changed,
     Topic => room::topic::changed,
-    // All others have numbers: see `chat/registers`.
-    Change => changed,
+    // All later features write registers, with one type of event.
+    Change => register_changed,
 }
 
-/// The state sent to a room's subscribers, in order. A feature that adds to it needs an entry here,
-/// and its register notifies the `Subscribers`.
+/// The updates that describe a room to the sessions that have it open, in the order in which they
+/// are sent.
+///
+/// A feature that adds such an update needs an entry here, and its register must declare `notifies
+/// [Subscribers]` in `chat/registers`.
 pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<RawUpdate> {
     let Chat { state, presence, away_statuses, .. } = chat;
     let mut updates = vec![
@@ -192,8 +213,8 @@ pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<RawUpdate> {
         timeline::pins::pin_count(state, room).to_raw(),
     ];
 
-    // A server that has not received the room yet does not know its name. A client that has it open
-    // does.
+    // The details contain the room's name. A client that has the room open knows that name, but
+    // this server doesn't until it has received the room.
     if state.name(room).is_some() {
         let details = room::policy::room_details(state, room, room::policy::RoomRelation::Open);
         updates.push(details.to_raw());
@@ -205,8 +226,11 @@ pub(crate) fn room_updates(chat: &Chat, room: RoomId) -> Vec<RawUpdate> {
     updates
 }
 
-/// The state that precedes a room in a member's conversation list, initially and when it has changed. A feature that
-/// adds to it needs an entry here, and its register notifies the `Members`.
+/// The updates that describe a room in a member's conversation list. They are sent before the
+/// room's entry in that list, at first and whenever they have changed.
+///
+/// A feature that adds such an update needs an entry here, and its register must declare `notifies
+/// [Members]` in `chat/registers`.
 pub(crate) fn conversation_updates(
     chat: &Chat,
     room: RoomId,
@@ -223,10 +247,14 @@ pub(crate) fn conversation_updates(
     updates
 }
 
-/// The state sent to an account's followers besides its conversations. A feature that adds to it
-/// needs an entry here, and its register notifies the `Author`.
+/// The updates that describe an account and the chat as a whole to the account's own sessions. They
+/// go to the sessions that follow its conversation list.
+///
+/// A feature that adds such an update needs an entry here, and its register must declare `notifies
+/// [Author]` in `chat/registers`.
 pub(crate) fn account_updates(chat: &Chat, now_ms: u64, account: AccountId) -> Vec<RawUpdate> {
     let state = &chat.state;
+    // External members are not sent some of the chat's settings and lists.
     let is_internal = !state.is_external(account);
 
     let mut updates = vec![account::settings::settings_of(state, account).to_raw()];
@@ -272,24 +300,27 @@ fn push_update(updates: &mut Vec<RawUpdate>, update: Option<impl FeatureUpdate>)
 
 /// The server-side handler of a request.
 pub(crate) trait FeatureHandler: Sized {
-    /// Who may send it, and how it is recorded. The gate enforces this before either `execute` method runs.
+    /// Who may send the request, and how it is recorded in the audit log. The gate enforces this
+    /// before [`Self::execute`] or [`Self::execute_retry`] runs.
     const ACCESS: Access<Self>;
 
-    /// The tokens that it takes from the account's rate-limit bucket; see [`cost`].
+    /// The tokens that the request takes from the account's rate-limit bucket; see [`mod@cost`].
     const COST: u64;
 
-    /// Overridden if some requests of this type cost more or less than [`Self::COST`].
+    /// The cost of this particular request. A handler overrides it if some of its requests cost
+    /// more or less than [`Self::COST`].
     fn cost(&self) -> u64 {
         Self::COST
     }
 
-    /// Its text fields, which are validated before the request is queued.
+    /// The request's text fields, which are validated before the request is queued.
     fn texts(&self) -> Vec<TextField<'_>> {
         Vec::new()
     }
 
-    /// Whether the request is a list of fixed-size entries, whose number the handler limits itself. The size limit in
-    /// bytes does not apply to such a request.
+    /// Whether the request is exempt from the general size limit in bytes, because its handler
+    /// limits the size itself. The typical case is a list of fixed-size entries with a maximum
+    /// length.
     fn has_bounded_list(&self) -> bool {
         false
     }
@@ -300,8 +331,8 @@ pub(crate) trait FeatureHandler: Sized {
         false
     }
 
-    /// The account for which the change is written, if not the requester's. Retries are
-    /// deduplicated under it.
+    /// The account in whose name the change is written, or `None` for the requester's own. A retry
+    /// is recognized by its `Mid` together with this account.
     fn written_for(&self) -> Option<AccountId> {
         None
     }
@@ -342,8 +373,11 @@ fn decode_handler<R: FeatureHandler + DeserializeOwned + 'static>(
 pub fn validate_body(request: Request) -> Result<Request, DecodeError> {
     let is_valid = match &request {
         Request::Feature(_) => true,
-        // A request without a raw body was already decoded in full.
-        request => unread(request).is_none() || feature(request).is_some(),
+        request => {
+            // `unread` returns the raw body. A request without one was already decoded in full.
+            let has_raw_body = unread(request).is_some();
+            !has_raw_body || feature(request).is_some()
+        }
     };
     if is_valid { Ok(request) } else { Err(DecodeError::Malformed(request.kind())) }
 }
@@ -358,12 +392,18 @@ pub(crate) mod cost {
     pub(crate) const WRITE: u64 = 20;
 }
 
+/// The most bytes of one character in UTF-8.
+const CHAR_BYTES_MAX: usize = 4;
 /// The maximum length of a name in bytes: that of the longest room name, which exceeds any nickname
-/// with its suffix. A character takes up to 4 bytes.
-const NAME_BYTES_MAX: usize = 4 * ROOM_CHARS_MAX;
-const _: () = assert!(NAME_BYTES_MAX > 4 * NICK_CHARS_MAX + 8);
+/// with its suffix.
+const NAME_BYTES_MAX: usize = CHAR_BYTES_MAX * ROOM_CHARS_MAX;
+const _: () = {
+    // A suffix tells users of the same nickname apart, as in `bob~3fa9c1`.
+    let suffix_bytes_max = 8;
+    assert!(NAME_BYTES_MAX > CHAR_BYTES_MAX * NICK_CHARS_MAX + suffix_bytes_max);
+};
 
-/// A text field of a request.
+/// A text field of a request, with the limit that it is validated against.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct TextField<'a> {
     /// The field's name, for the error when it is too long.
@@ -391,12 +431,14 @@ mod tests {
 
     #[test]
     fn stored_features_are_unique_and_supported_by_this_version() {
-        let (later, kinds) = SINCE.0.split_last().unwrap();
-        assert_eq!(*later, (FUTURE_FEATURE, SERVER_MINOR + 1));
-        let is_obeyed = |since: u16| (CHANGES_FROM..=SERVER_MINOR).contains(&since);
+        // `SINCE` pairs each kind of register with the first server version that enforces it. In
+        // tests, its last entry is a made-up feature of the next version.
+        let (future, kinds) = SINCE.0.split_last().unwrap();
+        assert_eq!(*future, (FUTURE_FEATURE, SERVER_MINOR + 1));
+        let is_supported = |since: u16| (CHANGES_FROM..=SERVER_MINOR).contains(&since);
         let reason = "raise `SERVER_MINOR` to the newest `since`";
-        assert!(kinds.iter().all(|(_, since)| is_obeyed(*since)), "{reason}: {kinds:?}");
-        assert!(kinds.is_sorted_by(|one, other| one.0 < other.0), "{kinds:?}");
+        assert!(kinds.iter().all(|(_, since)| is_supported(*since)), "{reason}: {kinds:?}");
+        assert!(kinds.is_sorted_by(|(kind, _), (next_kind, _)| kind < next_kind), "{kinds:?}");
     }
 
     #[test]
@@ -405,8 +447,9 @@ mod tests {
         assert_eq!(format!("{update:?}"), "RawUpdate(number 8, 6 bytes)");
     }
 
-    /// One of each first-release request, with its kind and postcard-encoded body.
-    fn released() -> [(Request, &'static [u8]); 11] {
+    /// One of each legacy request, with its encoding: a byte for its kind, and then its body in
+    /// postcard.
+    fn legacy_requests() -> [(Request, &'static [u8]); 11] {
         let request = RequestId(300);
         let room = || "tea".to_string();
         let nick = || "bob".to_string();
@@ -439,7 +482,7 @@ mod tests {
 
     #[test]
     fn first_release_requests_keep_their_encoding() {
-        for (request, bytes) in released() {
+        for (request, bytes) in legacy_requests() {
             let mut frame = vec![request.kind()];
             request.encode_body(&mut frame);
             assert_eq!(frame, bytes);
@@ -450,11 +493,16 @@ mod tests {
 
     #[test]
     fn undecodable_body_is_malformed_unless_numbered() {
-        let read = |kind: u8, body: &[u8]| Request::decode(kind, body).and_then(validate_body);
+        let decode = |kind: u8, body: &[u8]| Request::decode(kind, body).and_then(validate_body);
+        // These are the kinds of the legacy requests.
         for kind in [2, 3, 5, 6, 7, 8, 9, 10, 11, 14, 17] {
-            assert_eq!(read(kind, b"\x07\x09tea"), Err(DecodeError::Malformed(kind)));
+            assert_eq!(decode(kind, b"\x07\x09tea"), Err(DecodeError::Malformed(kind)));
         }
-        assert_eq!(read(11, b"\x07\x03teas"), Err(DecodeError::Malformed(11)), "too long");
+        assert_eq!(
+            decode(11, b"\x07\x03teas"),
+            Err(DecodeError::Malformed(11)),
+            "the body has a trailing byte"
+        );
         let request = RequestId(7);
         let mid = Mid::new(1);
         let newer = Request::Feature(RawRequest { request, mid, number: u16::MAX, what: vec![1] });

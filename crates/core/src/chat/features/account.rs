@@ -1,4 +1,8 @@
-//! Features for a user's own account: names, passwords, devices and settings.
+//! The handlers of the requests with which users manage their own accounts: names, ways to log in,
+//! devices, notifications and settings.
+//!
+//! Each module handles one group of requests. The stored passwords, devices and names are read
+//! through `chat::accounts`.
 
 pub mod api_tokens;
 pub mod app_passwords;
