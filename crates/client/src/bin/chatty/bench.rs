@@ -1,15 +1,20 @@
 //! `chatty bench`: runs many clients in one process and reports their measurements.
 //!
-//! This file has the options and runs the default benchmark, which measures throughput and latency.
-//! Options such as `--storm` and `--idle` select other benchmarks, each in a module of its own.
+//! This file has the options ([`Plan`]) and runs the default benchmark, which measures throughput
+//! and latency. Other options select other benchmarks, each in a module of its own: `--storm`
+//! (`storm`), `--crowd` (`resync`), `--idle` (`idle`), `--logins` (`logins`) and `--guesses`
+//! (`password_guessing`).
 //!
-//! Every message carries its room, sender, sequence number and send time. Each member of a room
-//! checks that it receives each sender's messages exactly once. A lost or duplicated message makes
-//! the program fail.
+//! In the default benchmark, clients and rooms are numbered from 0, and the plan derives each
+//! client's rooms and role from its number. The clients run on worker threads. Once all are ready,
+//! the senders send for the warm-up and then for the measured interval. Each member of a room
+//! checks that it receives every message exactly once. A lost or duplicated message makes the
+//! program fail.
 //!
 //! In *open loop* (`--rate`), senders follow a fixed schedule, and a late sender's latency counts
 //! from the scheduled send time. In *closed loop* (`--window`), each acknowledgement triggers the
-//! sender's next message.
+//! sender's next message. *Quiet senders* are additional senders of one message a second, which
+//! show how the load of the regular senders affects an ordinary user.
 
 mod accounts;
 mod resync;
@@ -27,7 +32,7 @@ mod websocket;
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, AtomicUsize};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use chatty_client::Cluster;
@@ -53,9 +58,13 @@ const CLIENTS_PER_SOCKET: usize = 16;
 /// The maximum number of shared sockets. The default limit on open files is 1,024.
 const SHARED_SOCKETS_MAX: usize = 512;
 /// The most clients that attach at once. Thousands of handshakes on one machine would time out.
-const JOINING_MAX: usize = 128;
+const ATTACHING_MAX: usize = 128;
 /// The timeout for all clients to attach and open their rooms.
 const SETUP_TIMEOUT: Duration = Duration::from_secs(120);
+/// How often to check whether all clients are ready.
+const READY_POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// The time between announcing the start to the clients and the start itself.
+const START_DELAY: Duration = Duration::from_millis(50);
 
 /// What to measure.
 #[derive(Clone, Debug, clap::Args)]
@@ -134,6 +143,7 @@ pub struct Plan {
 }
 
 impl Plan {
+    /// Rejects option values with which no benchmark can run.
     fn check(&self) -> Result<(), Trouble> {
         let usage = |text: &str| Err(Trouble::Usage(text.into()));
         if self.clients == 0 || self.rooms == 0 || self.threads == Some(0) {
@@ -159,28 +169,32 @@ impl Plan {
         Ok(())
     }
 
+    /// How many clients are in each room.
     fn members(&self) -> usize {
         self.members.unwrap_or(self.clients)
     }
 
+    /// How many worker threads run the clients.
     fn threads(&self) -> usize {
         let cores = || std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
         self.threads.unwrap_or_else(cores)
     }
 
+    /// How many clients are regular senders, which excludes the quiet senders.
     fn senders(&self) -> usize {
         self.senders.unwrap_or(self.clients).min(self.clients)
     }
 
-    /// A client's position among the senders, or `None` if it is quiet or doesn't send.
+    /// A client's position among the regular senders, or `None` if it is not one of them.
     fn sender_index(&self, client: usize) -> Option<usize> {
-        let rank = self.rank(client);
-        if rank < self.senders() { Some(rank) } else { None }
+        let position = self.selection_position(client);
+        if position < self.senders() { Some(position) } else { None }
     }
 
-    /// Whether a client is one of `--quiet-senders`, which send one message a second.
+    /// Whether a client is one of `--quiet-senders`. They are selected after the regular senders.
     fn is_quiet_sender(&self, client: usize) -> bool {
-        self.quiet_senders > 0 && (self.senders()..self.all_senders()).contains(&self.rank(client))
+        self.quiet_senders > 0
+            && (self.senders()..self.all_senders()).contains(&self.selection_position(client))
     }
 
     /// How many clients send, including the quiet senders.
@@ -188,57 +202,75 @@ impl Plan {
         self.senders().saturating_add(self.quiet_senders).min(self.clients)
     }
 
-    /// A client's position in the order in which senders are chosen. The first member of each room
-    /// is chosen first, then the second, so that the senders are spread over all rooms.
-    fn rank(&self, client: usize) -> usize {
-        let members = self.members();
-        let group = client / members;
-        let member = client % members;
+    /// A client's position in the order in which senders are selected.
+    ///
+    /// Consecutive clients share a room, so the clients are split into groups of a room's size, in
+    /// which each has a seat. The first seat of every group is selected first, then the second, so
+    /// that the senders are spread over all rooms. For 6 clients in rooms of 3, the order is
+    /// 0, 3, 1, 4, 2, 5.
+    fn selection_position(&self, client: usize) -> usize {
+        let group_size = self.members();
+        let group = client / group_size;
+        let seat = client % group_size;
 
-        // Count the clients that come earlier in their group. The last group may be incomplete.
-        let full_groups = self.clients / members;
-        let remainder = self.clients % members;
-        let earlier_members = member * full_groups + member.min(remainder);
-        earlier_members + group
+        // Every full group has `seat` lower seats. An incomplete last group may have fewer.
+        let full_groups = self.clients / group_size;
+        let incomplete_group_size = self.clients % group_size;
+        let clients_in_lower_seats = seat * full_groups + seat.min(incomplete_group_size);
+        clients_in_lower_seats + group
     }
 
-    /// The rooms of a client. The clients form a ring, and each room takes the next `members` of
-    /// them, so that the rooms are spread evenly over the clients.
+    /// The numbers of a client's rooms. The clients form a ring, and each room takes the next
+    /// `--members` of them, so that the rooms are spread evenly over the clients. With 5 clients
+    /// and rooms of 3, room 0 has the clients 0, 1 and 2, and room 1 has 3, 4 and 0.
     fn rooms_of(&self, client: usize) -> Vec<usize> {
         let clients = self.clients;
         let members = self.members();
         let has_client = |room: &usize| {
-            let first_member = room * members % clients;
-            let distance = (client + clients - first_member) % clients;
-            distance < members
+            let first_member = (room * members) % clients;
+            let steps_after_first_member = (client + clients - first_member) % clients;
+            steps_after_first_member < members
         };
         (0..self.rooms).filter(has_client).collect()
     }
+
+    /// How many shared sockets each thread opens in the default benchmark. The result is 0 if every
+    /// client has a socket of its own.
+    fn shared_sockets_per_thread(&self) -> usize {
+        let total = if self.through == BenchTransport::Web || self.clients <= OWN_SOCKETS_MAX {
+            0
+        } else {
+            self.clients.div_ceil(CLIENTS_PER_SOCKET).min(SHARED_SOCKETS_MAX)
+        };
+        total.div_ceil(self.threads())
+    }
 }
 
-/// State shared by all clients.
+/// The state that all clients of the default benchmark share, across threads.
 struct Shared {
     plan: Plan,
-    /// Identifies this run, because all runs use the same rooms.
-    run: u32,
-    started: Instant,
-    /// Permits to attach.
-    joining: Semaphore,
+    /// A random number in every message of this run. All runs use the same rooms, so clients need
+    /// it to ignore the messages of other runs.
+    run_id: u32,
+    /// When setup began. Timestamps in this benchmark are microseconds since then.
+    epoch: Instant,
+    /// A client holds a permit while it attaches and opens its rooms.
+    attach_permits: Semaphore,
     /// How many clients have attached and opened their rooms.
-    ready: AtomicUsize,
-    /// When sending starts.
-    start: watch::Sender<Option<Instant>>,
+    ready_clients: AtomicUsize,
+    /// Tells the clients when to start sending. The value is `None` until all are ready.
+    sending_start: watch::Sender<Option<Instant>>,
     /// How many senders have finished.
-    finished: AtomicUsize,
-    /// Messages sent to each room.
-    sent: Vec<AtomicU64>,
-    /// When the latest message or acknowledgement arrived after sending had ended, in microseconds
-    /// since `started`.
-    progress_at: AtomicU64,
+    finished_senders: AtomicUsize,
+    /// How many messages have been sent to each room, indexed by the room's number.
+    sent_per_room: Vec<AtomicU64>,
+    /// The timestamp of the latest delivery or acknowledgement at any client after sending has
+    /// ended. Clients keep waiting for missing messages while this advances.
+    last_progress_micros: AtomicU64,
 }
 
 impl Shared {
-    fn room(room: usize) -> String {
+    fn room_name(room: usize) -> String {
         format!("bench-{room}")
     }
 
@@ -246,9 +278,9 @@ impl Shared {
         format!("bench-{client}")
     }
 
-    /// The microseconds since the run started.
-    fn micros(&self) -> u64 {
-        u64::try_from(self.started.elapsed().as_micros()).unwrap_or(u64::MAX)
+    /// The current timestamp, in microseconds since `epoch`.
+    fn now_micros(&self) -> u64 {
+        u64::try_from(self.epoch.elapsed().as_micros()).unwrap_or(u64::MAX)
     }
 }
 
@@ -264,9 +296,14 @@ pub async fn run(
         printer::print_error(notice);
     }
 
+    // Seeds are the addresses of servers whose names are not known yet.
     let addrs: Vec<String> = cluster.servers.iter().map(|server| server.addr.clone()).collect();
     let addrs = if addrs.is_empty() { cluster.seeds.clone() } else { addrs };
-    transport::raise_file_limit(plan.clients.max(plan.logins.unwrap_or(0)), plan.through)?;
+
+    let most_clients = plan.clients.max(plan.logins.unwrap_or(0));
+    transport::raise_file_limit(most_clients, plan.through)?;
+
+    // `--guesses` uses WebSockets regardless of `--through`.
     if plan.through == BenchTransport::Web || plan.guesses.is_some() {
         websocket::probe(&addrs).await?;
     }
@@ -302,14 +339,14 @@ async fn measure_load(
 ) -> Result<(), Trouble> {
     let shared = Arc::new(Shared {
         plan: plan.clone(),
-        run: u32::try_from(chatty_client::chat::seed()? & 0xffff_ffff).unwrap_or(0),
-        started: Instant::now(),
-        joining: Semaphore::new(JOINING_MAX),
-        ready: AtomicUsize::new(0),
-        start: watch::Sender::new(None),
-        finished: AtomicUsize::new(0),
-        progress_at: AtomicU64::new(0),
-        sent: (0..plan.rooms).map(|_| AtomicU64::new(0)).collect(),
+        run_id: u32::try_from(chatty_client::chat::seed()? & 0xffff_ffff).unwrap_or(0),
+        epoch: Instant::now(),
+        attach_permits: Semaphore::new(ATTACHING_MAX),
+        ready_clients: AtomicUsize::new(0),
+        sending_start: watch::Sender::new(None),
+        finished_senders: AtomicUsize::new(0),
+        last_progress_micros: AtomicU64::new(0),
+        sent_per_room: (0..plan.rooms).map(|_| AtomicU64::new(0)).collect(),
     });
 
     let threads: Vec<_> = (0..plan.threads())
@@ -322,28 +359,30 @@ async fn measure_load(
         .collect();
     wait_ready(&shared).await?;
 
-    let start = Instant::now() + Duration::from_millis(50);
-    shared.start.send_replace(Some(start));
+    let start = Instant::now() + START_DELAY;
+    shared.sending_start.send_replace(Some(start));
+
+    // Sample the CPU and memory use at both ends of the measured interval.
     tokio::time::sleep_until((start + plan.warmup).into()).await;
-    let before = Usage::of(cluster);
+    let usage_before = Usage::of(cluster);
     tokio::time::sleep_until((start + plan.warmup + plan.seconds).into()).await;
-    let used = Usage::of(cluster).since(&before);
+    let usage = Usage::of(cluster).since(&usage_before);
 
     let mut reports: Vec<ClientReport> = Vec::new();
     for thread in threads {
         match thread.join() {
-            Ok(part) => reports.extend(part?),
+            Ok(thread_reports) => reports.extend(thread_reports?),
             Err(_) => return Err(Trouble::Say("a thread of the clients failed".into())),
         }
     }
-    report::print(out, plan, &reports, &used)
+    report::print(out, plan, &reports, &usage)
 }
 
 /// Waits until every client has attached and opened its rooms.
 async fn wait_ready(shared: &Shared) -> Result<(), Trouble> {
     let began = Instant::now();
     loop {
-        let ready = shared.ready.load(std::sync::atomic::Ordering::Acquire);
+        let ready = shared.ready_clients.load(Ordering::Acquire);
         if ready >= shared.plan.clients {
             return Ok(());
         }
@@ -351,11 +390,12 @@ async fn wait_ready(shared: &Shared) -> Result<(), Trouble> {
             let clients = shared.plan.clients;
             return Err(Trouble::Say(format!("only {ready} of {clients} clients are ready")));
         }
-        tokio::time::sleep(Duration::from_millis(5)).await;
+        tokio::time::sleep(READY_POLL_INTERVAL).await;
     }
 }
 
-/// Runs this thread's share of the clients, and returns their reports.
+/// Runs the clients of the worker thread with the number `thread`, and returns their reports. The
+/// clients are dealt out to the threads in turn.
 fn run_thread(
     thread: usize,
     shared: &Arc<Shared>,
@@ -366,25 +406,22 @@ fn run_thread(
     runtime.block_on(async {
         let trust = Trust::pinned(cluster.authority)?;
         let Plan { clients, through, .. } = shared.plan;
-        let shared_sockets = match (through, clients) {
-            (BenchTransport::Web, _) | (BenchTransport::Quic, 0..=OWN_SOCKETS_MAX) => 0,
-            _ => clients.div_ceil(CLIENTS_PER_SOCKET).min(SHARED_SOCKETS_MAX),
-        };
-        let of_this_thread = shared_sockets.div_ceil(shared.plan.threads());
-        let endpoints =
-            (0..of_this_thread).map(|_| Endpoint::client()).collect::<Result<Vec<_>, _>>()?;
-        let mut endpoints = endpoints.iter().cycle();
+        let shared_sockets = (0..shared.plan.shared_sockets_per_thread())
+            .map(|_| Endpoint::client())
+            .collect::<Result<Vec<_>, _>>()?;
+        let mut socket_rotation = shared_sockets.iter().cycle();
         let mut tasks = tokio::task::JoinSet::new();
 
-        // Looking for a missing identity file reads its whole folder. Look for all of them now,
-        // before the clients fill that folder with their own.
-        let mut files = Vec::new();
+        // An identity file stores a client's account between runs. Looking for a missing one reads
+        // its whole folder, so look for all of them before the clients fill that folder.
+        let mut identity_files = Vec::new();
         for client in (thread..clients).step_by(shared.plan.threads()) {
-            files.push((client, IdentityFile::of(cluster, &Shared::nick(client))?));
+            identity_files.push((client, IdentityFile::of(cluster, &Shared::nick(client))?));
         }
 
-        for (client, file) in files {
-            let sockets = match endpoints.next() {
+        for (client, file) in identity_files {
+            // The rotation only yields `None` if there are no shared sockets.
+            let sockets = match socket_rotation.next() {
                 Some(endpoint) => Sockets::Shared(endpoint.clone()),
                 None => Sockets::Own,
             };
@@ -393,9 +430,9 @@ fn run_thread(
                 trust: trust.clone(),
                 custom_transport: through.custom_transport(),
             };
-            let member =
+            let load_client =
                 LoadClient::new(client, file, shared.clone(), cluster, &connector, addrs).await?;
-            tasks.spawn(member.run());
+            tasks.spawn(load_client.run());
         }
 
         let mut reports = Vec::new();

@@ -1,5 +1,10 @@
-//! Password accounts for `--logins` and `--guesses`. Each registration costs the server a slow
-//! hash, so the accounts can be saved in a file for the next run.
+//! Registers accounts with passwords for `bench --logins` and `bench --guesses`, and has the
+//! functions with which those benchmarks log in and detach.
+//!
+//! The names and passwords are two random prefixes followed by the account's number, so
+//! [`Accounts`] describes any number of accounts in a few fields. Each registration costs the
+//! server a slow password hash. With `--prepare FILE`, the description is therefore saved, and a
+//! later run reuses the accounts.
 
 use std::fs::OpenOptions;
 use std::io::Write as _;
@@ -27,29 +32,31 @@ const DEVICE: &str = "bench";
 /// How long to wait for the next registration to finish.
 const REGISTER_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Accounts that differ only in their number, counted from 0.
+/// A set of registered accounts, numbered from 0. This is also the content of the `--prepare` file.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Accounts {
-    /// The certificate authority of their cluster.
+    /// The fingerprint of the cluster's certificate authority, which identifies the cluster.
     authority: String,
     count: usize,
-    /// The prefix of their names.
+    /// The prefix of every name.
     name: String,
-    /// The prefix of their passwords.
+    /// The prefix of every password.
     password: String,
 }
 
 /// The report that all accounts are registered.
 #[derive(Serialize)]
-struct Registered {
+struct RegisteredReport {
     #[serde(rename = "type")]
     kind: &'static str,
     accounts: usize,
+    /// How long all registrations took.
     seconds: f64,
 }
 
 impl Accounts {
-    /// Returns `count` accounts, from the plan's file or newly registered.
+    /// Returns at least `count` accounts. They come from the `--prepare` file if it has enough for
+    /// this cluster. Otherwise new accounts are registered, and saved in that file if one is given.
     pub async fn prepare(
         cluster: &Cluster,
         out: Printer,
@@ -65,6 +72,7 @@ impl Accounts {
             return Ok(stored);
         }
 
+        // `seed` returns 64 random bits.
         let name = format!("login-{:08x}", chatty_client::chat::seed()? >> 32);
         let password = format!("{:016x}", chatty_client::chat::seed()?);
         let accounts = Self { authority, count, name, password };
@@ -83,6 +91,7 @@ impl Accounts {
         Login { name, password: Secret::new(password), device: DEVICE.to_owned() }
     }
 
+    /// Registers every account, each with a client of its own, and prints how long that took.
     async fn register_all(
         &self,
         cluster: &Cluster,
@@ -91,35 +100,33 @@ impl Accounts {
     ) -> Result<(), Trouble> {
         let began = Instant::now();
         let accounts = self.clone();
-        let run_client = move |setup, arrived| register(accounts.clone(), setup, arrived);
+        let run_client =
+            move |setup, arrival_sender| register(accounts.clone(), setup, arrival_sender);
         printer::note(&format!("registering {} accounts: a slow hash for each", self.count));
 
         let plan = Plan { clients: self.count, ..plan.clone() };
         let mut arrivals = storm::spawn_clients(&plan, cluster, Roam::Anywhere, run_client);
+
+        // Each client reports one `Arrival`, when its account is registered.
         for done in 0..self.count {
-            match timeout(REGISTER_TIMEOUT, arrivals.recv()).await {
-                Ok(Some(Ok(_))) => {}
-                Ok(Some(Err(error))) => return Err(Trouble::Say(error)),
-                Ok(None) | Err(_) => {
-                    let error = format!("only {done} of {} accounts are registered", self.count);
-                    return Err(Trouble::Say(error));
-                }
-            }
+            let Ok(Some(arrival)) = timeout(REGISTER_TIMEOUT, arrivals.recv()).await else {
+                let error = format!("only {done} of {} accounts are registered", self.count);
+                return Err(Trouble::Say(error));
+            };
+            arrival.map_err(Trouble::Say)?;
         }
 
         let accounts = self.count;
         let seconds = began.elapsed().as_secs_f64();
-        let registered = Registered { kind: "registered", accounts, seconds };
-        out.print(&registered, |_| {
-            format!("{accounts} accounts are registered after {seconds:.0} s")
-        })
+        let report = RegisteredReport { kind: "registered", accounts, seconds };
+        out.print(&report, |_| format!("{accounts} accounts are registered after {seconds:.0} s"))
     }
 
     /// Saves the accounts in a file that only this user can read, because it has their passwords.
-    fn write(&self, file: &Path) -> Result<(), Trouble> {
+    fn write(&self, path: &Path) -> Result<(), Trouble> {
         let mut options = OpenOptions::new();
-        let mut to = options.write(true).create(true).truncate(true).mode(0o600).open(file)?;
-        to.write_all(&serde_json::to_vec(self)?)?;
+        let mut file = options.write(true).create(true).truncate(true).mode(0o600).open(path)?;
+        file.write_all(&serde_json::to_vec(self)?)?;
         Ok(())
     }
 }
@@ -137,10 +144,12 @@ fn read(file: &Path) -> Result<Option<Accounts>, Trouble> {
     }
 }
 
-/// Registers a guest as the account with the client's number.
-async fn register(accounts: Accounts, setup: ClientSetup, arrived: ArrivalSender) {
-    let ClientSetup { client, config, seed, way, attach_permit: _permit } = setup;
-    let mut driver = way.drive(Client::new(config, seed));
+/// Runs one client, which attaches as a new guest and then registers with the name and password for
+/// the client's number. It reports the outcome and stops.
+async fn register(accounts: Accounts, setup: ClientSetup, arrival_sender: ArrivalSender) {
+    // The permit is held to the end, which limits the number of concurrent registrations.
+    let ClientSetup { client, config, seed, connector, attach_permit: _permit } = setup;
+    let mut driver = connector.drive(Client::new(config, seed));
     let Login { name, password, device } = accounts.login(client);
     driver.ask(Ticket(1), &RegisterAccount { name, password, device });
 
@@ -148,6 +157,7 @@ async fn register(accounts: Accounts, setup: ClientSetup, arrived: ArrivalSender
     let arrival = loop {
         match driver.next().await {
             ClientEvent::Attached(attached) => server = attached.server.to_string(),
+            // The registration is the only request.
             ClientEvent::Answered { .. } => {
                 break Ok(Arrival { client, server, at: Instant::now(), outage: None });
             }
@@ -159,10 +169,11 @@ async fn register(accounts: Accounts, setup: ClientSetup, arrived: ArrivalSender
     leave(driver).await;
 
     // The receiver is gone if another client failed.
-    let _ = arrived.send(arrival);
+    let _ = arrival_sender.send(arrival);
 }
 
-/// Logs in with only a name and a password. Returns the driver and the server's name.
+/// Starts a client that logs in with only a name and a password, and waits until it is attached.
+/// Returns the client's driver and its server's name.
 pub async fn log_in(
     connector: &Connector,
     config: Config,
@@ -190,7 +201,7 @@ pub async fn leave(mut driver: Driver) {
     while !matches!(driver.next().await, ClientEvent::Ended(_)) {}
 }
 
-/// Describes why a session ended unexpectedly.
+/// Describes why a session ended unexpectedly, given the content of [`ClientEvent::Ended`].
 pub fn describe_end(error: Option<chatty_client::Failure>) -> String {
     error.map_or_else(|| "the session ended".to_owned(), |error| error.to_string())
 }

@@ -1,19 +1,24 @@
-//! Waits for the server that holds all clients to exit, and measures how long each client takes to
-//! recover.
+//! Measures a failover for `bench --crowd` and `bench --logins`.
+//!
+//! All clients are attached to one server on this machine, and the user has been asked to stop it.
+//! [`wait_for_exit`] notes when its process exits. [`wait_for_recovery`] then measures from that
+//! moment until each client reports an [`Arrival`], which means that it is ready at another server.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use tokio::time::{sleep, timeout_at};
+use tokio::time::sleep;
 
 use super::processes::ServerProcess;
-use super::storm::{Arrival, ArrivalReceiver, EXIT_TIMEOUT, incomplete};
+use super::storm::{
+    Arrival, ArrivalReceiver, EXIT_TIMEOUT, Recovery, next_arrival, too_few_attached,
+};
 use crate::Trouble;
 
 /// How often to check whether the server has exited.
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
-/// Waits for the process to exit and returns the time.
+/// Waits for the process to exit, and returns when the exit was noticed.
 pub(super) async fn wait_for_exit(process: &ServerProcess) -> Result<Instant, Trouble> {
     let began = Instant::now();
     while !process.has_exited() {
@@ -25,28 +30,28 @@ pub(super) async fn wait_for_exit(process: &ServerProcess) -> Result<Instant, Tr
     Ok(Instant::now())
 }
 
-/// Waits until `clients` clients have moved to another server. Returns each one's server and the
-/// time since the exit.
+/// Waits until all clients are ready at a server other than `stopped_server`, for at most `timeout`
+/// after `exited_at`. Returns each client's recovery, by the client's number.
 pub(super) async fn wait_for_recovery(
-    clients: usize,
+    client_count: usize,
     arrivals: &mut ArrivalReceiver,
-    server: &str,
-    ended: Instant,
-    within: Duration,
-) -> Result<BTreeMap<usize, (String, Duration)>, Trouble> {
-    let until = (ended + within).into();
-    let mut home: BTreeMap<usize, (String, Duration)> = BTreeMap::new();
-    while home.len() < clients {
-        match timeout_at(until, arrivals.recv()).await {
-            Ok(Some(Ok(Arrival { client, server: next, at, .. }))) => {
-                // A client that moves again is counted at its last server.
-                if next != server {
-                    home.insert(client, (next, at.saturating_duration_since(ended)));
-                }
-            }
-            Ok(Some(Err(error))) => return Err(Trouble::Say(error)),
-            Ok(None) | Err(_) => return Err(incomplete(home.len(), clients)),
+    stopped_server: &str,
+    exited_at: Instant,
+    timeout: Duration,
+) -> Result<BTreeMap<usize, Recovery>, Trouble> {
+    let deadline = (exited_at + timeout).into();
+    let mut recoveries: BTreeMap<usize, Recovery> = BTreeMap::new();
+    while recoveries.len() < client_count {
+        let Some(arrival) = next_arrival(arrivals, deadline).await? else {
+            return Err(too_few_attached(recoveries.len(), client_count));
+        };
+
+        // A client that moves again is counted at its last server.
+        let Arrival { client, server, at, .. } = arrival;
+        if server != stopped_server {
+            let took = at.saturating_duration_since(exited_at);
+            recoveries.insert(client, Recovery { server, took });
         }
     }
-    Ok(home)
+    Ok(recoveries)
 }

@@ -1,5 +1,9 @@
-//! `bench --idle`: the memory that an idle client costs its server. Like an open web app, each
-//! client has one active room with its member list, and its room list.
+//! `bench --idle`: measures how much memory an idle client costs its server.
+//!
+//! All clients attach to one server on this machine. Like an open web app, each opens one room and
+//! subscribes to that room's member list and to its own room list. It then reports an [`Arrival`],
+//! which means that it is ready, and does nothing more. The result is the growth of the server's
+//! resident memory, divided by the number of clients.
 
 use std::time::{Duration, Instant};
 
@@ -16,8 +20,7 @@ use super::storm::{self, Arrival, ArrivalSender, ClientSetup};
 use crate::Trouble;
 use crate::output::printer::Printer;
 
-/// Clients in each room.
-const PER_ROOM: usize = 20;
+const CLIENTS_PER_ROOM: usize = 20;
 /// The timeout for all clients to attach. After the first 2,000, a server admits 100 new guests per
 /// second.
 const SETUP_TIMEOUT: Duration = Duration::from_secs(300);
@@ -34,10 +37,14 @@ struct IdleReport<'a> {
     #[serde(rename = "type")]
     kind: &'static str,
     clients: usize,
+    /// The name of the clients' transport.
     through: &'static str,
     server: &'a str,
+    /// The server's resident memory before the clients attached.
     before_mib: f64,
+    /// The server's resident memory with all clients attached.
     with_mib: f64,
+    /// The growth in memory per client.
     each_kib: f64,
 }
 
@@ -54,20 +61,21 @@ pub async fn run(
         None => ServerProcess::find(cluster, server)?,
     };
     let before_mib = process.memory()?;
+
     let mut arrivals = storm::spawn_clients(plan, cluster, Roam::Only(addr), run_client);
     let server = storm::wait_for_attach(plan, &mut arrivals, SETUP_TIMEOUT).await?;
 
     // Wait for the server to free the memory that it used to admit the clients. The timeout is the
     // expected outcome, because a client only reports again if something has gone wrong.
     match timeout(plan.seconds, arrivals.recv()).await {
-        Err(_) => {}
+        Err(_timed_out) => {}
         Ok(Some(Err(error))) => return Err(Trouble::Say(error)),
         Ok(_) => return Err(Trouble::Say("the clients did not stay where they were".into())),
     }
 
     let with_mib = process.memory()?;
     let clients = f64::from(u32::try_from(plan.clients).unwrap_or(u32::MAX));
-    let idle = IdleReport {
+    let report = IdleReport {
         kind: "idle",
         clients: plan.clients,
         through: plan.through.name(),
@@ -77,8 +85,8 @@ pub async fn run(
         each_kib: (with_mib - before_mib) * KIB_PER_MIB / clients,
     };
 
-    out.print(&idle, |_| {
-        let IdleReport { clients, through, each_kib, .. } = &idle;
+    out.print(&report, |_| {
+        let IdleReport { clients, through, each_kib, .. } = &report;
         format!(
             "{server} has {with_mib:.1} MiB with {clients} idle clients over {through}, and had {before_mib:.1} \
              before: {each_kib:.1} KiB for each"
@@ -87,11 +95,13 @@ pub async fn run(
 }
 
 /// Opens a room, subscribes to its member list and to the room list, and then stays idle.
-async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
-    let ClientSetup { client, config, seed, way, attach_permit } = setup;
-    let mut driver = way.drive(Client::new(config, seed));
-    let room = format!("idle-{}", client / PER_ROOM);
+async fn run_client(setup: ClientSetup, arrival_sender: ArrivalSender) {
+    let ClientSetup { client, config, seed, connector, attach_permit } = setup;
+    let mut driver = connector.drive(Client::new(config, seed));
+    let room = format!("idle-{}", client / CLIENTS_PER_ROOM);
     let mut attach_permit = Some(attach_permit);
+
+    // Open the room for this session only, and without any history.
     let request = ClientRequest::Open { room, last: 0, mode: Mode::Watch };
     driver.command(Command::Ask { ticket: OPEN_TICKET, ask: request });
 
@@ -104,18 +114,20 @@ async fn run_client(setup: ClientSetup, arrived: ArrivalSender) {
             }
             ClientEvent::Answered { answer: Answer::Opened(opened), .. } => {
                 driver.ask(MEMBERS_TICKET, &WatchMembers { room: opened.room.id });
+                // `FollowAccount` subscribes to the room list.
                 driver.ask(ROOM_LIST_TICKET, &FollowAccount {});
                 continue;
             }
+            // The last request is answered, so the client is ready.
             ClientEvent::Answered { ticket, .. } if ticket == ROOM_LIST_TICKET => {
-                attach_permit.take();
+                drop(attach_permit.take());
                 Ok(Arrival { client, server: server.clone(), at: Instant::now(), outage: None })
             }
             ClientEvent::Lost { why: reason, .. } => Err(format!("client {client}: {reason}")),
             ClientEvent::Failed { failure, .. } => Err(format!("client {client}: {failure}")),
             _ => continue,
         };
-        if arrived.send(arrival).is_err() {
+        if arrival_sender.send(arrival).is_err() {
             return;
         }
     }

@@ -1,7 +1,19 @@
-//! One client of the throughput and latency benchmark. It opens its rooms, sends messages if it is
-//! a sender, and records the latency of every acknowledgement and delivery.
+//! One client of the default benchmark, which measures throughput and latency.
 //!
-//! The parent module explains open and closed loop. Times that are plain integers are microseconds.
+//! A [`LoadClient`] goes through four phases:
+//!
+//! - It attaches, opens its rooms, and waits until all other clients have done so.
+//! - It receives messages during the *warm-up*, and sends some if it is a sender.
+//! - It does the same during the *measured interval*, and records latencies and throughput.
+//! - It *drains*: sending has stopped, and it waits for the messages that are still on their way.
+//!
+//! The text of each message starts with a [`MessageHeader`], from which a receiver computes the
+//! latency and detects duplicates. A message is *acknowledged* once its sender learns that it is as
+//! durable as `--level` demands.
+//!
+//! A sender either follows a fixed schedule (*open loop*), or sends its next message after each
+//! acknowledgement (*closed loop*). Times that are plain integers are in microseconds, and
+//! timestamps count from an epoch that all clients share.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,33 +34,37 @@ use super::histogram::{Histogram, SeenNumbers};
 use super::transport::Connector;
 use crate::Trouble;
 
-/// How many timeline entries per room a client remembers beyond its cursor.
-const REMEMBERED: usize = 256;
-/// After sending stops, a delivery that takes longer than this is late. Once nothing has arrived
-/// for this long, the clients stop waiting, and what is still missing counts as lost.
+/// How many recent timeline entries per room the protocol client remembers, so that it delivers a
+/// resent message only once.
+const DEDUPLICATION_ENTRIES: usize = 256;
+/// The limit for draining, in two ways. A delivery that comes more than this long after sending has
+/// stopped counts as late. Once nothing has arrived at any client for this long, the clients stop
+/// waiting, and what is still missing counts as lost.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(15);
 /// How often a client checks whether it has everything, once sending has stopped.
-const DRAIN_POLL: Duration = Duration::from_millis(500);
-/// If an open-loop sender is later than this, latency counts from the scheduled send time. The
-/// runtime's timers are only accurate to a millisecond or two.
-const LATE: Duration = Duration::from_millis(5);
-/// An open-loop sender skips its turn while this many messages are unacknowledged. Its client
-/// holds only 1,024 requests.
+const DRAIN_POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// If an open-loop sender is further behind schedule than this, latency counts from the scheduled
+/// send time. A smaller lag is ignored, because the runtime's timers are only accurate to a
+/// millisecond or two.
+const SCHEDULE_TOLERANCE: Duration = Duration::from_millis(5);
+/// An open-loop sender skips messages while this many are unacknowledged, because the protocol
+/// client holds only 1,024 requests.
 const UNACKNOWLEDGED_MAX: usize = 1000;
 /// The timeout for getting the identity file, and for each request.
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// The interval between a quiet sender's messages.
 const QUIET_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The measurements of one client.
+/// The measurements of one client. Rooms and clients are identified by their numbers.
 #[derive(Debug, Default)]
 pub struct ClientReport {
+    /// The client's number.
     pub client: usize,
     /// The latency until the client's own messages were stored.
     pub stored: Histogram,
     /// The latency until the client's own messages were replicated.
     pub replicated: Histogram,
-    /// The delivery latency of messages that were sent on this client's server.
+    /// The delivery latency of messages whose sender was attached to this client's server.
     pub same: Histogram,
     /// The delivery latency of messages from other servers, except those of quiet senders.
     pub other: Histogram,
@@ -62,11 +78,11 @@ pub struct ClientReport {
     pub delivered: u64,
     /// How many messages the client sent, by room.
     pub sent: BTreeMap<usize, u64>,
-    /// The room and number of each message that was never acknowledged.
+    /// The room and sequence number of each message that was never acknowledged.
     pub unanswered: Vec<(usize, u64)>,
     /// The messages that were due but not sent, because too many were unacknowledged.
     pub skipped: u64,
-    /// The message numbers received, by room and sender.
+    /// The sequence numbers of the received messages, by room and then by sender.
     pub received_numbers: BTreeMap<usize, BTreeMap<usize, SeenNumbers>>,
     /// How many deliveries were duplicates.
     pub repeated: u64,
@@ -80,25 +96,30 @@ pub struct LoadClient {
     client: usize,
     shared: Arc<Shared>,
     driver: Driver,
-    file: IdentityFile,
-    /// Present while a new account has yet to be saved in `file`.
-    minting: Option<Minting>,
+    /// The file that stores the client's account between runs.
+    identity_file: IdentityFile,
+    /// The lock for creating an account. It is held until a new account is saved in
+    /// `identity_file`, and is `None` if that file already had an account.
+    creation_lock: Option<Minting>,
+    /// The numbers of the client's rooms.
     rooms: Vec<usize>,
-    /// The number of each open room, by its ID.
-    open: BTreeMap<RoomId, usize>,
+    /// The number of each of the client's rooms, by the room's ID.
+    room_numbers: BTreeMap<RoomId, usize>,
     /// The name of the current server. Empty until the client has attached.
     server: String,
     report: ClientReport,
     /// How many distinct messages have arrived, by room.
-    received: BTreeMap<usize, u64>,
+    received_per_room: BTreeMap<usize, u64>,
+    /// The client's own messages that are not acknowledged yet.
     pending: BTreeMap<Ticket, PendingMessage>,
     last_ticket: u64,
     /// The position in `rooms`, modulo its length, of the next room to send to.
     next_room: usize,
+    /// The filler that brings a message to the size of `--body`.
     padding: String,
-    /// The measured interval, in microseconds since the run started.
-    measured: std::ops::Range<u64>,
-    flow: Flow,
+    /// The timestamps of the measured interval. The range is `0..0` until the start is announced.
+    measured_interval: std::ops::Range<u64>,
+    closed_loop: ClosedLoop,
 }
 
 /// A message that has been sent, but not acknowledged yet.
@@ -108,26 +129,47 @@ struct PendingMessage {
     /// The sequence number among this client's messages to the room.
     number: u64,
     /// How far behind schedule the message was sent.
-    late_micros: u64,
+    lag_micros: u64,
+}
+
+/// The fields with which the text of a message starts, separated by spaces. They are preceded by
+/// the run's ID in hexadecimal, and followed by padding:
+///
+/// ```text
+/// 5f3a09c1 7 42 2500000 server1 xxxxxxxx
+/// ```
+struct MessageHeader<'a> {
+    /// The number of the client that sent the message.
+    sender: usize,
+    /// The sequence number among the sender's messages to the room.
+    number: u64,
+    /// The timestamp from which the message's latency counts.
+    sent_at: u64,
+    /// The name of the sender's server.
+    server: &'a [u8],
 }
 
 /// When a client sends.
 #[derive(Clone, Copy)]
 enum Pace {
-    /// Whenever fewer than this many messages are unacknowledged.
+    /// Closed loop: whenever fewer than this many messages are unacknowledged.
     Window(usize),
-    /// At a fixed interval, beginning `offset` after the start.
+    /// Open loop: at a fixed interval, beginning `offset` after the start.
     Every { interval: Duration, offset: Duration },
 }
 
-/// Whether an acknowledgement triggers a closed-loop sender's next message.
+/// Whether an acknowledgement triggers the client's next message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Flow {
-    Sending,
-    Over,
+enum ClosedLoop {
+    /// The client is a closed-loop sender, and its time is not up.
+    Running,
+    /// The client is not sending in closed loop.
+    Stopped,
 }
 
 impl LoadClient {
+    /// Creates the client with the number `client`. It uses the account in `file`, or else gets a
+    /// new account when it attaches. Clients are spread evenly over the servers at `addrs`.
     pub async fn new(
         client: usize,
         file: IdentityFile,
@@ -137,18 +179,20 @@ impl LoadClient {
         addrs: &[String],
     ) -> Result<Self, Trouble> {
         let nick = Shared::nick(client);
-        let (token, minting) = match file.find(TIMEOUT).await? {
+        let (token, creation_lock) = match file.find(TIMEOUT).await? {
             Found::Account(stored) => (stored.token(), None),
-            Found::None(minting) => (Vec::new(), Some(minting)),
+            Found::None(lock) => (Vec::new(), Some(lock)),
         };
-        let first = addrs.get(client % addrs.len().max(1)).cloned();
+
+        let first_addr = addrs.get(client % addrs.len().max(1)).cloned();
         let config = Config {
             servers: cluster.servers.clone(),
             seeds: cluster.seeds.clone(),
-            roam: first.map_or(Roam::Anywhere, Roam::First),
+            roam: first_addr.map_or(Roam::Anywhere, Roam::First),
             token,
-            nick: minting.is_some().then_some(nick),
-            remembered: REMEMBERED,
+            // Only a new account needs a name.
+            nick: creation_lock.is_some().then_some(nick),
+            remembered: DEDUPLICATION_ENTRIES,
             timing: shared.plan.through.timing(TIMEOUT),
             ..Config::default()
         };
@@ -158,18 +202,18 @@ impl LoadClient {
         Ok(Self {
             client,
             driver: connector.drive(Client::new(config, seed)),
-            file,
-            minting,
-            open: BTreeMap::new(),
+            identity_file: file,
+            creation_lock,
+            room_numbers: BTreeMap::new(),
             server: String::new(),
             report: ClientReport { client, ..ClientReport::default() },
-            received: rooms.iter().map(|room| (*room, 0)).collect(),
+            received_per_room: rooms.iter().map(|room| (*room, 0)).collect(),
             pending: BTreeMap::new(),
             last_ticket: 0,
             next_room: client,
             padding: "x".repeat(shared.plan.body),
-            measured: 0..0,
-            flow: Flow::Over,
+            measured_interval: 0..0,
+            closed_loop: ClosedLoop::Stopped,
             rooms,
             shared,
         })
@@ -178,20 +222,20 @@ impl LoadClient {
     /// Takes part in the benchmark from setup to the last delivery, and returns the measurements.
     pub async fn run(mut self) -> Result<ClientReport, String> {
         let shared = self.shared.clone();
-        let permit = shared.joining.acquire().await;
+        let permit = shared.attach_permits.acquire().await;
         self.open_rooms().await?;
         drop(permit);
 
         let start = self.wait_for_start().await?;
         let plan = &self.shared.plan;
-        let from = start.duration_since(self.shared.started) + plan.warmup;
-        self.measured = micros(from)..micros(from + plan.seconds);
+        let warmup_end = start.duration_since(self.shared.epoch) + plan.warmup;
+        self.measured_interval = micros(warmup_end)..micros(warmup_end + plan.seconds);
 
         if let Some(pace) = self.pace() {
             if !self.rooms.is_empty() {
-                self.send(pace, start).await?;
+                self.send_until_end(pace, start).await?;
             }
-            self.shared.finished.fetch_add(1, Ordering::AcqRel);
+            self.shared.finished_senders.fetch_add(1, Ordering::AcqRel);
         }
 
         self.drain(start).await?;
@@ -200,21 +244,22 @@ impl LoadClient {
         Ok(self.report)
     }
 
-    /// Reports that this client is ready, and waits to be told when sending starts.
+    /// Reports that this client is ready, and waits for the start to be announced. Returns the time
+    /// at which sending starts.
     async fn wait_for_start(&mut self) -> Result<Instant, String> {
-        let mut start = self.shared.start.subscribe();
-        self.shared.ready.fetch_add(1, Ordering::AcqRel);
+        let mut announcement = self.shared.sending_start.subscribe();
+        self.shared.ready_clients.fetch_add(1, Ordering::AcqRel);
 
         loop {
             tokio::select! {
                 event = self.driver.next() => self.on_event(event)?,
-                changed = start.changed() => {
+                changed = announcement.changed() => {
                     if changed.is_err() {
                         return Err("the measurement was aborted".into());
                     }
-                    let at = *start.borrow();
-                    if let Some(at) = at {
-                        return Ok(at);
+                    let start = *announcement.borrow();
+                    if let Some(start) = start {
+                        return Ok(start);
                     }
                 }
             }
@@ -225,6 +270,7 @@ impl LoadClient {
     fn pace(&self) -> Option<Pace> {
         let plan = &self.shared.plan;
         let senders = f64::from(u32::try_from(plan.senders()).unwrap_or(u32::MAX));
+        // `--rate` is the total of all regular senders.
         let interval = Duration::from_secs_f64(senders / plan.rate);
 
         if plan.is_quiet_sender(self.client) {
@@ -243,17 +289,19 @@ impl LoadClient {
     /// Opens the client's rooms, and waits until it is attached and all of them are open.
     async fn open_rooms(&mut self) -> Result<(), String> {
         for room in self.rooms.clone() {
-            let name = Shared::room(room);
-            self.open.insert(RoomId::public(&name), room);
-            let ticket = self.ticket();
+            let name = Shared::room_name(room);
+            self.room_numbers.insert(RoomId::public(&name), room);
+            let ticket = self.next_ticket();
+
+            // Open the room for this session only, and without any history.
             let request = ClientRequest::Open { room: name, last: 0, mode: Mode::Watch };
             self.driver.command(Command::Ask { ticket, ask: request });
         }
 
-        let mut left = self.rooms.len();
-        while left > 0 || self.server.is_empty() {
+        let mut unopened_rooms = self.rooms.len();
+        while unopened_rooms > 0 || self.server.is_empty() {
             match self.driver.next().await {
-                ClientEvent::Answered { answer: Answer::Opened(_), .. } => left -= 1,
+                ClientEvent::Answered { answer: Answer::Opened(_), .. } => unopened_rooms -= 1,
                 ClientEvent::Failed { failure, .. } => return Err(self.describe_failure(&failure)),
                 event => self.on_event(event)?,
             }
@@ -265,49 +313,60 @@ impl LoadClient {
         format!("client {}: {failure}", self.client)
     }
 
-    fn ticket(&mut self) -> Ticket {
+    fn next_ticket(&mut self) -> Ticket {
         self.last_ticket += 1;
         Ticket(self.last_ticket)
     }
 
-    /// Sends until the time is up.
-    async fn send(&mut self, pace: Pace, start: Instant) -> Result<(), String> {
+    /// Sends messages from `start` until the end of the measured interval.
+    async fn send_until_end(&mut self, pace: Pace, start: Instant) -> Result<(), String> {
         let plan = self.shared.plan.clone();
         let end = start + plan.warmup + plan.seconds;
         match pace {
             Pace::Window(window) => {
-                self.flow = Flow::Sending;
+                self.closed_loop = ClosedLoop::Running;
                 self.handle_events_until(start).await?;
+
+                // Fill the window. `on_level_reached` sends all further messages.
                 for _ in 0..window {
                     self.send_message(Duration::ZERO);
                 }
-                self.handle_events_until(end).await?;
             }
             Pace::Every { interval, offset } => {
-                let mut next = start + offset;
-                while next < end {
-                    self.handle_events_until(next).await?;
-                    while next <= Instant::now() && next < end {
-                        let late = next.elapsed();
-                        if self.pending.len() < UNACKNOWLEDGED_MAX {
-                            self.send_message(if late > LATE { late } else { Duration::ZERO });
-                        } else {
-                            self.report.skipped += 1;
-                        }
-                        next += interval;
+                let mut due_at = start + offset;
+                while due_at < end {
+                    self.handle_events_until(due_at).await?;
+
+                    // If the client has fallen behind, several messages are due at once.
+                    while due_at <= Instant::now() && due_at < end {
+                        self.send_or_skip(due_at);
+                        due_at += interval;
                     }
                 }
-                self.handle_events_until(end).await?;
             }
         }
-        self.flow = Flow::Over;
+
+        self.handle_events_until(end).await?;
+        self.closed_loop = ClosedLoop::Stopped;
         Ok(())
     }
 
-    async fn handle_events_until(&mut self, at: Instant) -> Result<(), String> {
-        let sleep = tokio::time::sleep_until(at.into());
+    /// Sends the open-loop message that was scheduled for `due_at`, unless too many messages are
+    /// unacknowledged.
+    fn send_or_skip(&mut self, due_at: Instant) {
+        let lag = due_at.elapsed();
+        if self.pending.len() < UNACKNOWLEDGED_MAX {
+            self.send_message(if lag > SCHEDULE_TOLERANCE { lag } else { Duration::ZERO });
+        } else {
+            self.report.skipped += 1;
+        }
+    }
+
+    async fn handle_events_until(&mut self, deadline: Instant) -> Result<(), String> {
+        let sleep = tokio::time::sleep_until(deadline.into());
         tokio::pin!(sleep);
         loop {
+            // The deadline is checked first, and then all waiting events are handled in one go.
             tokio::select! { biased;
                 () = &mut sleep => return Ok(()),
                 event = self.driver.next() => {
@@ -320,54 +379,50 @@ impl LoadClient {
         }
     }
 
-    /// Sends one message to the next room. `late` is how far behind schedule it is.
-    fn send_message(&mut self, late: Duration) {
-        let Some(room) = self.rooms.get(self.next_room % self.rooms.len().max(1)).copied() else {
-            return;
-        };
-
+    /// Sends one message to the next room in turn. `lag` is how far behind schedule the message is.
+    fn send_message(&mut self, lag: Duration) {
+        let position = self.next_room % self.rooms.len().max(1);
+        let Some(room) = self.rooms.get(position).copied() else { return };
         self.next_room += 1;
-        let late_micros = u64::try_from(late.as_micros()).unwrap_or(0);
+
+        // A message's sequence number is the count of this client's earlier messages to the room.
         let sent_to_room = self.report.sent.entry(room).or_insert(0);
         let number = *sent_to_room;
         *sent_to_room += 1;
-        if let Some(total) = self.shared.sent.get(room) {
+        if let Some(total) = self.shared.sent_per_room.get(room) {
             total.fetch_add(1, Ordering::Relaxed);
         }
 
-        // Receivers read these fields with `parse`.
-        let at = self.shared.micros().saturating_sub(late_micros);
-        let mut text =
-            format!("{:08x} {} {number} {at} {} ", self.shared.run, self.client, self.server);
-        let padding = self.shared.plan.body.saturating_sub(text.len());
-        text.push_str(self.padding.get(..padding).unwrap_or_default());
+        // Write the `MessageHeader`. Its time is backdated, so that the latency includes the lag.
+        let lag_micros = u64::try_from(lag.as_micros()).unwrap_or(0);
+        let sent_at = self.shared.now_micros().saturating_sub(lag_micros);
+        let run_id = self.shared.run_id;
+        let mut text = format!("{run_id:08x} {} {number} {sent_at} {} ", self.client, self.server);
+        let padding_len = self.shared.plan.body.saturating_sub(text.len());
+        text.push_str(self.padding.get(..padding_len).unwrap_or_default());
 
-        let ticket = self.ticket();
-        self.pending.insert(ticket, PendingMessage { room, number, late_micros });
-        let to = Target::Room(Shared::room(room));
+        let ticket = self.next_ticket();
+        self.pending.insert(ticket, PendingMessage { room, number, lag_micros });
+        let to = Target::Room(Shared::room_name(room));
         self.driver.command(Command::Send { ticket, to, text, level: Level::Stored });
     }
 
+    /// Handles an event of the protocol client. An error ends the benchmark.
     fn on_event(&mut self, event: ClientEvent) -> Result<(), String> {
         match event {
-            ClientEvent::Line { line: message, .. } => self.on_message(&message),
+            ClientEvent::Line { line: message, .. } => self.on_delivery(&message),
             ClientEvent::Message(state) => {
-                self.on_state(state.ticket, state.level, micros(state.elapsed));
+                self.on_level_reached(state.ticket, state.level, micros(state.elapsed));
             }
             ClientEvent::Failed { ticket, failure } => {
+                // A failed message stays pending, so it is reported as unanswered in the end.
                 if self.pending.contains_key(&ticket) {
                     crate::output::printer::print_error(&self.describe_failure(&failure));
                 }
             }
             ClientEvent::Attached(attached) => {
                 self.server = attached.server.to_string();
-                if let Some(minting) = self.minting.take()
-                    && let Some(account) = self.driver.client().account()
-                {
-                    let stored = Kept::new(account, self.driver.client().token());
-                    self.file.save(&stored).map_err(|error| error.to_string())?;
-                    drop(minting);
-                }
+                self.save_new_account()?;
             }
             ClientEvent::Lost { why: reason, .. } => {
                 *self.report.lost_servers.entry(reason.to_string()).or_insert(0) += 1;
@@ -389,67 +444,82 @@ impl LoadClient {
         Ok(())
     }
 
-    /// Records that one of this client's messages has reached `level`, `elapsed` after it was sent.
-    fn on_state(&mut self, ticket: Ticket, level: Level, elapsed: u64) {
+    /// Saves the account in the identity file, if the server has just created it.
+    fn save_new_account(&mut self) -> Result<(), String> {
+        let Some(lock) = self.creation_lock.take() else { return Ok(()) };
+        if let Some(account) = self.driver.client().account() {
+            let stored_account = Kept::new(account, self.driver.client().token());
+            self.identity_file.save(&stored_account).map_err(|error| error.to_string())?;
+        }
+        drop(lock);
+        Ok(())
+    }
+
+    /// Records that one of this client's messages has become stored or replicated, `elapsed_micros`
+    /// after it was sent.
+    fn on_level_reached(&mut self, ticket: Ticket, level: Level, elapsed_micros: u64) {
         let wanted = Level::from(self.shared.plan.level);
         let Some(message) = self.pending.get(&ticket).copied() else { return };
-        let now = self.shared.micros();
+        let now = self.shared.now_micros();
         self.note_progress(now);
 
-        let latency = elapsed.saturating_add(message.late_micros);
+        // Latency counts if the message was sent in the measured interval. Throughput, below,
+        // counts if the acknowledgement arrives in it.
+        let latency = elapsed_micros.saturating_add(message.lag_micros);
         let sent_at = now.saturating_sub(latency);
-        if self.measured.contains(&sent_at) {
+        if self.measured_interval.contains(&sent_at) {
             match level {
                 Level::Stored => self.report.stored.add(latency),
                 Level::Replicated => self.report.replicated.add(latency),
             }
         }
 
+        // A replicated message is also stored.
         let is_acknowledged =
             level == wanted || (level == Level::Replicated && wanted == Level::Stored);
         if is_acknowledged {
             self.pending.remove(&ticket);
-            if self.measured.contains(&now) {
+            if self.measured_interval.contains(&now) {
                 self.report.acknowledged += 1;
             }
-            if self.flow == Flow::Sending {
+            if self.closed_loop == ClosedLoop::Running {
                 self.send_message(Duration::ZERO);
             }
         }
     }
 
     /// Records the delivery of a message.
-    fn on_message(&mut self, message: &Line) {
-        let Some(room) = self.open.get(&message.event.room).copied() else { return };
+    fn on_delivery(&mut self, message: &Line) {
+        let Some(room) = self.room_numbers.get(&message.event.room).copied() else { return };
         let Some(text) = message.event.text() else { return };
 
         // Messages from an earlier run may still arrive.
-        let Some((sender, number, at, server)) = parse(text, self.shared.run) else { return };
-        let numbers =
-            self.report.received_numbers.entry(room).or_default().entry(sender).or_default();
-        if !numbers.insert(number) {
+        let Some(header) = parse_header(text, self.shared.run_id) else { return };
+        let senders = self.report.received_numbers.entry(room).or_default();
+        let is_new = senders.entry(header.sender).or_default().insert(header.number);
+        if !is_new {
             self.report.repeated += 1;
             return;
         }
 
-        *self.received.entry(room).or_insert(0) += 1;
-        let now = self.shared.micros();
-        if self.measured.contains(&now) {
+        *self.received_per_room.entry(room).or_insert(0) += 1;
+        let now = self.shared.now_micros();
+        if self.measured_interval.contains(&now) {
             self.report.delivered += 1;
         }
 
         self.note_progress(now);
-        let overdue = Duration::from_micros(now.saturating_sub(self.measured.end));
-        let has_started = self.measured.end > 0;
-        if has_started && overdue > DRAIN_TIMEOUT {
+        let since_end = Duration::from_micros(now.saturating_sub(self.measured_interval.end));
+        let has_started = self.measured_interval.end > 0;
+        if has_started && since_end > DRAIN_TIMEOUT {
             self.report.late += 1;
         }
 
-        if self.measured.contains(&at) {
-            let latency = now.saturating_sub(at);
-            if server == self.server.as_bytes() {
+        if self.measured_interval.contains(&header.sent_at) {
+            let latency = now.saturating_sub(header.sent_at);
+            if header.server == self.server.as_bytes() {
                 self.report.same.add(latency);
-            } else if self.shared.plan.is_quiet_sender(sender) {
+            } else if self.shared.plan.is_quiet_sender(header.sender) {
                 self.report.quiet.add(latency);
             } else {
                 self.report.other.add(latency);
@@ -457,20 +527,32 @@ impl LoadClient {
         }
     }
 
-    /// Tells all clients that something has arrived after sending ended, so that they keep waiting.
+    /// Records that something has arrived at the timestamp `now`. After sending has ended, this
+    /// makes all clients keep waiting.
     fn note_progress(&self, now: u64) {
-        if now > self.measured.end {
-            self.shared.progress_at.fetch_max(now, Ordering::Relaxed);
+        if now > self.measured_interval.end {
+            self.shared.last_progress_micros.fetch_max(now, Ordering::Relaxed);
         }
     }
 
-    /// Whether nothing has arrived at any client for [`DRAIN_TIMEOUT`] since sending ended.
-    fn has_given_up(&self) -> bool {
-        let last = self.shared.progress_at.load(Ordering::Relaxed).max(self.measured.end);
-        Duration::from_micros(self.shared.micros().saturating_sub(last)) >= DRAIN_TIMEOUT
+    /// Whether sending has ended, and nothing has arrived at any client for [`DRAIN_TIMEOUT`].
+    fn has_drain_stalled(&self) -> bool {
+        let last_progress = self.shared.last_progress_micros.load(Ordering::Relaxed);
+        let silent_since = last_progress.max(self.measured_interval.end);
+        let silence = Duration::from_micros(self.shared.now_micros().saturating_sub(silent_since));
+        silence >= DRAIN_TIMEOUT
     }
 
-    /// Waits for all acknowledgements and all other clients' messages.
+    /// Whether this client has received as many messages as all clients have sent to its rooms.
+    fn has_received_all(&self) -> bool {
+        self.received_per_room.iter().all(|(room, received)| {
+            let sent = self.shared.sent_per_room.get(*room);
+            sent.is_none_or(|sent| sent.load(Ordering::Relaxed) == *received)
+        })
+    }
+
+    /// Waits until this client has all its acknowledgements and deliveries, or nothing arrives any
+    /// more. `start` is when sending starts.
     async fn drain(&mut self, start: Instant) -> Result<(), String> {
         let plan = &self.shared.plan;
         let end = start + plan.warmup + plan.seconds;
@@ -479,16 +561,13 @@ impl LoadClient {
         // Start polling only after the measurement, because thousands of polling clients would take
         // CPU time from it.
         self.handle_events_until(end).await?;
-        while !self.has_given_up() {
-            let all_sent = self.shared.finished.load(Ordering::Acquire) >= senders;
-            let has_all = self.received.iter().all(|(room, received)| {
-                let count = self.shared.sent.get(*room);
-                count.is_none_or(|count| count.load(Ordering::Relaxed) == *received)
-            });
-            if all_sent && has_all && self.pending.is_empty() {
+        while !self.has_drain_stalled() {
+            let all_sent = self.shared.finished_senders.load(Ordering::Acquire) >= senders;
+            let all_received = self.has_received_all();
+            if all_sent && all_received && self.pending.is_empty() {
                 break;
             }
-            self.handle_events_until(Instant::now() + DRAIN_POLL).await?;
+            self.handle_events_until(Instant::now() + DRAIN_POLL_INTERVAL).await?;
         }
         Ok(())
     }
@@ -498,16 +577,19 @@ fn micros(span: Duration) -> u64 {
     u64::try_from(span.as_micros()).unwrap_or(u64::MAX)
 }
 
-/// Parses the sender, number, send time and server from a message of this run.
-fn parse(text: &str, run: u32) -> Option<(usize, u64, u64, &[u8])> {
+/// Parses the start of a message. Returns `None` unless the run with the ID `run_id` sent it.
+fn parse_header(text: &str, run_id: u32) -> Option<MessageHeader<'_>> {
     let mut words = text.as_bytes().split(|byte| *byte == b' ');
     let run_of_message = parse_number(words.next()?, 16)?;
-    let sender = parse_number(words.next()?, 10)?.try_into().ok()?;
-    let sequence = parse_number(words.next()?, 10)?;
-    let at = parse_number(words.next()?, 10)?;
+    let sender = usize::try_from(parse_number(words.next()?, 10)?).ok()?;
+    let number = parse_number(words.next()?, 10)?;
+    let sent_at = parse_number(words.next()?, 10)?;
     let server = words.next()?;
 
-    if run_of_message == u64::from(run) { Some((sender, sequence, at, server)) } else { None }
+    if run_of_message != u64::from(run_id) {
+        return None;
+    }
+    Some(MessageHeader { sender, number, sent_at, server })
 }
 
 /// Parses an unsigned number. Returns `None` if a byte is not a digit, or the number overflows.

@@ -1,7 +1,11 @@
-//! `bench --logins`: users who have only a name and a password all lose their server at once.
-//! Clients that store a token, as chatty's own do, are measured by `storm.rs`.
+//! `bench --logins`: measures a failover of clients that have only a name and a password. Clients
+//! that store a token, as chatty's own do, are measured by `storm.rs`.
 //!
-//! Time is measured from the exit of the server's process.
+//! All clients log in at one server, which the user then stops. Each client logs in again at
+//! another server, and reports an [`Arrival`] after every login. The result is the time from the
+//! exit of the server's process to those logins.
+//!
+//! `--guesses` starts here too, because it uses the same accounts and can run at the same time.
 
 use std::time::{Duration, Instant};
 
@@ -30,14 +34,18 @@ pub async fn run(
 ) -> Result<(), Trouble> {
     let addr = cluster.address_of(server)?;
     let clients = plan.logins.unwrap_or(0);
+
+    // With `--guesses` alone, there are no clients and no server is stopped.
     let process = match clients {
         0 => None,
         _ => Some(ServerProcess::find(cluster, server)?),
     };
 
-    // One more account than there are clients is needed, as the target of the guesses.
+    // The clients use the accounts `0..clients`. One more account is the target of the guesses.
     let accounts = Accounts::prepare(cluster, out, plan, clients + 1).await?;
-    let _guessing = match plan.guesses {
+
+    // The guesser keeps running until it is dropped at the end of this function.
+    let _guesser = match plan.guesses {
         Some(rate) => {
             let target = accounts.login(clients);
             let guesser =
@@ -50,9 +58,11 @@ pub async fn run(
     let Some(process) = process else { return Ok(()) };
 
     let plan = Plan { clients, ..plan.clone() };
-    let start_client = move |setup, arrived| run_client(accounts.clone(), setup, arrived);
+    let start_client =
+        move |setup, arrival_sender| run_client(accounts.clone(), setup, arrival_sender);
     let mut arrivals = storm::spawn_clients(&plan, cluster, Roam::Only(addr), start_client);
-    let first_server = storm::gather(out, &plan, &mut arrivals, SETUP_TIMEOUT).await?;
+    let first_server =
+        storm::wait_and_ask_to_stop(out, &plan, &mut arrivals, SETUP_TIMEOUT).await?;
 
     let exited_at = failover::wait_for_exit(&process).await?;
     let recoveries = failover::wait_for_recovery(
@@ -63,28 +73,34 @@ pub async fn run(
         RECOVERY_TIMEOUT,
     )
     .await?;
-    let moved = FailoverReport::of("logged_in", &recoveries);
-    out.print(&moved, |_| moved.summary("have logged in"))
+    let report = FailoverReport::new("logged_in", &recoveries);
+    out.print(&report, |_| report.summary("have logged in"))
 }
 
-/// Logs in at the chosen server, then at any server whenever the connection is lost.
-async fn run_client(accounts: Accounts, setup: ClientSetup, arrived: ArrivalSender) {
-    let ClientSetup { client, mut config, mut seed, way, attach_permit } = setup;
+/// Runs one client. It logs in at the server of `--server`, and then at any server whenever it
+/// loses its connection.
+async fn run_client(accounts: Accounts, setup: ClientSetup, arrival_sender: ArrivalSender) {
+    let ClientSetup { client, mut config, mut seed, connector, attach_permit } = setup;
     let mut attach_permit = Some(attach_permit);
     loop {
-        let logged_in = log_in(&way, config.clone(), seed, accounts.login(client)).await;
-        attach_permit.take();
-        let (driver, arrival) = match logged_in {
-            Ok((driver, server)) => {
-                (Some(driver), Ok(Arrival { client, server, at: Instant::now(), outage: None }))
+        let logged_in = log_in(&connector, config.clone(), seed, accounts.login(client)).await;
+        // Only the first login holds a permit. After the failover, all clients log in at once.
+        drop(attach_permit.take());
+
+        let (mut driver, server) = match logged_in {
+            Ok(session) => session,
+            Err(error) => {
+                // If the receiver is gone, the benchmark is over anyway.
+                let _ = arrival_sender.send(Err(format!("client {client}: {error}")));
+                return;
             }
-            Err(error) => (None, Err(format!("client {client}: {error}"))),
         };
-        if arrived.send(arrival).is_err() {
+        let arrival = Arrival { client, server, at: Instant::now(), outage: None };
+        if arrival_sender.send(Ok(arrival)).is_err() {
             return;
         }
 
-        let Some(mut driver) = driver else { return };
+        // Ignore all events until the connection is lost.
         while !is_disconnect(&driver.next().await) {}
 
         // The next login uses a new driver, because this one would reconnect with its token.

@@ -1,5 +1,11 @@
-//! CPU and memory use of the server processes, read from `/proc`. This only works for a cluster on
+//! Lets the benchmarks observe server processes through `/proc`, which only works for a cluster on
 //! this machine.
+//!
+//! [`Usage`] is a sample of the CPU and memory use of all servers, for the default benchmark's
+//! report. [`ServerProcess`] is one server whose memory or exit a benchmark watches.
+//!
+//! A server's process is found through its folder, `servers/NAME` in the cluster's folder. Process
+//! IDs are strings here, because they are only used in paths, where `self` is valid too.
 
 use std::path::Path;
 
@@ -12,11 +18,14 @@ use crate::Trouble;
 /// rate.
 const TICKS_PER_SECOND: f64 = 100.0;
 
-/// The resource use of one process.
+/// The resource use of one server's process.
 #[derive(Clone, Debug, Serialize)]
 pub struct ProcessUsage {
+    /// The server's name.
     pub server: String,
+    /// The CPU time that the process has used, in seconds.
     pub cpu_s: f64,
+    /// The resident memory, in MiB.
     pub rss_mib: f64,
 }
 
@@ -24,6 +33,7 @@ pub struct ProcessUsage {
 #[derive(Clone, Debug, Default)]
 pub struct Usage {
     pub servers: Vec<ProcessUsage>,
+    /// The CPU time of this process, which runs the clients, in seconds.
     pub own_cpu_s: f64,
 }
 
@@ -52,6 +62,8 @@ impl Usage {
         for process in &mut self.servers {
             let earlier = before.servers.iter().find(|earlier| earlier.server == process.server);
             let earlier_cpu_s = earlier.map_or(0.0, |earlier| earlier.cpu_s);
+
+            // CPU time only falls if the server has been restarted.
             if earlier_cpu_s <= process.cpu_s {
                 process.cpu_s -= earlier_cpu_s;
             }
@@ -69,10 +81,10 @@ impl ServerProcess {
     /// Finds the process of a server, given its name or address.
     pub fn find(cluster: &Cluster, server: &str) -> Result<Self, Trouble> {
         let addr = cluster.address_of(server)?;
-        let known = cluster.servers.iter().find(|known| known.addr == addr);
+        let listed = cluster.servers.iter().find(|listed| listed.addr == addr);
         if let Some(folder) = &cluster.folder
-            && let Some(known) = known
-            && let Some(pid) = pid_of(&folder.join("servers").join(known.name.as_str()))
+            && let Some(listed) = listed
+            && let Some(pid) = pid_of(&folder.join("servers").join(listed.name.as_str()))
         {
             return Ok(Self { pid });
         }
@@ -84,12 +96,13 @@ impl ServerProcess {
         Self { pid: pid.to_string() }
     }
 
-    /// Whether the process has exited. A zombie counts too, because its command line is empty.
+    /// Whether the process has exited, which shows in a missing or empty command line. A zombie has
+    /// an empty one.
     pub fn has_exited(&self) -> bool {
         std::fs::read(format!("/proc/{}/cmdline", self.pid)).unwrap_or_default().is_empty()
     }
 
-    /// MiB of resident memory.
+    /// The process's resident memory, in MiB.
     pub fn memory(&self) -> Result<f64, Trouble> {
         rss(&self.pid).ok_or_else(|| Trouble::Say(format!("there is no process {}", self.pid)))
     }
@@ -97,10 +110,10 @@ impl ServerProcess {
 
 /// The process ID of the server in this folder.
 fn pid_of(folder: &Path) -> Option<String> {
-    pid_from_file(folder).or_else(|| listening(folder))
+    pid_from_file(folder).or_else(|| pid_from_control_socket(folder))
 }
 
-/// The ID that `scripts/cluster` recorded, if that process is still a server.
+/// The process ID that `scripts/cluster` recorded in the folder, if that process is still a server.
 fn pid_from_file(folder: &Path) -> Option<String> {
     let file = std::fs::read_to_string(folder.join("pid")).ok()?;
     let pid = file.split_whitespace().next()?;
@@ -108,9 +121,10 @@ fn pid_from_file(folder: &Path) -> Option<String> {
     command.contains("chatty-server").then(|| pid.to_owned())
 }
 
-/// The ID of the process that listens on the control socket, from the peer credentials.
+/// The ID of the process that listens on the server's control socket. Linux reveals it to a process
+/// that connects, as the peer's credentials.
 #[cfg(target_os = "linux")]
-fn listening(folder: &Path) -> Option<String> {
+fn pid_from_control_socket(folder: &Path) -> Option<String> {
     use nix::sys::socket::{getsockopt, sockopt::PeerCredentials};
 
     let socket = std::os::unix::net::UnixStream::connect(folder.join("data/control.sock")).ok()?;
@@ -118,25 +132,27 @@ fn listening(folder: &Path) -> Option<String> {
 }
 
 #[cfg(not(target_os = "linux"))]
-fn listening(_folder: &Path) -> Option<String> {
+fn pid_from_control_socket(_folder: &Path) -> Option<String> {
     None
 }
 
-/// CPU time in seconds.
+/// The CPU time that a process has used, in seconds. Returns `None` if it cannot be read.
 fn cpu(pid: &str) -> Option<f64> {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     // The program name, in parentheses, may contain spaces, so fields are counted after it.
     let (_, fields) = stat.rsplit_once(") ")?;
     let fields: Vec<&str> = fields.split(' ').collect();
-    let ticks = |at: usize| fields.get(at)?.parse::<f64>().ok();
+    let ticks = |index: usize| fields.get(index)?.parse::<f64>().ok();
 
     // These are `utime` and `stime`, which proc(5) numbers 14 and 15.
+    // The first of `fields` is number 3.
     let user_ticks = ticks(11)?;
     let system_ticks = ticks(12)?;
     Some((user_ticks + system_ticks) / TICKS_PER_SECOND)
 }
 
-/// MiB of resident memory.
+/// A process's resident memory (its resident set size), in MiB. Returns `None` if it cannot be
+/// read.
 fn rss(pid: &str) -> Option<f64> {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
@@ -150,8 +166,9 @@ mod tests {
 
     #[test]
     fn missing_process_counts_as_exited() {
-        let ended = ["self", "0"].map(|pid| ServerProcess { pid: pid.to_owned() });
-        assert_eq!(ended.map(|process| process.has_exited()), [false, true]);
+        // No process has the ID 0.
+        let processes = ["self", "0"].map(|pid| ServerProcess { pid: pid.to_owned() });
+        assert_eq!(processes.map(|process| process.has_exited()), [false, true]);
     }
 
     #[cfg(target_os = "linux")]

@@ -1,4 +1,10 @@
-//! Reports the benchmark's results, including lost and duplicated messages.
+//! Adds up the clients' measurements in the default benchmark, and prints them as text or JSON.
+//!
+//! Lost messages are found here, by comparing what each client sent with what each member of the
+//! room received. A message is identified by its room, its sender, and its sequence number among
+//! that sender's messages to the room. Clients and rooms are identified by their numbers.
+//!
+//! The password guessing benchmark also uses [`Latency`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,6 +20,7 @@ use crate::output::printer::{Paint, Printer};
 /// The percentiles of a set of latencies.
 #[derive(Serialize)]
 pub struct Latency {
+    /// How many latencies were measured.
     count: u64,
     p50_ms: f64,
     p90_ms: f64,
@@ -45,28 +52,52 @@ impl Latency {
 struct BenchReport {
     clients: usize,
     rooms: usize,
+    /// The number of members in each room.
     members: usize,
+    /// The size of each message, in bytes.
     body: usize,
+    /// The length of the measured interval.
     seconds: f64,
-    /// How many messages were sent.
+    /// How many messages were sent, including those of the warm-up.
     said: u64,
+    /// How many messages were due but not sent, because their senders were behind.
     skipped: u64,
     acknowledged_per_s: f64,
+    /// Deliveries per second. A message is delivered once to each member of its room.
     delivered_per_s: f64,
+    /// The time until a sender learned that its message was stored.
     stored: Latency,
+    /// The time until a sender learned that its message was replicated.
     replicated: Latency,
+    /// The time until delivery to a member on the sender's server.
     same_server: Latency,
+    /// The time until delivery to a member on another server, without `--quiet-senders`' messages.
     other_server: Latency,
+    /// The time until delivery to a member on another server, for `--quiet-senders`' messages.
     quiet_senders: Latency,
+    /// How often a client lost its server.
     failovers: u64,
-    /// The failovers, by reason.
     failovers_by_reason: BTreeMap<String, u64>,
+    /// How many messages were never acknowledged.
     unanswered: usize,
+    /// How many deliveries came long after sending had stopped.
     late: u64,
+    /// How many deliveries of acknowledged messages are missing.
     lost: u64,
+    /// How many deliveries were duplicates.
     repeated: u64,
+    /// The CPU time of this process, which runs the clients, in seconds.
     own_cpu_s: f64,
     servers: Vec<ProcessUsage>,
+}
+
+/// Identifies a message of the benchmark.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct MessageKey {
+    room: usize,
+    sender: usize,
+    /// The sequence number, counted from 0.
+    number: u64,
 }
 
 /// Prints the results. Fails if any message was lost, duplicated or not acknowledged.
@@ -74,29 +105,32 @@ pub fn print(
     out: Printer,
     plan: &Plan,
     reports: &[ClientReport],
-    used: &Usage,
+    usage: &Usage,
 ) -> Result<(), Trouble> {
-    let results = summarize(plan, reports, used);
+    let results = summarize(plan, reports, usage);
     out.print(&results, |paint| format_report(paint, plan, &results))?;
     check_deliveries(&results)
 }
 
 /// Adds up the reports of all clients.
-fn summarize(plan: &Plan, reports: &[ClientReport], used: &Usage) -> BenchReport {
-    let merged = |part: fn(&ClientReport) -> &Histogram| {
-        let mut sum = Histogram::default();
-        reports.iter().for_each(|report| sum.merge(part(report)));
-        Latency::of(&sum)
+fn summarize(plan: &Plan, reports: &[ClientReport], usage: &Usage) -> BenchReport {
+    // `merged` and `sum` combine one field of all reports.
+    let merged = |field: fn(&ClientReport) -> &Histogram| {
+        let mut histogram = Histogram::default();
+        for report in reports {
+            histogram.merge(field(report));
+        }
+        Latency::of(&histogram)
     };
-    let sum = |part: fn(&ClientReport) -> u64| reports.iter().map(part).sum::<u64>();
+    let sum = |field: fn(&ClientReport) -> u64| reports.iter().map(field).sum::<u64>();
     let per_s = |count: u64| {
         let count = f64::from(u32::try_from(count).unwrap_or(u32::MAX));
         count / plan.seconds.as_secs_f64()
     };
 
-    let mut reasons: BTreeMap<String, u64> = BTreeMap::new();
+    let mut failovers_by_reason: BTreeMap<String, u64> = BTreeMap::new();
     for (reason, count) in reports.iter().flat_map(|report| &report.lost_servers) {
-        *reasons.entry(reason.clone()).or_insert(0) += count;
+        *failovers_by_reason.entry(reason.clone()).or_insert(0) += count;
     }
 
     BenchReport {
@@ -114,14 +148,14 @@ fn summarize(plan: &Plan, reports: &[ClientReport], used: &Usage) -> BenchReport
         same_server: merged(|report| &report.same),
         other_server: merged(|report| &report.other),
         quiet_senders: merged(|report| &report.quiet),
-        failovers: reasons.values().sum(),
-        failovers_by_reason: reasons,
+        failovers: failovers_by_reason.values().sum(),
+        failovers_by_reason,
         unanswered: reports.iter().map(|report| report.unanswered.len()).sum(),
         late: sum(|report| report.late),
-        lost: lost(plan, reports),
+        lost: count_lost_deliveries(plan, reports),
         repeated: sum(|report| report.repeated),
-        own_cpu_s: used.own_cpu_s,
-        servers: used.servers.clone(),
+        own_cpu_s: usage.own_cpu_s,
+        servers: usage.servers.clone(),
     }
 }
 
@@ -135,35 +169,37 @@ fn check_deliveries(results: &BenchReport) -> Result<(), Trouble> {
     let problems: Vec<_> = failures
         .iter()
         .filter(|(count, _)| *count > 0)
-        .map(|(count, what)| format!("{count} {what}"))
+        .map(|(count, description)| format!("{count} {description}"))
         .collect();
     if problems.is_empty() { Ok(()) } else { Err(Trouble::Say(problems.join(", "))) }
 }
 
-/// Counts the acknowledged messages that a member of their room did not receive.
-fn lost(plan: &Plan, reports: &[ClientReport]) -> u64 {
-    // For each room, its senders and how many messages each sent.
-    let mut sent: BTreeMap<usize, Vec<(usize, u64)>> = BTreeMap::new();
-    // The room, sender and number of each unacknowledged message.
-    let mut unanswered: BTreeSet<(usize, usize, u64)> = BTreeSet::new();
+/// Counts the missing deliveries: one for each acknowledged message and each member of its room
+/// that did not receive it.
+fn count_lost_deliveries(plan: &Plan, reports: &[ClientReport]) -> u64 {
+    // How many messages were sent, by room and then by sender.
+    let mut sent: BTreeMap<usize, BTreeMap<usize, u64>> = BTreeMap::new();
+    let mut unanswered: BTreeSet<MessageKey> = BTreeSet::new();
     for report in reports {
-        for (room, count) in &report.sent {
-            sent.entry(*room).or_default().push((report.client, *count));
+        let sender = report.client;
+        for (&room, &count) in &report.sent {
+            sent.entry(room).or_default().insert(sender, count);
         }
-        for (room, number) in &report.unanswered {
-            unanswered.insert((*room, report.client, *number));
+        for &(room, number) in &report.unanswered {
+            unanswered.insert(MessageKey { room, sender, number });
         }
     }
 
     let mut lost = 0;
-    for report in reports {
-        for room in plan.rooms_of(report.client) {
-            for (sender, count) in sent.get(&room).into_iter().flatten() {
-                let received =
-                    report.received_numbers.get(&room).and_then(|senders| senders.get(sender));
-                for number in 0..*count {
+    for receiver in reports {
+        for room in plan.rooms_of(receiver.client) {
+            let Some(sent_to_room) = sent.get(&room) else { continue };
+            let received_in_room = receiver.received_numbers.get(&room);
+            for (&sender, &count) in sent_to_room {
+                let received = received_in_room.and_then(|by_sender| by_sender.get(&sender));
+                for number in 0..count {
                     let has_arrived = received.is_some_and(|numbers| numbers.contains(number));
-                    if !has_arrived && !unanswered.contains(&(room, *sender, number)) {
+                    if !has_arrived && !unanswered.contains(&MessageKey { room, sender, number }) {
                         lost += 1;
                     }
                 }
@@ -173,6 +209,7 @@ fn lost(plan: &Plan, reports: &[ClientReport]) -> u64 {
     lost
 }
 
+/// The results as text: the settings, throughput, latencies, resource use, and message counts.
 fn format_report(paint: Paint, plan: &Plan, results: &BenchReport) -> String {
     let pace = match plan.window {
         Some(window) => format!("closed loop, {window} outstanding each"),
@@ -192,9 +229,9 @@ fn format_report(paint: Paint, plan: &Plan, results: &BenchReport) -> String {
         "acknowledged {:>10.1} /s\ndelivered    {:>10.1} /s\n",
         results.acknowledged_per_s, results.delivered_per_s
     );
-    text += &paint.dim("latency, ms             p50      p90      p99      max      count\n");
 
-    let quiet =
+    text += &paint.dim("latency, ms             p50      p90      p99      max      count\n");
+    let quiet_row =
         if plan.quiet_senders > 0 { Some(("quiet senders", &results.quiet_senders)) } else { None };
     let rows = [
         ("stored", &results.stored),
@@ -202,7 +239,7 @@ fn format_report(paint: Paint, plan: &Plan, results: &BenchReport) -> String {
         ("same server", &results.same_server),
         ("other server", &results.other_server),
     ];
-    for (name, latency) in rows.into_iter().chain(quiet) {
+    for (name, latency) in rows.into_iter().chain(quiet_row) {
         let Latency { count, p50_ms, p90_ms, p99_ms, max_ms } = latency;
         text += &format!(
             "{name:<18} {p50_ms:>8.2} {p90_ms:>8.2} {p99_ms:>8.2} {max_ms:>8.2} {count:>10}\n"
@@ -212,8 +249,8 @@ fn format_report(paint: Paint, plan: &Plan, results: &BenchReport) -> String {
     for ProcessUsage { server, cpu_s, rss_mib } in &results.servers {
         text += &format!("{server:<12} {cpu_s:>8.2} s CPU  {rss_mib:>8.1} MiB resident\n");
     }
-
     text += &format!("clients      {:>8.2} s CPU\n", results.own_cpu_s);
+
     text += &format!(
         "{} said, {} unanswered, {} lost, {} repeated, {} fail-overs",
         results.said, results.unanswered, results.lost, results.repeated, results.failovers

@@ -1,9 +1,12 @@
-//! `bench --crowd`: like `storm.rs`, but each client has the state of a real user. It is a member
-//! of ten rooms and subscribes to its room list and to each member list. After its server dies, it
-//! has recovered once another server has sent the whole room list and reported every member of
-//! every room as online.
+//! `bench --crowd`: measures a failover of clients that have as much state as a real user.
 //!
-//! Time is measured from the exit of the server's process.
+//! Each client is a member of ten rooms, and subscribes to its room list and to each room's member
+//! list. A client is *synced* once its current server has listed all its rooms, and has reported
+//! every member of those rooms as online. Whenever a client becomes synced, it reports an
+//! [`Arrival`].
+//!
+//! All clients first sync at one server, which the user then stops. The result is the time from the
+//! exit of that server's process until each client is synced at another server.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -26,15 +29,16 @@ use super::{Plan, failover};
 use crate::Trouble;
 use crate::output::printer::Printer;
 
-/// Rooms per client.
-const ROOMS: usize = 10;
-/// Members per room.
+/// How many rooms each client joins.
+const ROOMS_PER_CLIENT: usize = 10;
+/// How many members each room has.
 const ROOM_MEMBERS: usize = 50;
 /// The timeout for all clients to join their rooms and sync initially.
 const SETUP_TIMEOUT: Duration = Duration::from_secs(180);
 /// The timeout for all clients to resync after the failover.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// Syncs all clients at `server`, waits for its exit and their recovery, and prints the report.
 pub async fn run(
     cluster: &Cluster,
     out: Printer,
@@ -46,42 +50,55 @@ pub async fn run(
             format!("--crowd fills rooms of {ROOM_MEMBERS}: take a multiple of it for --clients");
         return Err(Trouble::Usage(reason));
     }
+
     let roam = Roam::First(cluster.address_of(server)?);
     let process = ServerProcess::find(cluster, server)?;
-    // A random run ID keeps the members that earlier runs left behind out of the count.
-    let run = chatty_client::chat::seed()?;
-    let groups = plan.clients / ROOM_MEMBERS;
-    let live =
-        move |setup: ClientSetup, arrived: ArrivalSender| run_client(run, groups, setup, arrived);
-    let mut arrivals = storm::spawn_clients(plan, cluster, roam, live);
-    let first = storm::gather(out, plan, &mut arrivals, SETUP_TIMEOUT).await?;
 
-    let ended = failover::wait_for_exit(&process).await?;
-    let home = failover::wait_for_recovery(
+    // Room names contain a random run ID, so that the rooms have no members from earlier runs.
+    let run_id = chatty_client::chat::seed()?;
+    let groups = plan.clients / ROOM_MEMBERS;
+    let start_client = move |setup: ClientSetup, arrival_sender: ArrivalSender| {
+        run_client(run_id, groups, setup, arrival_sender)
+    };
+    let mut arrivals = storm::spawn_clients(plan, cluster, roam, start_client);
+    let first_server = storm::wait_and_ask_to_stop(out, plan, &mut arrivals, SETUP_TIMEOUT).await?;
+
+    let exited_at = failover::wait_for_exit(&process).await?;
+    let recoveries = failover::wait_for_recovery(
         plan.clients,
         &mut arrivals,
-        first.as_str(),
-        ended,
+        first_server.as_str(),
+        exited_at,
         RECOVERY_TIMEOUT,
     )
     .await?;
-    let moved = FailoverReport::of("home", &home);
-    out.print(&moved, |_| moved.summary("have their rooms and all people in them"))
+    let report = FailoverReport::new("home", &recoveries);
+    out.print(&report, |_| report.summary("have their rooms and all people in them"))
 }
 
-/// The room numbers of a client. Each room has `ROOM_MEMBERS` members. The first holds exactly one
-/// group, and the others mix groups.
-fn rooms_of(client: usize, groups: usize) -> [usize; ROOMS] {
+/// The numbers of a client's rooms, chosen so that every room has exactly `ROOM_MEMBERS` members.
+///
+/// The clients are split into `groups` groups of `ROOM_MEMBERS`, in which each has a seat. The
+/// rooms are split into `ROOMS_PER_CLIENT` layers of `groups` rooms, and a client joins one room in
+/// each layer. In layer 0, each group has a room to itself. The other layers mix the groups.
+fn rooms_of(client: usize, groups: usize) -> [usize; ROOMS_PER_CLIENT] {
     let group = client / ROOM_MEMBERS;
     let seat = client % ROOM_MEMBERS;
-    std::array::from_fn(|nth| nth * groups + (group + nth * seat) % groups)
+    std::array::from_fn(|layer| {
+        // All clients with the same seat are shifted equally, so a room gets one client per seat.
+        let room_in_layer = (group + layer * seat) % groups;
+        layer * groups + room_in_layer
+    })
 }
 
-/// The client state machine, wrapped to also yield the updates that it leaves to their subscriber.
+/// Wraps the client state machine so that [`Driver::next`] also yields the updates of
+/// subscriptions. With a plain [`Client`], it yields only events.
 struct UpdateClient(Client);
 
+/// What the driver of an [`UpdateClient`] yields.
 enum Received {
     Event(ClientEvent),
+    /// An update that is not decoded yet, such as a member list.
     Update(RawUpdate),
 }
 
@@ -101,6 +118,7 @@ impl Machine for UpdateClient {
     }
 
     fn poll(&mut self) -> Option<Step<Received>> {
+        // `Step::Tell` goes to this benchmark, and `Step::Do` is an action for the driver.
         Some(match self.0.poll_output()? {
             Output::Emit(event) => Step::Tell(Received::Event(event)),
             Output::Tell(update) => Step::Tell(Received::Update(update)),
@@ -109,112 +127,122 @@ impl Machine for UpdateClient {
     }
 }
 
-/// What a client has learned about one of its rooms from its current server.
+/// What a client knows about one of its rooms.
 #[derive(Debug, Default)]
-struct Room {
+struct RoomState {
+    /// Whether the client has joined and opened the room. This stays true after a failover.
     is_open: bool,
-    /// Whether the room is in the room list.
+    /// Whether the current server has sent the room as part of the room list.
     is_listed: bool,
-    /// Whether all its members are online.
-    is_full: bool,
+    /// Whether the current server reports all members as online.
+    is_everyone_online: bool,
 }
 
+/// One client of the benchmark, and its progress towards being synced.
 struct ResyncClient {
     driver: Driver<UpdateClient>,
-    rooms: BTreeMap<RoomId, Room>,
+    rooms: BTreeMap<RoomId, RoomState>,
+    /// The name of the current server. Empty until the client has attached.
     server: String,
     last_ticket: u64,
-    /// The pending request for the room list.
-    list: Option<Ticket>,
+    /// The ticket of the request for the room list, until that request is answered.
+    room_list_ticket: Option<Ticket>,
 }
 
-async fn run_client(run: u64, groups: usize, setup: ClientSetup, arrived: ArrivalSender) {
-    let ClientSetup { client, config, seed, way, attach_permit } = setup;
-    let names = rooms_of(client, groups).map(|room| format!("crowd-{run:016x}-{room}"));
-    let mut home = ResyncClient {
-        driver: way.drive(UpdateClient(Client::new(config, seed))),
-        rooms: names.iter().map(|name| (RoomId::public(name), Room::default())).collect(),
+/// Runs one client. It joins its rooms, and reports an arrival whenever it becomes synced.
+async fn run_client(run_id: u64, groups: usize, setup: ClientSetup, arrival_sender: ArrivalSender) {
+    let ClientSetup { client: number, config, seed, connector, attach_permit } = setup;
+    let room_names = rooms_of(number, groups).map(|room| format!("crowd-{run_id:016x}-{room}"));
+    let mut client = ResyncClient {
+        driver: connector.drive(UpdateClient(Client::new(config, seed))),
+        rooms: room_names.iter().map(|name| (RoomId::public(name), RoomState::default())).collect(),
         server: String::new(),
         last_ticket: 0,
-        list: None,
+        room_list_ticket: None,
     };
 
-    for room in names.clone() {
-        home.command(|ticket| {
-            let request = ClientRequest::Open { room, last: 0, mode: Mode::Join };
-            Command::Ask { ticket, ask: request }
-        });
+    // Join the rooms, without loading any history.
+    for room in room_names.clone() {
+        let ticket = client.next_ticket();
+        let request = ClientRequest::Open { room, last: 0, mode: Mode::Join };
+        client.command(Command::Ask { ticket, ask: request });
     }
 
     // Each client posts in one of its rooms, so that every room has unread messages.
-    if let Some(room) = names.into_iter().nth(client % ROOMS) {
-        home.command(|ticket| {
-            let to = Target::Room(room);
-            let text = "hello".to_owned();
-            Command::Send { ticket, to, text, level: Level::Stored }
-        });
+    if let Some(room) = room_names.into_iter().nth(number % ROOMS_PER_CLIENT) {
+        let ticket = client.next_ticket();
+        let to = Target::Room(room);
+        let text = "hello".to_owned();
+        client.command(Command::Send { ticket, to, text, level: Level::Stored });
     }
 
     let mut attach_permit = Some(attach_permit);
-    let mut was_home = false;
+    let mut was_synced = false;
     loop {
-        let output = home.driver.next().await;
-        let result = home.handle_output(output);
-        if attach_permit.is_some() && home.rooms.values().all(|room| room.is_open) {
+        let received = client.driver.next().await;
+        let result = client.handle_received(received);
+
+        // Let another client start once the rooms are open. This client cannot become synced before
+        // the other members of its rooms have started.
+        if attach_permit.is_some() && client.rooms.values().all(|room| room.is_open) {
             attach_permit = None;
         }
 
-        let is_home = home.is_synced();
-        let came = is_home && !was_home;
-        was_home = is_home;
+        let is_synced = client.is_synced();
+        let has_become_synced = is_synced && !was_synced;
+        was_synced = is_synced;
 
         let arrival = match result {
-            Err(error) => Err(format!("client {client}: {error}")),
-            Ok(()) if came => {
-                let server = home.server.clone();
-                Ok(Arrival { client, server, at: Instant::now(), outage: None })
+            Err(error) => Err(format!("client {number}: {error}")),
+            Ok(()) if has_become_synced => {
+                let server = client.server.clone();
+                Ok(Arrival { client: number, server, at: Instant::now(), outage: None })
             }
             Ok(()) => continue,
         };
-        if arrived.send(arrival).is_err() {
+        if arrival_sender.send(arrival).is_err() {
             return;
         }
     }
 }
 
 impl ResyncClient {
-    fn ticket(&mut self) -> Ticket {
+    fn next_ticket(&mut self) -> Ticket {
         self.last_ticket += 1;
         Ticket(self.last_ticket)
     }
 
-    fn command(&mut self, command: impl FnOnce(Ticket) -> Command) {
-        let command = command(self.ticket());
+    fn command(&mut self, command: Command) {
         self.driver.with(|machine, now| machine.0.handle(now, Input::Command(command)));
     }
 
-    fn watch(&mut self, room: RoomId) {
-        let ticket = self.ticket();
+    /// Subscribes to a room's member list.
+    fn watch_members(&mut self, room: RoomId) {
+        let ticket = self.next_ticket();
         self.driver.with(|machine, now| machine.0.ask(now, ticket, &WatchMembers { room }));
     }
 
     fn is_synced(&self) -> bool {
-        self.list.is_none() && self.rooms.values().all(|room| room.is_listed && room.is_full)
+        self.room_list_ticket.is_none()
+            && self.rooms.values().all(|room| room.is_listed && room.is_everyone_online)
     }
 
-    fn handle_output(&mut self, output: Received) -> Result<(), String> {
-        match output {
+    /// Updates the client's state. An error ends the benchmark.
+    fn handle_received(&mut self, received: Received) -> Result<(), String> {
+        match received {
             Received::Event(ClientEvent::Attached(attached)) => {
                 self.server = attached.server.to_string();
                 self.resubscribe();
             }
             Received::Event(ClientEvent::Answered { ticket, answer }) => {
-                self.list.take_if(|list| *list == ticket);
+                if self.room_list_ticket == Some(ticket) {
+                    self.room_list_ticket = None;
+                }
                 if let Answer::Opened(opened) = answer {
                     let id = opened.room.id;
                     if let Some(room) = self.rooms.get_mut(&id) {
                         room.is_open = true;
-                        self.watch(id);
+                        self.watch_members(id);
                     }
                 }
             }
@@ -230,33 +258,39 @@ impl ResyncClient {
         Ok(())
     }
 
-    /// Requests everything from a new server, because the previous server's updates no longer
-    /// apply.
+    /// Subscribes to the room list and the member lists at a server that the client has just
+    /// attached to, and forgets what any previous server has reported.
     fn resubscribe(&mut self) {
-        let list = self.ticket();
-        self.list = Some(list);
-        self.driver.with(|machine, now| machine.0.ask(now, list, &FollowAccount {}));
+        // `FollowAccount` subscribes to the room list.
+        let ticket = self.next_ticket();
+        self.room_list_ticket = Some(ticket);
+        self.driver.with(|machine, now| machine.0.ask(now, ticket, &FollowAccount {}));
+
         for room in self.rooms.values_mut() {
             room.is_listed = false;
-            room.is_full = false;
+            room.is_everyone_online = false;
         }
 
-        let open = self.rooms.iter().filter(|(_, room)| room.is_open);
-        let open: Vec<RoomId> = open.map(|(id, _)| *id).collect();
-        open.into_iter().for_each(|room| self.watch(room));
+        let open_rooms: Vec<RoomId> =
+            self.rooms.iter().filter(|(_, room)| room.is_open).map(|(id, _)| *id).collect();
+        for room in open_rooms {
+            self.watch_members(room);
+        }
     }
 
+    /// Applies an update of the room list or of a member list, and ignores all other updates.
     fn apply_update(&mut self, update: &RawUpdate) {
-        if let Some(mine) = ConversationsUpdate::read(update) {
-            for conversation in mine.conversations {
+        if let Some(room_list) = ConversationsUpdate::read(update) {
+            for conversation in room_list.conversations {
                 if let Some(room) = self.rooms.get_mut(&conversation.room) {
                     room.is_listed = true;
                 }
             }
-        } else if let Some(people) = MembersUpdate::read(update)
-            && let Some(room) = self.rooms.get_mut(&people.room)
+        } else if let Some(member_list) = MembersUpdate::read(update)
+            && let Some(room) = self.rooms.get_mut(&member_list.room)
         {
-            room.is_full = usize::try_from(people.here) == Ok(ROOM_MEMBERS);
+            let online = usize::try_from(member_list.here);
+            room.is_everyone_online = online == Ok(ROOM_MEMBERS);
         }
     }
 }
@@ -268,11 +302,11 @@ mod tests {
     #[test]
     fn every_room_gets_its_full_member_count() {
         for groups in [1, 4, 40] {
-            let mut people = vec![0; groups * ROOMS];
+            let mut members = vec![0; groups * ROOMS_PER_CLIENT];
             for client in 0..groups * ROOM_MEMBERS {
-                rooms_of(client, groups).iter().for_each(|room| people[*room] += 1);
+                rooms_of(client, groups).iter().for_each(|room| members[*room] += 1);
             }
-            assert_eq!(people, vec![ROOM_MEMBERS; groups * ROOMS], "{groups} groups");
+            assert_eq!(members, vec![ROOM_MEMBERS; groups * ROOMS_PER_CLIENT], "{groups} groups");
         }
     }
 }

@@ -1,6 +1,11 @@
-//! The web app's transport, for benchmark clients: a WebSocket whose concatenated messages are the
-//! same bytes that a native client exchanges over QUIC. `web/src/session/connections.ts` opens the
-//! same connection.
+//! Lets benchmark clients connect over a WebSocket, as the web app does in
+//! `web/src/session/connections.ts`.
+//!
+//! The WebSocket's binary messages, joined together, are the same bytes that a native client
+//! exchanges over QUIC. So [`WebSocketIo`] presents the WebSocket as a byte stream, and
+//! [`custom_transport`] hands such streams to a client's driver in place of QUIC streams.
+//!
+//! The connection is not encrypted, so it only works with servers on this machine.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -20,19 +25,20 @@ use tokio_tungstenite::tungstenite::{Error, Message};
 
 use crate::Trouble;
 
-/// Limits how many sockets are opened concurrently. A server rejects an address with 512
-/// connections that have no session yet. Real users have separate addresses.
-static OPENING: Semaphore = Semaphore::const_new(256);
+/// Limits how many WebSockets are being opened at once. A server rejects an address with 512
+/// connections that have no session yet, and unlike real users, these clients share an address.
+static HANDSHAKE_PERMITS: Semaphore = Semaphore::const_new(256);
 /// The read buffer size of each socket.
-const READ_BYTES: usize = 4 << 10;
-/// The maximum size of a response head, in bytes.
+const READ_BUFFER_BYTES: usize = 4 << 10;
+/// The maximum size of an HTTP response's head, which is its status line and headers.
 const HEAD_BYTES_MAX: usize = 16 << 10;
-/// The end of a response head.
+/// The empty line that ends the head.
 const HEAD_END: &[u8] = b"\r\n\r\n";
 
-/// The WebSocket transport. It connects from the given local address, or from the default one.
-pub fn custom_transport(from: Option<Ipv4Addr>) -> Door {
-    Arc::new(move |addr| -> Opening { Box::pin(connect(addr, from)) })
+/// Returns the function with which a driver opens a WebSocket to a server. Connections come from
+/// the local address `source`, or from one that the system chooses.
+pub fn custom_transport(source: Option<Ipv4Addr>) -> Door {
+    Arc::new(move |addr| -> Opening { Box::pin(connect(addr, source)) })
 }
 
 /// Checks that at least one of these servers accepts web clients.
@@ -47,31 +53,34 @@ pub async fn probe(addrs: &[String]) -> Result<(), Trouble> {
     Err(Trouble::Say(format!("no server accepts web clients: {}", reasons.join("; "))))
 }
 
-async fn connect(addr: String, from: Option<Ipv4Addr>) -> Result<Streams, String> {
-    let socket = open(&addr, from).await.map_err(|error| error.to_string())?;
+/// Opens a WebSocket, and splits it into the streams from and to the server.
+async fn connect(addr: String, source: Option<Ipv4Addr>) -> Result<Streams, String> {
+    let socket = open(&addr, source).await.map_err(|error| error.to_string())?;
     let (reader, writer) = tokio::io::split(socket);
     Ok(Streams { from: Box::new(reader), to: Box::new(writer) })
 }
 
 /// Connects to a server on this machine, and performs the WebSocket handshake.
-async fn open(addr: &str, from: Option<Ipv4Addr>) -> io::Result<WebSocketIo> {
-    let _permit = OPENING.acquire().await.map_err(io::Error::other)?;
+async fn open(addr: &str, source: Option<Ipv4Addr>) -> io::Result<WebSocketIo> {
+    let _permit = HANDSHAKE_PERMITS.acquire().await.map_err(io::Error::other)?;
     let loopback = lookup_host(addr).await?.find(|found| found.ip().to_canonical().is_loopback());
     let Some(server) = loopback else {
         let reason = "only servers on this machine accept unencrypted web clients";
         return Err(io::Error::other(reason));
     };
 
-    let mut stream = match from {
+    let mut stream = match source {
         None => TcpStream::connect(server).await?,
-        Some(from) => {
+        Some(source) => {
             let socket = TcpSocket::new_v4()?;
-            socket.bind(SocketAddr::from((from, 0)))?;
+            // Port 0 lets the system choose a port.
+            socket.bind(SocketAddr::from((source, 0)))?;
             socket.connect(server).await?
         }
     };
     stream.set_nodelay(true)?;
 
+    // The key is the example from RFC 6455. Only the status of the response is checked.
     let request = format!(
         "GET /ws HTTP/1.1\r\nHost: {addr}\r\nOrigin: http://{addr}\r\nConnection: Upgrade\r\n\
          Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: chatty-c.1\r\n\
@@ -79,26 +88,36 @@ async fn open(addr: &str, from: Option<Ipv4Addr>) -> io::Result<WebSocketIo> {
     );
     stream.write_all(request.as_bytes()).await?;
     let (head, rest) = read_head(&mut stream).await?;
+
+    // Anything but "101 Switching Protocols" is a refusal, and the response becomes the error.
     if !head.starts_with(b"HTTP/1.1 101") {
         let reason = [head, rest].concat();
         return Err(io::Error::other(String::from_utf8_lossy(&reason).into_owned()));
     }
 
-    let config = WebSocketConfig::default().read_buffer_size(READ_BYTES);
+    // The bytes that followed the head already belong to the WebSocket.
+    let config = WebSocketConfig::default().read_buffer_size(READ_BUFFER_BYTES);
     let socket =
         WebSocketStream::from_partially_read(stream, rest, Role::Client, Some(config)).await;
     Ok(WebSocketIo { socket, unread: Bytes::new() })
 }
 
-/// Returns the response head and any bytes that followed it.
+/// Reads the head of an HTTP response. Returns the head, and any further bytes that were read with
+/// it.
 async fn read_head(stream: &mut TcpStream) -> io::Result<(Vec<u8>, Vec<u8>)> {
-    let mut received = Vec::with_capacity(READ_BYTES);
+    let mut received = Vec::with_capacity(READ_BUFFER_BYTES);
     loop {
-        if let Some(at) = received.windows(HEAD_END.len()).position(|bytes| bytes == HEAD_END) {
-            let rest = received.split_off(at + HEAD_END.len());
+        let end_marker = received.windows(HEAD_END.len()).position(|bytes| bytes == HEAD_END);
+        if let Some(position) = end_marker {
+            let rest = received.split_off(position + HEAD_END.len());
             return Ok((received, rest));
         }
-        if received.len() > HEAD_BYTES_MAX || stream.read_buf(&mut received).await? == 0 {
+        if received.len() > HEAD_BYTES_MAX {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+
+        let bytes_read = stream.read_buf(&mut received).await?;
+        if bytes_read == 0 {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
     }
@@ -115,7 +134,7 @@ impl AsyncRead for WebSocketIo {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
-        to: &mut ReadBuf<'_>,
+        buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         while self.unread.is_empty() {
             match ready!(self.socket.poll_next_unpin(context)) {
@@ -123,6 +142,7 @@ impl AsyncRead for WebSocketIo {
                 Some(Ok(Message::Close(Some(reason)))) => {
                     return Poll::Ready(Err(io::Error::other(reason.to_string())));
                 }
+                // Returning without any bytes signals the end of the stream.
                 Some(Ok(Message::Close(None))) | None => return Poll::Ready(Ok(())),
                 // Pings are answered by the library.
                 Some(Ok(_)) => {}
@@ -130,8 +150,8 @@ impl AsyncRead for WebSocketIo {
             }
         }
 
-        let fits = self.unread.len().min(to.remaining());
-        to.put_slice(&self.unread.split_to(fits));
+        let length = self.unread.len().min(buffer.remaining());
+        buffer.put_slice(&self.unread.split_to(length));
         Poll::Ready(Ok(()))
     }
 }
@@ -193,7 +213,7 @@ mod tests {
             tokio::io::AsyncWriteExt::flush(&mut streams.to).await.unwrap();
             received
         };
-        let (sent, received) = tokio::join!(server, client);
-        assert_eq!((sent, &received), (Message::binary("hello"), b"hello"));
+        let (echoed, received) = tokio::join!(server, client);
+        assert_eq!((echoed, &received), (Message::binary("hello"), b"hello"));
     }
 }
