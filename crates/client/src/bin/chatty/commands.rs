@@ -1,4 +1,9 @@
-//! The non-interactive subcommands, and the input handling that they share.
+//! The subcommands that run without the chat interface, such as `chatty send` and `chatty rooms`.
+//!
+//! `main.rs` parses the arguments and calls the subcommand's function. Most modules here implement
+//! one subcommand or a family of related ones. A few are shared: for example, `run` has the
+//! `CommandContext` through which a subcommand connects and prints, and `line_reader` and
+//! `password_input` read input.
 
 pub(crate) mod accounts;
 pub(crate) mod activity;

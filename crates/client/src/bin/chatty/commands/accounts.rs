@@ -1,4 +1,11 @@
-//! Commands for registered accounts, which keep their name and work on several devices.
+//! The subcommands for registered accounts: `register`, `password`, `devices`, `approve`,
+//! `app-password` and `unlink`.
+//!
+//! A guest's account exists only as an identity file on one computer. Registering gives the account
+//! a password, with which the user can log in on other computers. Each such login is a *device*,
+//! which the user can revoke separately.
+//!
+//! Types whose names end in `Object` are the output of `--json`.
 
 use std::io::IsTerminal as _;
 use std::path::Path;
@@ -23,10 +30,12 @@ use crate::output::printer;
 struct DeviceObject<'a> {
     id: String,
     name: &'a str,
+    /// When the device was added, in RFC 3339 format.
     since: String,
     /// Whether this is the device that runs the command.
     this: bool,
-    /// The resets of the account's password, on this device's object only.
+    /// The resets of the account's password. They are listed only for the device that runs the
+    /// command.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     resets: Vec<ResetObject<'a>>,
 }
@@ -34,8 +43,9 @@ struct DeviceObject<'a> {
 /// A reset of the account's password.
 #[derive(Serialize)]
 struct ResetObject<'a> {
-    /// Who created the reset link, or `null` if it was made on a server.
+    /// Who created the reset link, or `None` if a server's operator did.
     by: Option<&'a str>,
+    /// When the link was used, in RFC 3339 format.
     at: String,
 }
 
@@ -47,17 +57,20 @@ enum NewDeviceObject<'a> {
     AppPassword { name: &'a str, password: &'a str },
 }
 
-/// Gives the current account a password, under `name` or else its current nickname.
+/// Gives the current account a password, under `name` or else its current nickname. The password is
+/// read from `password_file` if one is given.
 pub async fn register(
     context: &CommandContext,
     name: Option<&str>,
-    file: Option<&Path>,
+    password_file: Option<&Path>,
 ) -> Result<(), Trouble> {
-    let password = PasswordSource::new(file)?.next_new("new password")?;
+    let password = PasswordSource::new(password_file)?.next_new("new password")?;
     let chat = context.connect(Answers::Anywhere).await?;
     let nick = chat.state().nick;
     let name = name.unwrap_or(&nick);
     chat.register(name, password).await?;
+
+    // Warn a user who is on call if no page would reach their phone now.
     super::paging::warn_if_unreachable(chat).await;
 
     let object = DoneObject { kind: "registered", nick: Some(name), ..Default::default() };
@@ -67,29 +80,35 @@ pub async fn register(
     })
 }
 
-/// Returns the identity file that the options and the nickname select, and the account in it.
-/// Returns `None` if the file is missing or unreadable.
+/// Returns the identity file that the options and the nickname select, and the ID of the account in
+/// it. Returns `None` if the options select no file, or the file is missing or unreadable.
 pub fn stored_account(
     cluster: &Cluster,
     options: &Options,
     nick: &str,
 ) -> Option<(IdentityFile, AccountId)> {
     let file = match &options.identity {
-        IdentityAt::File(file) => IdentityFile::new(file.clone()),
+        IdentityAt::File(path) => IdentityFile::new(path.clone()),
         IdentityAt::StateFolder => IdentityFile::of(cluster, nick).ok()?,
         IdentityAt::Nowhere => return None,
     };
-    let account = file.load().ok()??.account;
-    Some((file, account))
+    let Ok(Some(stored)) = file.load() else { return None };
+    Some((file, stored.account))
 }
 
-/// Changes the account's password.
-pub async fn password(context: &CommandContext, file: Option<&Path>) -> Result<(), Trouble> {
-    let mut passwords = PasswordSource::new(file)?;
+/// Changes the account's password. The current and the new password are read from `password_file`
+/// if one is given.
+pub async fn password(
+    context: &CommandContext,
+    password_file: Option<&Path>,
+) -> Result<(), Trouble> {
+    let mut passwords = PasswordSource::new(password_file)?;
     let old = passwords.next("current password")?;
     let new = passwords.next_new("new password")?;
     let chat = context.connect(Answers::Anywhere).await?;
     chat.change_password(old, new).await?;
+
+    // Warn if scheduled messages will not be sent, or if no page would reach an on-call user.
     super::scheduled::warn_if_any_wait(chat).await;
     super::paging::warn_if_unreachable(chat).await;
 
@@ -100,7 +119,8 @@ pub async fn password(context: &CommandContext, file: Option<&Path>) -> Result<(
         .print(&object, |_| "password changed; your other devices must log in again".to_owned())
 }
 
-/// Lists the account's devices, after revoking one if `revoke` is given.
+/// Lists the account's devices, after revoking one if `revoke` is given. Also reports password
+/// resets, and logins that had the right password but a wrong code for the second factor.
 pub async fn devices(context: &CommandContext, revoke: Option<DeviceId>) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     if let Some(device) = revoke {
@@ -114,14 +134,15 @@ pub async fn devices(context: &CommandContext, revoke: Option<DeviceId>) -> Resu
 
     let resets = chat.password_resets().await?;
     let notices: String = resets.iter().map(reset_notice).collect();
-    for (nth, device) in devices.iter().enumerate() {
+    for (index, device) in devices.iter().enumerate() {
         // In plain text, the notices of password resets follow the last device.
-        let below = if nth + 1 == devices.len() { notices.as_str() } else { "" };
-        context.out.print(&object_of(device, &resets), |paint| {
+        let is_last = index + 1 == devices.len();
+        let footer = if is_last { notices.as_str() } else { "" };
+        context.out.print(&device_object(device, &resets), |paint| {
             let name = sanitize::one_line(&device.name);
-            let this = if device.whose == Whose::This { " (this device)" } else { "" };
+            let marker = if device.whose == Whose::This { " (this device)" } else { "" };
             let since = paint.dim(&format!("since {}", format_time(device.since_ms)));
-            format!("{} {name}{this} {since}{below}", device.id)
+            format!("{} {name}{marker} {since}{footer}", device.id)
         })?;
     }
 
@@ -141,7 +162,8 @@ fn reset_notice(reset: &PasswordReset) -> String {
     format!("\nYour password was reset at {at} with a link from {maker}.")
 }
 
-/// Gives the device that is waiting with this code access to the account, after a confirmation.
+/// Logs another device in to the account. That device is waiting for approval, and shows `code`.
+/// The user is asked to confirm, unless they have passed `--yes` (`is_confirmed`).
 pub async fn approve(
     context: &CommandContext,
     code: &str,
@@ -154,25 +176,29 @@ pub async fn approve(
     }
 
     let chat = context.connect(Answers::Anywhere).await?;
-    let device = chat.waiting_device(code).await?;
-    let name = sanitize::one_line(&device);
+    let device_name = chat.waiting_device(code).await?;
+    let name = sanitize::one_line(&device_name);
     let nick = sanitize::one_line(&chat.state().nick);
     let warning = format!(
         "This gives \"{name}\" full access to the account {nick}.\nNever approve a code that someone sent you."
     );
-    if !is_confirmed && !confirm(warning, "Is it your device?").await? {
-        return Err(Trouble::Say("the device was not approved".into()));
+    if !is_confirmed {
+        let is_own_device = confirm(warning, "Is it your device?").await?;
+        if !is_own_device {
+            return Err(Trouble::Say("the device was not approved".into()));
+        }
     }
 
     chat.approve_device(code).await?;
-    context
-        .out
-        .print(&NewDeviceObject::Approved { device: &device }, |_| format!("approved {name}"))
+    let object = NewDeviceObject::Approved { device: &device_name };
+    context.out.print(&object, |_| format!("approved {name}"))
 }
 
-/// Creates and prints a password that can be used in place of the account's own.
+/// Creates and prints a password that can be used in place of the account's own. `devices` lists it
+/// under `name`.
 pub async fn app_password(context: &CommandContext, name: &str) -> Result<(), Trouble> {
-    let created = context.connect(Answers::Anywhere).await?.create_app_password(name).await?;
+    let chat = context.connect(Answers::Anywhere).await?;
+    let created = chat.create_app_password(name).await?;
     let name = created.name.as_str();
     let password = created.password.reveal();
     context.out.print(&NewDeviceObject::AppPassword { name, password }, |_| {
@@ -186,7 +212,9 @@ pub async fn app_password(context: &CommandContext, name: &str) -> Result<(), Tr
 
 /// Disconnects a user's account from single sign-on.
 pub async fn unlink(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
-    context.connect(Answers::Anywhere).await?.unlink_provider(nick).await?;
+    let chat = context.connect(Answers::Anywhere).await?;
+    chat.unlink_provider(nick).await?;
+
     let object = DoneObject { kind: "unlinked", nick: Some(nick), ..Default::default() };
     context.out.print(&object, |_| {
         let nick = sanitize::one_line(nick);
@@ -194,9 +222,11 @@ pub async fn unlink(context: &CommandContext, nick: &str) -> Result<(), Trouble>
     })
 }
 
-fn object_of<'a>(device: &'a Device, resets: &'a [PasswordReset]) -> DeviceObject<'a> {
-    let this = device.whose == Whose::This;
-    let object = |reset: &'a PasswordReset| ResetObject {
+/// Builds the JSON of a device. `resets` are the account's password resets.
+fn device_object<'a>(device: &'a Device, resets: &'a [PasswordReset]) -> DeviceObject<'a> {
+    let is_this_device = device.whose == Whose::This;
+    let listed_resets: &[PasswordReset] = if is_this_device { resets } else { &[] };
+    let reset_object = |reset: &'a PasswordReset| ResetObject {
         by: reset.by.as_deref(),
         at: sanitize::rfc3339(reset.at_ms),
     };
@@ -204,7 +234,7 @@ fn object_of<'a>(device: &'a Device, resets: &'a [PasswordReset]) -> DeviceObjec
         id: device.id.to_string(),
         name: &device.name,
         since: sanitize::rfc3339(device.since_ms),
-        this,
-        resets: resets.iter().filter(|_| this).map(object).collect(),
+        this: is_this_device,
+        resets: listed_resets.iter().map(reset_object).collect(),
     }
 }

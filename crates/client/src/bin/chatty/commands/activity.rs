@@ -1,4 +1,8 @@
-//! `activity`: lists the user's mentions, followed threads and saved messages.
+//! `chatty activity`: lists the user's mentions and followed threads, or their saved messages.
+//!
+//! Each listed item is a message together with the reason why it concerns the user. Items are
+//! printed newest first. If there may be more than `--limit`, a note on standard error says how to
+//! continue the list.
 
 use chatty_client::{ActivityEntry, ActivityFilter, ActivityKind};
 use chatty_protocol::id::AccountId;
@@ -37,8 +41,10 @@ pub struct Options {
 /// The JSON of one listed item.
 #[derive(Serialize)]
 struct ItemObject<'a> {
+    /// Why the item is listed: see [`kind_name`].
     kind: &'static str,
     unread: bool,
+    /// The number of unread replies, or `None` if the item is not a thread.
     #[serde(skip_serializing_if = "Option::is_none")]
     new_replies: Option<u8>,
     #[serde(flatten)]
@@ -56,30 +62,34 @@ impl<'a> ItemObject<'a> {
     }
 }
 
+/// The name of a kind of item, in both text and JSON output.
 const fn kind_name(kind: ActivityKind) -> &'static str {
     match kind {
         ActivityKind::Urgent => "urgent",
         ActivityKind::RoomMention => "channel",
         ActivityKind::Thread => "thread",
         ActivityKind::Saved => "saved",
+        // `Mention`, and any kind that is added later.
         _ => "mention",
     }
 }
 
-/// Formats an item as in `* mention 23:31:07 lobby ann: @bob tea?`. The star means unread.
-fn line(paint: Paint, entry: &ActivityEntry, external: &[AccountId]) -> String {
+/// Formats an item as in `* mention 23:31:07 lobby ann: @bob tea?`. The star means unread. Authors
+/// in `external_authors` are labelled as external members.
+fn format_item(paint: Paint, entry: &ActivityEntry, external_authors: &[AccountId]) -> String {
     let star = if entry.is_unread { '*' } else { ' ' };
     let kind = paint.dim(&format!("{:7}", kind_name(entry.kind)));
-    let line = format!("{star} {kind} {}", printer::summary_line(paint, &entry.message, external));
-    match entry.new_replies {
-        0 => line,
-        new => {
-            let new = printer::count(new.into(), "new reply", "new replies");
-            format!("{line} {}", paint.dim(&format!("({new})")))
-        }
+    let summary = printer::summary_line(paint, &entry.message, external_authors);
+    let line = format!("{star} {kind} {summary}");
+    if entry.new_replies == 0 {
+        return line;
     }
+
+    let replies = printer::count(entry.new_replies.into(), "new reply", "new replies");
+    format!("{line} {}", paint.dim(&format!("({replies})")))
 }
 
+/// Prints the items that the options select, and marks them as read if requested.
 pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trouble> {
     let (filter, note_if_empty) = match options {
         Options { saved: true, .. } => (ActivityFilter::Saved, "no saved messages"),
@@ -89,10 +99,12 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
 
     let chat = context.connect(Answers::ThatServer).await?;
     let list = chat.list_activity(filter, options.before, options.limit as usize).await?;
-    let external =
-        context.out.external_authors(chat, list.entries.iter().map(|entry| &entry.message)).await;
+    let messages = list.entries.iter().map(|entry| &entry.message);
+    let external_authors = context.out.external_authors(chat, messages).await;
+
     for entry in &list.entries {
-        context.out.print(&ItemObject::of(entry), |paint| line(paint, entry, &external))?;
+        let object = ItemObject::of(entry);
+        context.out.print(&object, |paint| format_item(paint, entry, &external_authors))?;
     }
     if options.mark_read {
         chat.mark_activity_read(&list.entries).await?;

@@ -1,5 +1,12 @@
-//! `app` and its subcommands, which create and manage apps. An app is an account that a program
-//! uses through a Slack-compatible API.
+//! `chatty app` and its subcommands, which create and manage apps.
+//!
+//! An app is an account that a program uses through a Slack-compatible API, so this file uses
+//! Slack's terms. An app's *commands* are slash commands such as `/deploy`. It receives them over a
+//! WebSocket (*Socket Mode*), or else at its *request URL*. A *manifest* is Slack's file format for
+//! describing an app. It can also give the app *surfaces*: shortcuts and an App Home.
+//!
+//! The program gets its tokens and the API's address, `SLACK_API_URL`, as environment variables. A
+//! *preload* file makes Slack's own libraries use that address.
 
 mod manifest;
 
@@ -82,10 +89,16 @@ pub enum Language {
     Node,
 }
 
-/// Builds an app's settings from the command line and the manifest, if there is one. The manifest's
-/// commands are added to those that were typed, and its unsupported parts are reported.
-fn setup(commands: &[String], url: &str, manifest: Option<&PathBuf>) -> Result<AppSetup, Trouble> {
-    let Some(path) = manifest else { return Ok(AppSetup::parse(&commands.join(" "), url)) };
+/// Builds an app's setup from the command line and the manifest, if there is one. The manifest's
+/// commands are added to `commands`, and a note is printed for each of its unsupported parts.
+fn build_setup(
+    commands: &[String],
+    url: &str,
+    manifest_path: Option<&PathBuf>,
+) -> Result<AppSetup, Trouble> {
+    // `AppSetup::parse` takes all commands in one string.
+    let Some(path) = manifest_path else { return Ok(AppSetup::parse(&commands.join(" "), url)) };
+
     let manifest = manifest::read(path)
         .map_err(|error| Trouble::Say(format!("{}: {error}", path.display())))?;
     for part in &manifest.unsupported {
@@ -108,26 +121,24 @@ pub fn print_preload(out: printer::Printer, language: Language) -> Result<(), Tr
     out.print(&json!({ "type": "preload", "text": text }), |_| text.trim_end().to_owned())
 }
 
+/// Runs a subcommand of `chatty app`.
 pub async fn run(context: &CommandContext, command: &AppCommand) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
-    let done = |kind: &str, name: &str, text: &str| {
-        context.out.print(&json!({ "type": kind, "name": name }), |_| text.to_owned())
-    };
-
     match command {
-        AppCommand::Create { name, command, url, manifest } => {
-            let settings = setup(command, url, manifest.as_ref())?;
-            let credentials = chat.create_app(name, settings).await?;
+        AppCommand::Create { name, command: commands, url, manifest } => {
+            let setup = build_setup(commands, url, manifest.as_ref())?;
+            let credentials = chat.create_app(name, setup).await?;
             print_credentials(context, &credentials)?;
             printer::note(
                 "A program that ignores SLACK_API_URL sends these tokens to Slack. `chatty app preload --help` says how to prevent that.",
             );
             Ok(())
         }
+        // `main` handles this subcommand earlier, without connecting.
         AppCommand::Preload { language } => print_preload(context.out, *language),
         AppCommand::ReplaceTokens { name } => {
-            let app = find_app(chat, name).await?.app;
-            let credentials = chat.replace_app_tokens(app).await?;
+            let app_account = find_app(chat, name).await?.app;
+            let credentials = chat.replace_app_tokens(app_account).await?;
             print_credentials(context, &credentials)?;
             printer::note(
                 "Any messages that the app had scheduled with the old tokens will not be sent.",
@@ -142,26 +153,32 @@ pub async fn run(context: &CommandContext, command: &AppCommand) -> Result<(), T
             apps.iter().try_for_each(|app| print_app(context, app))
         }
         AppCommand::Add { name, rooms } => {
-            let app = find_app(chat, name).await?.app;
+            let app_account = find_app(chat, name).await?.app;
             for room in rooms {
-                chat.add_app(app, room).await?;
+                chat.add_app(app_account, room).await?;
             }
-            done("added", name, "The app was added.")
+            print_done(context, "added", name, "The app was added.")
         }
-        AppCommand::Change { name, command, url, manifest } => {
-            let AppInfo { app, commands, details, .. } = find_app(chat, name).await?;
-            let url = url.clone().or(details.map(|details| details.url)).unwrap_or_default();
+        AppCommand::Change { name, command: new_commands, url: new_url, manifest } => {
+            let AppInfo { app: app_account, commands: old_commands, details, .. } =
+                find_app(chat, name).await?;
+
+            // The request replaces the URL and the commands, so unchanged values are sent again.
+            let old_url = details.map(|details| details.url);
+            let url = new_url.clone().or(old_url).unwrap_or_default();
 
             // Without `--command`, the app keeps its commands unless a manifest replaces them.
-            let retained = if manifest.is_some() { Vec::new() } else { commands };
-            let commands = command.as_ref().unwrap_or(&retained);
-            let settings = setup(commands, &url, manifest.as_ref())?;
-            chat.change_app(app, settings).await?;
-            done("changed", name, "The app was changed.")
+            let retained_commands = if manifest.is_some() { Vec::new() } else { old_commands };
+            let commands = new_commands.as_ref().unwrap_or(&retained_commands);
+
+            let setup = build_setup(commands, &url, manifest.as_ref())?;
+            chat.change_app(app_account, setup).await?;
+            print_done(context, "changed", name, "The app was changed.")
         }
         AppCommand::Remove { name } => {
-            chat.remove_app(find_app(chat, name).await?.app).await?;
-            done("removed", name, "The app was removed.")
+            let app_account = find_app(chat, name).await?.app;
+            chat.remove_app(app_account).await?;
+            print_done(context, "removed", name, "The app was removed.")
         }
     }
 }
@@ -175,6 +192,13 @@ async fn find_app(chat: &Chat, name: &str) -> Result<AppInfo, Trouble> {
     })
 }
 
+/// Prints that the app `name` was changed. `kind` is the `type` of the JSON, and `text` is the text
+/// output.
+fn print_done(context: &CommandContext, kind: &str, name: &str, text: &str) -> Result<(), Trouble> {
+    context.out.print(&json!({ "type": kind, "name": name }), |_| text.to_owned())
+}
+
+/// Prints an app's new tokens. The text output has a `NAME=value` line for each variable.
 fn print_credentials(
     context: &CommandContext,
     credentials: &AppCredentials,
@@ -191,7 +215,8 @@ fn print_credentials(
     Ok(())
 }
 
-/// Prints one entry of `app list`. Only administrators get the details.
+/// Prints one entry of `app list`. The JSON object and the comma-separated parts of the text are
+/// built side by side.
 fn print_app(context: &CommandContext, app: &AppInfo) -> Result<(), Trouble> {
     let commands: Vec<_> = app.commands.iter().map(|command| format!("/{command}")).collect();
     let mut object =
@@ -199,6 +224,8 @@ fn print_app(context: &CommandContext, app: &AppInfo) -> Result<(), Trouble> {
 
     let name_and_commands = [std::slice::from_ref(&app.name), &commands].concat().join(" ");
     let mut parts = vec![name_and_commands];
+
+    // The server sends the details only to administrators.
     if let Some(details) = &app.details {
         let state = if details.is_paused {
             "paused"
@@ -215,15 +242,19 @@ fn print_app(context: &CommandContext, app: &AppInfo) -> Result<(), Trouble> {
             parts.push(format!("missed {} events", details.missed));
         }
 
-        let limitation = String::from(posting_only());
-        if details.refusal.as_ref().is_some_and(|(_, text)| *text == limitation) {
+        // `refusal` has the time and error of the app's last refused request. One error is shown as
+        // a lasting state instead: that the app may still post, but no longer read.
+        let posting_only_error = String::from(posting_only());
+        let can_only_post =
+            details.refusal.as_ref().is_some_and(|(_, error)| *error == posting_only_error);
+        if can_only_post {
             object["can_only_post"] = true.into();
             if !details.is_paused {
-                parts.push(limitation);
+                parts.push(posting_only_error);
             }
-        } else if let Some((ms, text)) = &details.refusal {
-            object["refused"] = json!({ "time": rfc3339(*ms), "error": text });
-            parts.push(format!("last refused {} ({text})", format_time(*ms)));
+        } else if let Some((at_ms, error)) = &details.refusal {
+            object["refused"] = json!({ "time": rfc3339(*at_ms), "error": error });
+            parts.push(format!("last refused {} ({error})", format_time(*at_ms)));
         }
     }
     context.out.print(&object, |_| one_line(&parts.join(", ")))

@@ -1,5 +1,13 @@
-//! Reads a Slack app manifest, in JSON or YAML, for `app create` and `app change`. It extracts the
-//! app's commands, shortcuts and App Home, and lists what chatty doesn't support.
+//! Reads a Slack app manifest for `app create` and `app change`.
+//!
+//! A manifest is the JSON or YAML file in which Slack describes an app. chatty takes three things
+//! from it: the slash commands, the shortcuts (menu entries that call the app), and whether the app
+//! has an App Home (a page of its own). Features that chatty lacks are not errors. They are
+//! collected as descriptions, which the caller shows to the user.
+//!
+//! Indexing a [`Yaml`] value with a missing key does not panic. It gives a "bad value", which can
+//! be indexed further, so a path such as `features["app_home"]["home_tab_enabled"]` needs no
+//! checks.
 
 use std::path::Path;
 
@@ -9,8 +17,8 @@ use chatty_protocol::features::apps::COMMAND_BYTES_MAX;
 use chatty_protocol::types::strings::encoding::decode_text;
 use yaml_rust2::{Yaml, YamlLoader};
 
-/// The events that an app can get.
-const EVENTS: [&str; 10] = [
+/// The Slack events that chatty can send to an app.
+const SUPPORTED_EVENTS: [&str; 10] = [
     "app_home_opened",
     "app_mention",
     "member_joined_channel",
@@ -24,7 +32,7 @@ const EVENTS: [&str; 10] = [
 ];
 /// The parts of a manifest that chatty doesn't support: the path of keys to each, and how to
 /// describe it to the user.
-const MISSING: [(&[&str], &str); 8] = [
+const UNSUPPORTED_FEATURES: [(&[&str], &str); 8] = [
     (
         &["features", "assistant_view"],
         "the assistant's side panel; its direct messages and mentions work",
@@ -52,6 +60,7 @@ pub(super) struct Manifest {
     pub(super) unsupported: Vec<String>,
 }
 
+/// Reads and parses a manifest file. The error is a message for the user.
 pub(super) fn read(path: &Path) -> Result<Manifest, String> {
     let bytes = std::fs::read(path).map_err(|error| error.to_string())?;
     let text = decode_text(bytes)?;
@@ -65,18 +74,24 @@ fn items(list: &Yaml) -> &[Yaml] {
 
 fn parse(text: &str) -> Result<Manifest, String> {
     // JSON is valid YAML unless it is indented with tabs, so reformat it with spaces first.
-    let json = serde_json::from_str::<serde_json::Value>(text).map(|json| format!("{json:#}"));
-    let documents = YamlLoader::load_from_str(json.as_deref().unwrap_or(text))
+    // Text that is not JSON goes to the YAML parser unchanged.
+    let reformatted_json =
+        serde_json::from_str::<serde_json::Value>(text).map(|json| format!("{json:#}"));
+    let yaml = reformatted_json.as_deref().unwrap_or(text);
+    let documents = YamlLoader::load_from_str(yaml)
         .map_err(|error| format!("this is neither JSON nor YAML: {error}"))?;
-    let manifest = documents.first().filter(|manifest| manifest["display_information"].is_hash());
-    let manifest =
-        manifest.ok_or("this is not a Slack app's manifest, which has `display_information`")?;
+
+    // A YAML file can hold several documents. A "hash" is a mapping.
+    let manifest = documents
+        .first()
+        .filter(|document| document["display_information"].is_hash())
+        .ok_or("this is not a Slack app's manifest, which has `display_information`")?;
 
     let features = &manifest["features"];
     let mut unsupported = Vec::new();
     let commands = parse_commands(features, &mut unsupported)?;
     let shortcuts = parse_shortcuts(features, &mut unsupported)?;
-    list_missing_features(manifest, &mut unsupported);
+    add_unsupported_features(manifest, &mut unsupported);
 
     let has_home = features["app_home"]["home_tab_enabled"].as_bool() == Some(true);
     Ok(Manifest { commands, surfaces: AppSurfaces::new(has_home, shortcuts), unsupported })
@@ -89,7 +104,9 @@ fn parse_commands(features: &Yaml, unsupported: &mut Vec<String>) -> Result<Vec<
         let name = command["command"].as_str().ok_or("a slash command lacks its `command`")?;
         let name = name.trim_start_matches('/');
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
-        if !(1..=COMMAND_BYTES_MAX).contains(&name.len()) {
+        let has_valid_length = (1..=COMMAND_BYTES_MAX).contains(&name.len());
+
+        if !has_valid_length {
             unsupported.push(format!(
                 "the command /{name}, because a command has 1 to {COMMAND_BYTES_MAX} characters"
             ));
@@ -124,19 +141,24 @@ fn parse_shortcuts(
     Ok(shortcuts)
 }
 
+/// The value of a string field that every shortcut must have.
 fn shortcut_field(shortcut: &Yaml, key: &str) -> Result<String, String> {
     let value = shortcut[key].as_str().map(str::to_owned);
     value.ok_or_else(|| format!("a shortcut lacks its `{key}`"))
 }
 
 /// Adds the features and events that the manifest uses and chatty lacks to `unsupported`.
-fn list_missing_features(manifest: &Yaml, unsupported: &mut Vec<String>) {
-    for (path, description) in MISSING {
-        let value = path.iter().fold(manifest, |value, key| &value[*key]);
-        // Indexing with a missing key gives a "bad value".
-        let is_empty =
+fn add_unsupported_features(manifest: &Yaml, unsupported: &mut Vec<String>) {
+    for (path, description) in UNSUPPORTED_FEATURES {
+        let mut value = manifest;
+        for key in path {
+            value = &value[*key];
+        }
+
+        // A feature is absent if its key is missing, or its value is null or an empty list.
+        let is_absent =
             value.is_badvalue() || value.is_null() || value.as_vec().is_some_and(Vec::is_empty);
-        if !is_empty {
+        if !is_absent {
             unsupported.push(description.to_owned());
         }
     }
@@ -144,11 +166,12 @@ fn list_missing_features(manifest: &Yaml, unsupported: &mut Vec<String>) {
     let settings = &manifest["settings"];
     let events = items(&settings["event_subscriptions"]["bot_events"]);
     for event in events.iter().filter_map(Yaml::as_str) {
-        if !EVENTS.contains(&event) {
+        if !SUPPORTED_EVENTS.contains(&event) {
             unsupported.push(format!("the event {event}"));
         }
     }
 
+    // chatty sends events only over a WebSocket, which Slack calls Socket Mode.
     if settings["socket_mode_enabled"].as_bool() != Some(true) {
         unsupported
             .push("events without Socket Mode; give --url for commands, clicks and forms".into());
@@ -174,8 +197,8 @@ mod tests {
             unsupported: vec!["the event team_join".into()],
         });
         assert_eq!([&parse(yaml), &parse(json)], [&expected; 2]);
-        for other in ["", "{", "- a", r#"{"name":"package"}"#] {
-            assert!(parse(other).is_err(), "{other}");
+        for not_a_manifest in ["", "{", "- a", r#"{"name":"package"}"#] {
+            assert!(parse(not_a_manifest).is_err(), "{not_a_manifest}");
         }
     }
 
