@@ -1,4 +1,8 @@
-//! `edit`, `delete-message` and `react`, and how commands name a message.
+//! The commands that change an existing message: `edit`, `delete-message` and `react`. This file
+//! also has the arguments and the lookup with which other commands find a message.
+//!
+//! A user names a message by its conversation and its ID (mid). Clients generate those IDs, so
+//! messages of different authors can share one. `--author` then selects among them.
 
 use chatty_client::{Chat, Code, DetailedMessage, Failure, Target, parse_emoji, sanitize};
 use chatty_protocol::id::Mid;
@@ -63,24 +67,27 @@ pub struct AuthorArg {
 }
 
 impl AuthorArg {
+    /// The author's name or account ID, without a leading `@`, or `None` if `--author` is absent.
     pub fn get(&self) -> Option<&str> {
         self.author.as_deref().map(|author| author.strip_prefix('@').unwrap_or(author))
     }
 }
 
-/// The confirmation of a change to a message.
+/// The result of a change to a message, as `--json` prints it.
 #[derive(Serialize)]
 struct ChangedObject<'a> {
     #[serde(rename = "type")]
     kind: &'static str,
     room: &'a str,
     mid: String,
+    /// The account ID of the message's author.
     author: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     emoji: Option<&'a str>,
 }
 
-/// Describes a failed lookup. If the ID is ambiguous, it says how to choose.
+/// Turns a failed lookup of a message into an error for the user. A conflict means that several
+/// messages have the ID, so the error then says how to choose.
 pub fn lookup_error(failure: Failure) -> Trouble {
     match failure {
         Failure::Refused(Code::Conflict, reason) => {
@@ -90,7 +97,7 @@ pub fn lookup_error(failure: Failure) -> Trouble {
     }
 }
 
-/// Finds the message that a command names.
+/// Finds the message with this ID and author in a conversation.
 pub async fn find(
     chat: &Chat,
     conversation: &Target,
@@ -98,16 +105,19 @@ pub async fn find(
     author: &AuthorArg,
 ) -> Result<DetailedMessage, Trouble> {
     if let Target::Room(room) = conversation {
+        // For a missing room, this gives an error that suggests a similar name.
         require_room(chat, room).await?;
     }
     chat.find_message(conversation, mid, author.get()).await.map_err(lookup_error)
 }
 
 impl MessageArgs {
+    /// Parses the room or direct conversation that the arguments name. This needs no session.
     pub fn conversation(&self) -> Result<Target, Trouble> {
         target(&self.room)
     }
 
+    /// Finds the named message. `conversation` is the result of [`Self::conversation`].
     pub async fn find_in(
         &self,
         chat: &Chat,
@@ -116,7 +126,8 @@ impl MessageArgs {
         find(chat, conversation, self.mid, &self.author).await
     }
 
-    async fn find<'a>(
+    /// Connects, and returns the session and the named message.
+    async fn connect_and_find<'a>(
         &self,
         context: &'a CommandContext,
     ) -> Result<(&'a Chat, DetailedMessage), Trouble> {
@@ -126,46 +137,64 @@ impl MessageArgs {
     }
 }
 
+/// Changes a message, and prints a confirmation.
 pub async fn run(context: &CommandContext, command: &MessageCommand) -> Result<(), Trouble> {
-    let (message, kind, emoji, done) = match command {
-        MessageCommand::Edit { message, text } => {
+    match command {
+        MessageCommand::Edit { message: message_args, text } => {
+            // The text `-` stands for standard input.
             let text = read_text(text).await?;
-            let (chat, message) = message.find(context).await?;
+            let (chat, message) = message_args.connect_and_find(context).await?;
             chat.edit(message.id(), &text).await?;
-            (message, "edited", None, "edited".to_owned())
+            let change = Change { kind: "edited", emoji: None, phrase: "edited" };
+            change.print(context, &message)
         }
-        MessageCommand::DeleteMessage(message) => {
-            let (chat, message) = message.find(context).await?;
+        MessageCommand::DeleteMessage(message_args) => {
+            let (chat, message) = message_args.connect_and_find(context).await?;
             chat.delete_message(message.id()).await?;
-            (message, "message-deleted", None, "deleted".to_owned())
+            let change = Change { kind: "message-deleted", emoji: None, phrase: "deleted" };
+            change.print(context, &message)
         }
-        MessageCommand::React { message, emoji, clear: true, .. } => {
-            let (chat, message) = message.find(context).await?;
-            chat.clear_reaction(message.id(), emoji).await?;
-            (
-                message,
-                "reaction-removed",
-                Some(emoji.as_str()),
-                format!("removed every {emoji} from"),
-            )
+        MessageCommand::React { message: message_args, emoji, remove, clear } => {
+            let (chat, message) = message_args.connect_and_find(context).await?;
+            let (kind, phrase) = if *clear {
+                chat.clear_reaction(message.id(), emoji).await?;
+                ("reaction-removed", format!("removed every {emoji} from"))
+            } else if *remove {
+                chat.remove_reaction(message.id(), emoji).await?;
+                ("reaction-removed", format!("removed your {emoji} from"))
+            } else {
+                chat.react(message.id(), emoji).await?;
+                ("reacted", format!("reacted with {emoji} to"))
+            };
+            let change = Change { kind, emoji: Some(emoji.as_str()), phrase: &phrase };
+            change.print(context, &message)
         }
-        MessageCommand::React { message, emoji, remove: false, .. } => {
-            let (chat, message) = message.find(context).await?;
-            chat.react(message.id(), emoji).await?;
-            (message, "reacted", Some(emoji.as_str()), format!("reacted with {emoji} to"))
-        }
-        MessageCommand::React { message, emoji, remove: true, .. } => {
-            let (chat, message) = message.find(context).await?;
-            chat.remove_reaction(message.id(), emoji).await?;
-            let done = format!("removed your {emoji} from");
-            (message, "reaction-removed", Some(emoji.as_str()), done)
-        }
-    };
+    }
+}
 
-    let mid = message.mid.to_string();
-    let author = message.account.to_string();
-    context.out.print(&ChangedObject { kind, room: &message.room, mid, author, emoji }, |_| {
-        let author = chatty_view::author_label(message.account, &message.nick);
-        sanitize::one_line(&format!("{done} {author}'s message in {}", message.room))
-    })
+/// What a command has done to a message.
+struct Change<'a> {
+    /// The value of `type` in the JSON.
+    kind: &'static str,
+    /// The emoji of a reaction that was added or removed.
+    emoji: Option<&'a str>,
+    /// The start of the confirmation, such as "edited" in "edited ann's message in lobby".
+    phrase: &'a str,
+}
+
+impl Change<'_> {
+    /// Prints the confirmation that `message` was changed.
+    fn print(&self, context: &CommandContext, message: &DetailedMessage) -> Result<(), Trouble> {
+        let object = ChangedObject {
+            kind: self.kind,
+            room: &message.room,
+            mid: message.mid.to_string(),
+            author: message.account.to_string(),
+            emoji: self.emoji,
+        };
+        context.out.print(&object, |_| {
+            let author = chatty_view::author_label(message.account, &message.nick);
+            sanitize::one_line(&format!("{} {author}'s message in {}", self.phrase, message.room))
+        })
+    }
 }

@@ -1,4 +1,5 @@
-//! `pin`, `unpin` and `pins`: a room's pinned messages, which are shown to everyone who joins.
+//! The commands for a room's pinned messages: `pin`, `unpin`, and `pins`, which lists them. `join`
+//! and `accept` also print the pins, with [`show_on_join`].
 
 use chatty_client::{Chat, sanitize};
 use chatty_protocol::client::Failure;
@@ -12,47 +13,54 @@ use crate::commands::run::{CommandContext, require_room};
 use crate::output::json::DoneObject;
 use crate::output::printer::{self, Printer};
 
+/// Pins the message with the ID `mid`. If several authors have used that ID, `author` selects one.
 pub async fn pin(
     context: &CommandContext,
     room: &str,
-    message: Mid,
+    mid: Mid,
     author: &AuthorArg,
 ) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
-    chat.pin_by(room, message, author.get()).await.map_err(lookup_error)?;
-    confirm(context, "pinned", room, message)
+    chat.pin_by(room, mid, author.get()).await.map_err(lookup_error)?;
+    print_confirmation(context, "pinned", room, mid)
 }
 
-pub async fn unpin(context: &CommandContext, room: &str, message: Mid) -> Result<(), Trouble> {
+/// Unpins the message with the ID `mid`.
+pub async fn unpin(context: &CommandContext, room: &str, mid: Mid) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
-    chat.unpin(room, message).await?;
-    confirm(context, "unpinned", room, message)
+    chat.unpin(room, mid).await?;
+    print_confirmation(context, "unpinned", room, mid)
 }
 
-fn confirm(
+/// Prints that a message was pinned or unpinned. `kind` is both the `type` in the JSON and the
+/// first word of the text.
+fn print_confirmation(
     context: &CommandContext,
     kind: &'static str,
     room: &str,
-    message: Mid,
+    mid: Mid,
 ) -> Result<(), Trouble> {
-    let mid = Some(message.to_string());
+    let mid = Some(mid.to_string());
     let object = DoneObject { kind, room: Some(room), mid, ..Default::default() };
     context.out.print(&object, |_| format!("{kind} in {}", sanitize::one_line(room)))
 }
 
+/// Prints a room's pinned messages.
 pub async fn list(context: &CommandContext, room: &str) -> Result<(), Trouble> {
     let chat = context.connect(Answers::ThatServer).await?;
     let room = &require_room(chat, room).await?;
-    context.out.messages(chat, &chat.detailed_pins(room).await?).await
+    let pins = chat.detailed_pins(room).await?;
+    context.out.messages(chat, &pins).await
 }
 
-/// Shows the pinned messages to a user who has joined. Older servers have no pins. Any other
-/// failure is reported but doesn't fail the join.
+/// Prints a room's pinned messages for a user who has just joined it. A failure to fetch them is
+/// reported, but doesn't fail the command.
 pub async fn show_on_join(chat: &Chat, out: Printer, room: &str) -> Result<(), Trouble> {
     match chat.detailed_pins(room).await {
         Ok(pins) => pins.iter().try_for_each(|message| out.pinned(message)),
+        // An older server doesn't know the request, and has no pins.
         Err(Failure::Refused(Code::Unknown, _)) => Ok(()),
         Err(failure) => {
             printer::print_error(&format!("could not load the pins of {room}: {failure}"));

@@ -1,4 +1,13 @@
-//! `room`: showing and changing a room's settings.
+//! The `room` command shows or changes a room's settings. There are three kinds:
+//!
+//! - The *rules* say who can join the room (its join policy, or `Door`), whether it is listed, and
+//!   who can post (its writers).
+//! - The *restrictions* are modelled on IRC's channel modes: a key (password), a member limit, a
+//!   topic lock, voiced members, and masks. A voiced member can post while otherwise only
+//!   moderators can. A mask is a pattern that matches users, such as `spam*!*@*`.
+//! - The *section* is the heading under which the web app lists the room.
+//!
+//! If only rules were changed, the command confirms those. Otherwise it prints all settings.
 
 use chatty_client::{Chat, Failure, sanitize};
 use chatty_protocol::features::account::settings::Switch;
@@ -114,7 +123,7 @@ impl From<WritersArg> for Writers {
     }
 }
 
-/// All of a room's settings.
+/// All of a room's settings, as `--json` prints them.
 #[derive(Serialize)]
 struct SettingsObject<'a> {
     #[serde(flatten)]
@@ -132,68 +141,87 @@ struct SettingsObject<'a> {
     archived: bool,
 }
 
+/// Applies the changes that `args` ask for, if any, and prints the result.
 pub async fn run(chat: &Chat, out: Printer, args: &RoomArgs) -> Result<(), Trouble> {
     let room = &require_room(chat, &args.room).await?;
-    let join_policy = either((args.open, Door::Open), (args.invited, Door::Invited));
-    let listing = either((args.listed, Listing::Listed), (args.hidden, Listing::Hidden));
+
+    // `None` leaves a setting unchanged. An empty section removes the room from its section.
+    let join_policy = value_of_set_flag((args.open, Door::Open), (args.invited, Door::Invited));
+    let listing = value_of_set_flag((args.listed, Listing::Listed), (args.hidden, Listing::Hidden));
     let writers = args.writers.map(Writers::from);
     let section = args.section.as_deref().or(args.no_section.then_some(""));
+
     if let Some(section) = section {
         chat.set_section(room, section).await?;
     }
 
-    // First, so that a room that is made public and given a key is never open to everyone.
+    // Apply the restrictions before the rules. Otherwise a room that is made public and given a key
+    // would briefly be open to everyone.
     args.restrictions.apply(chat, room).await?;
-    if (join_policy, listing, writers) == (None, None, None) {
-        return show(chat, out, room).await;
+    let changes_rules = join_policy.is_some() || listing.is_some() || writers.is_some();
+    if !changes_rules {
+        return print_settings(chat, out, room).await;
     }
 
     chat.set_room(room, join_policy, listing, writers).await?;
-    if section.is_some() || args.restrictions != RestrictionArgs::default() {
-        return show(chat, out, room).await;
+    let changes_other_settings =
+        section.is_some() || args.restrictions != RestrictionArgs::default();
+    if changes_other_settings {
+        return print_settings(chat, out, room).await;
     }
 
     let object = rules_object(room, join_policy, listing, writers);
     out.print(&object, |_| {
-        let opened = match join_policy {
+        let history_note = match join_policy {
             Some(Door::Open) => "; everyone can also read its earlier messages",
             _ => "",
         };
-        format!("{} is now {}{opened}", sanitize::one_line(room), describe(&object))
+        format!("{} is now {}{history_note}", sanitize::one_line(room), describe_rules(&object))
     })
 }
 
 impl RestrictionArgs {
+    /// Sends one request for each restriction that the options change.
     async fn apply(&self, chat: &Chat, room: &str) -> Result<(), Failure> {
+        // With `--no-key` or `--no-limit`, the value is `None`, which removes the restriction.
         if self.key.is_some() || self.no_key {
             chat.set_key(room, self.key.as_deref()).await?;
         }
         if self.limit.is_some() || self.no_limit {
             chat.set_limit(room, self.limit).await?;
         }
-        if let Some(to) = either((self.topic_lock, Switch::On), (self.no_topic_lock, Switch::Off)) {
-            chat.lock_topic(room, to).await?;
+
+        let topic_lock =
+            value_of_set_flag((self.topic_lock, Switch::On), (self.no_topic_lock, Switch::Off));
+        if let Some(switch) = topic_lock {
+            chat.lock_topic(room, switch).await?;
         }
-        for (nick, to) in switched(&self.no_voice, &self.voice) {
-            chat.voice(room, nick, to).await?;
+
+        for (nick, switch) in list_changes(&self.no_voice, &self.voice) {
+            chat.voice(room, nick, switch).await?;
         }
-        for (mask, to) in switched(&self.no_except_mask, &self.except_mask) {
-            chat.except_mask(room, mask, to).await?;
+        for (mask, switch) in list_changes(&self.no_except_mask, &self.except_mask) {
+            chat.except_mask(room, mask, switch).await?;
         }
-        for (mask, to) in switched(&self.no_ban_mask, &self.ban_mask) {
-            chat.ban_mask(room, mask, to).await?;
+        for (mask, switch) in list_changes(&self.no_ban_mask, &self.ban_mask) {
+            chat.ban_mask(room, mask, switch).await?;
         }
-        for (mask, to) in switched(&self.no_invite_mask, &self.invite_mask) {
-            chat.invite_mask(room, mask, to).await?;
+        for (mask, switch) in list_changes(&self.no_invite_mask, &self.invite_mask) {
+            chat.invite_mask(room, mask, switch).await?;
         }
         Ok(())
     }
 }
 
-async fn show(chat: &Chat, out: Printer, room: &str) -> Result<(), Trouble> {
-    let all = chat.restrictions(room).await?;
-    let RoomRules { door: join_policy, listing, writers } = all.rules;
-    let details = match chat.export_details(chat.room_id(room).await?).await {
+/// Fetches and prints all of a room's settings.
+async fn print_settings(chat: &Chat, out: Printer, room: &str) -> Result<(), Trouble> {
+    // This response has the rules as well as the restrictions.
+    let settings = chat.restrictions(room).await?;
+    let RoomRules { door: join_policy, listing, writers } = settings.rules;
+
+    // The request that `export` uses also reports the section, and whether the room is archived.
+    let room_id = chat.room_id(room).await?;
+    let details = match chat.export_details(room_id).await {
         // The user is outside the room, or the server is too old.
         Err(Failure::Refused(..)) => ExportDetails::default(),
         details => details?,
@@ -201,31 +229,33 @@ async fn show(chat: &Chat, out: Printer, room: &str) -> Result<(), Trouble> {
 
     let object = SettingsObject {
         rules: rules_object(room, Some(join_policy), Some(listing), Some(writers)),
-        key: all.key.as_deref(),
-        limit: all.limit,
-        topic_lock: all.is_topic_locked,
-        voiced: &all.voiced,
-        ban_masks: &all.ban_masks,
-        except_masks: &all.except_masks,
-        invite_masks: &all.invite_masks,
+        key: settings.key.as_deref(),
+        limit: settings.limit,
+        topic_lock: settings.is_topic_locked,
+        voiced: &settings.voiced,
+        ban_masks: &settings.ban_masks,
+        except_masks: &settings.except_masks,
+        invite_masks: &settings.invite_masks,
         section: Some(details.section).filter(|name| !name.is_empty()),
         archived: details.is_archived,
     };
 
     out.print(&object, |_| {
-        let mut text = format!("{} is {}", sanitize::one_line(room), describe(&object.rules));
+        let mut text = format!("{} is {}", sanitize::one_line(room), describe_rules(&object.rules));
         if object.archived {
             text += "\n  archived: nobody can post until a moderator unarchives it";
         }
 
-        let section = object.section.iter().map(|name| format!("section: {name}"));
-        for line in section.chain(all.lines()) {
+        // Add an indented line for the section, and one for each restriction in force.
+        let section_line = object.section.iter().map(|name| format!("section: {name}"));
+        for line in section_line.chain(settings.lines()) {
             text += &format!("\n  {}", sanitize::one_line(&line));
         }
         text
     })
 }
 
+/// A room's rules, as `--json` prints them. A rule that is `None` is left out.
 fn rules_object(
     room: &str,
     join_policy: Option<Door>,
@@ -249,8 +279,10 @@ fn rules_object(
     }
 }
 
-/// The rules in the words of the options. The JSON keeps its older values.
-fn describe(rules: &DoneObject<'_>) -> String {
+/// Describes the result of [`rules_object`] as text, such as "private, hidden, writable by
+/// moderators". The text uses the words of the command's options, while the JSON has older words
+/// such as `open` and `ops`.
+fn describe_rules(rules: &DoneObject<'_>) -> String {
     let visibility = rules.door.map(|door| if door == "open" { "public" } else { "private" });
     let writers = rules.writers.map(|who| match who {
         "ops" => "writable by moderators".to_owned(),
@@ -261,13 +293,16 @@ fn describe(rules: &DoneObject<'_>) -> String {
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-/// The value of whichever of two flags is set.
-fn either<T>(one: (bool, T), other: (bool, T)) -> Option<T> {
-    [one, other].into_iter().find_map(|(is_set, value)| is_set.then_some(value))
+/// Takes two flags that exclude each other, each paired with the value that it stands for. Returns
+/// the value of the flag that is set, or `None` if neither is.
+fn value_of_set_flag<T>(first: (bool, T), second: (bool, T)) -> Option<T> {
+    [first, second].into_iter().find_map(|(is_set, value)| is_set.then_some(value))
 }
 
-/// The values to remove from a list, and then those to add.
-fn switched<'a>(off: &'a [String], on: &'a [String]) -> Vec<(&'a str, Switch)> {
-    let off = off.iter().map(|value| (value.as_str(), Switch::Off));
-    off.chain(on.iter().map(|value| (value.as_str(), Switch::On))).collect()
+/// Returns the changes to a list of nicknames or masks: first the entries to remove, each with
+/// `Switch::Off`, and then those to add, each with `Switch::On`.
+fn list_changes<'a>(to_remove: &'a [String], to_add: &'a [String]) -> Vec<(&'a str, Switch)> {
+    let removals = to_remove.iter().map(|entry| (entry.as_str(), Switch::Off));
+    let additions = to_add.iter().map(|entry| (entry.as_str(), Switch::On));
+    removals.chain(additions).collect()
 }

@@ -1,5 +1,7 @@
-//! The subcommands that create, rename and delete a room, and the warning that `send` and `upload`
-//! print when they create one.
+//! The commands `new`, `rename` and `delete`, which create, rename and delete a room.
+//!
+//! Sending to a room that doesn't exist also creates it. `send` and `upload` then print
+//! [`new_room_warning`], because the name may be a typo.
 
 use std::io::IsTerminal as _;
 
@@ -12,6 +14,7 @@ use crate::args::Answers;
 use crate::commands::run::{CommandContext, require_room};
 use crate::output::json::DoneObject;
 
+/// Runs `new`, which creates a room.
 pub async fn create(context: &CommandContext, room: &str) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     chat.make_room(room).await?;
@@ -19,25 +22,29 @@ pub async fn create(context: &CommandContext, room: &str) -> Result<(), Trouble>
     context.out.print(&object, |_| format!("created {}", sanitize::one_line(room)))
 }
 
-pub async fn rename(context: &CommandContext, room: &str, new: &str) -> Result<(), Trouble> {
+/// Gives a room a new name.
+pub async fn rename(context: &CommandContext, room: &str, new_name: &str) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
-    let before = &require_room(chat, room).await?;
-    chat.rename_room(before, new).await?;
+    let old_name = &require_room(chat, room).await?;
+    chat.rename_room(old_name, new_name).await?;
 
     let object = DoneObject {
         kind: "renamed",
-        room: Some(new),
-        before: Some(before.as_str()),
+        room: Some(new_name),
+        before: Some(old_name.as_str()),
         ..Default::default()
     };
-    let before = sanitize::one_line(before);
-    context.out.print(&object, |_| format!("renamed {before} to {}", sanitize::one_line(new)))
+    context.out.print(&object, |_| {
+        format!("renamed {} to {}", sanitize::one_line(old_name), sanitize::one_line(new_name))
+    })
 }
 
+/// Deletes a room and all its messages.
 pub async fn delete(context: &CommandContext, room: &str) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
 
-    // The owner and administrators can also find rooms that are hidden from them.
+    // `room_of_cluster` searches all rooms, including those that are hidden from the user. It works
+    // only for the owner and administrators, so anyone else gets the ordinary lookup.
     let room = &match chat.room_of_cluster(room).await {
         Some(listed) => listed.name,
         None => require_room(chat, room).await?,
@@ -48,19 +55,24 @@ pub async fn delete(context: &CommandContext, room: &str) -> Result<(), Trouble>
     context.out.print(&object, |_| format!("deleted {}", sanitize::one_line(room)))
 }
 
-/// The warning for a user at a terminal who sends to a room that doesn't exist yet, since the name
-/// may be a typo. Call this before sending the message.
+/// Returns a warning if sending to `to` would create a room, and standard error is a terminal. Call
+/// this before sending the message.
 pub async fn new_room_warning(chat: &Chat, to: &Target) -> Option<String> {
     let Target::Room(room) = to else { return None };
-    let has_reader = std::io::stderr().is_terminal();
-    if !has_reader || !matches!(chat.find_room(room).await, Ok(None)) {
+    if !std::io::stderr().is_terminal() {
+        return None;
+    }
+    // A failed lookup gives no warning.
+    let is_missing = matches!(chat.find_room(room).await, Ok(None));
+    if !is_missing {
         return None;
     }
 
-    // Without the list, only the suggestion is lost. The list may already include the new room.
+    // Suggest a room with a similar name. If listing the rooms fails, only the suggestion is lost.
+    // The list may already include the new room, so skip its name. `fold` ignores case.
     let rooms = chat.rooms().await.unwrap_or_default();
-    let others =
-        rooms.iter().map(|room| room.name.as_str()).filter(|name| fold(name) != fold(room));
+    let names = rooms.iter().map(|listed| listed.name.as_str());
+    let others = names.filter(|name| fold(name) != fold(room));
     let suggestion = match nearest(room, others) {
         Some(similar) => format!(" Did you mean {similar}?"),
         None => String::new(),
@@ -69,12 +81,13 @@ pub async fn new_room_warning(chat: &Chat, to: &Target) -> Option<String> {
     Some(format!("{room} is a new room.{suggestion} To undo: `chatty delete {quoted}`"))
 }
 
-/// Quotes a name for a shell.
+/// Quotes a name, if necessary, so that the user can paste it into a shell command.
 pub fn shell_quote(name: &str) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.' | '@');
     if name.chars().all(is_plain) {
         return name.to_owned();
     }
+    // A single quote can't be escaped inside single quotes. Close them, add `\'`, and reopen them.
     format!("'{}'", name.replace('\'', r"'\''"))
 }
 
@@ -84,7 +97,7 @@ mod tests {
 
     #[test]
     fn names_with_shell_metacharacters_are_quoted() {
-        let typed = ["tea-2", "thé", "a;b", "it's"].map(shell_quote);
-        assert_eq!(typed, ["tea-2", "thé", "'a;b'", r"'it'\''s'"]);
+        let quoted = ["tea-2", "thé", "a;b", "it's"].map(shell_quote);
+        assert_eq!(quoted, ["tea-2", "thé", "'a;b'", r"'it'\''s'"]);
     }
 }

@@ -1,5 +1,15 @@
-//! The context shared by all subcommands, and the subcommands that make one request and print the
-//! answer.
+//! The context in which a subcommand runs, helpers for naming rooms, and the basic subcommands:
+//! `join`, `leave`, `nick`, `history`, `rooms`, `who`, `kick`, `op`, `deop`, `retention` and
+//! `topic`.
+//!
+//! `main` creates one [`CommandContext`] and passes it to the subcommand's handler. A handler
+//! connects, makes its requests through the returned [`Chat`] session, and prints the result with
+//! `context.out.print`. That takes an object for `--json`, and a closure that returns the text to
+//! print otherwise. Notes and warnings go to standard error. A handler that fails returns a
+//! [`Trouble`], which ends the program with an error message.
+//!
+//! [`Answers`] matters only with `--server`. `ThatServer` uses no other server, while `Anywhere`
+//! starts at that server and may fail over.
 
 use std::cell::OnceCell;
 use std::io::IsTerminal as _;
@@ -23,13 +33,14 @@ use crate::Trouble;
 use crate::args::{Answers, Args};
 use crate::commands::messages::{self, AuthorArg};
 use crate::commands::send::ACK_TIMEOUT;
+use crate::commands::waiting;
 use crate::output::json::{DoneObject, ParticipantObject, RoomObject};
 use crate::output::printer::{self, Printer, note};
 
 /// How long a command waits for a server, and for its answer.
 pub const TIMEOUT: Duration = Duration::from_secs(10);
-/// The timeout when `--server` names the only server that may answer.
-const PINNED_TIMEOUT: Duration = Duration::from_secs(30);
+/// Replaces [`TIMEOUT`] when `--server` names the only server that may answer.
+const SINGLE_SERVER_TIMEOUT: Duration = Duration::from_secs(30);
 const DAY_MS: u64 = 86_400_000;
 
 /// The context of a subcommand: its arguments, its cluster and its output.
@@ -47,28 +58,31 @@ impl CommandContext {
         Self { args, cluster, out, chat: OnceCell::new() }
     }
 
-    /// Attaches for the duration of the command. Connection problems are reported on standard
-    /// error.
+    /// Starts the command's session, and waits until a server has answered. Connection problems are
+    /// reported on standard error.
     pub async fn connect(&self, answers: Answers) -> Result<&Chat, Trouble> {
         self.connect_with(answers, None).await
     }
 
-    /// Like [`Self::connect`], optionally presenting the secret of an invitation link.
+    /// Like [`Self::connect`], optionally presenting the secret of an invitation or an owner's
+    /// link. The secret lets a user without an account connect where guests are not allowed.
     pub async fn connect_with(
         &self,
         answers: Answers,
         invitation: Option<Secret>,
     ) -> Result<&Chat, Trouble> {
-        let pinned = answers == Answers::ThatServer && self.args.server.is_some();
-        let timeout = if pinned { PINNED_TIMEOUT } else { TIMEOUT };
+        let is_single_server = answers == Answers::ThatServer && self.args.server.is_some();
+        let timeout = if is_single_server { SINGLE_SERVER_TIMEOUT } else { TIMEOUT };
         self.attach(answers, invitation, timeout).await
     }
 
-    /// Like [`Self::connect`], for a transfer, which waits as long for a server as `send` does.
+    /// Like [`Self::connect`], for a command that transfers files. Such a command gets the longer
+    /// timeout that `send` uses.
     pub async fn connect_for_transfer(&self) -> Result<&Chat, Trouble> {
         self.attach(Answers::Anywhere, None, ACK_TIMEOUT).await
     }
 
+    /// Starts the session, waits up to `timeout` for a server, and stores the session in `self`.
     async fn attach(
         &self,
         answers: Answers,
@@ -78,10 +92,8 @@ impl CommandContext {
         let Self { args, cluster, .. } = self;
         let options = args.options(answers, timeout)?;
         let (chat, events) = match invitation {
-            Some(secret) => {
-                crate::commands::waiting::start_invited(cluster, options, secret).await?
-            }
-            None => crate::commands::waiting::start(cluster, options).await?,
+            Some(secret) => waiting::start_invited(cluster, options, secret).await?,
+            None => waiting::start(cluster, options).await?,
         };
         tokio::spawn(log_events(events));
 
@@ -91,27 +103,29 @@ impl CommandContext {
                 if answers == Answers::ThatServer =>
             {
                 let seconds = timeout.as_secs();
+                // `errors` is empty, or starts with a colon.
                 Err(Trouble::Say(format!("{server} was not ready within {seconds} s{errors}")))
             }
             (Err(error), _) => Err(error.into()),
         }
     }
 
-    /// Waits for the command's changes to be replicated, and detaches, if it has attached.
+    /// Ends the session, if the command has started one. It first waits briefly for the command's
+    /// changes to be replicated, and warns if they are still stored on only one server.
     pub async fn end(&self) {
         if let Some(chat) = self.chat.get() {
             if chat.change_level().await == Ok(Level::Stored) {
                 note(STORED_WARNING);
             }
+            // This only closes the session. The account and its memberships remain.
             chat.leave_cluster().await;
         }
     }
 }
 
-/// Reports a session's problems on standard error.
+/// Reports a session's problems, such as a lost server, on standard error until the session ends.
 pub async fn log_events(mut events: Events) {
     while let Some(event) = events.next().await {
-        // A taken name also comes back in the answer to `nick`, and is reported there.
         printer::note_event(&event);
         if matches!(event, Event::Ended(_)) {
             return;
@@ -119,42 +133,49 @@ pub async fn log_events(mut events: Events) {
     }
 }
 
-/// The most recent messages of a room that was just opened. A server limits the entries and bytes
-/// per response, so earlier ones are fetched if fewer than `last` came with it.
+/// Returns the `count` most recent messages of a room that was just opened, oldest first.
+///
+/// `opened` usually has them all. But a server limits the size of a response, so if `opened` has
+/// too few, they are fetched from the room's history.
 pub async fn last_messages(
     chat: &Chat,
     opened: &RoomOpened,
-    last: u64,
+    count: u64,
 ) -> Result<Vec<DetailedMessage>, Trouble> {
     let me = chat.state().account.unwrap_or_default();
     let room = opened.room.name.as_str();
-    let read = |entry| DetailedMessage::of(entry, false, Some(room), me);
-    let messages: Vec<_> = opened.lines.iter().filter_map(read).collect();
-    if messages.is_empty() || messages.len() as u64 >= last {
+    let is_late = false;
+    // Entries that are not messages, such as joins, are skipped.
+    let as_message = |entry| DetailedMessage::of(entry, is_late, Some(room), me);
+    let messages: Vec<_> = opened.lines.iter().filter_map(as_message).collect();
+    if messages.is_empty() || messages.len() as u64 >= count {
         return Ok(messages);
     }
 
-    // Leave out the messages that have arrived since the room was opened.
-    let newest = messages.last().map(|message| message.key);
-    let history = chat.detailed_history(Target::Room(room.to_owned()), last).await?;
-    let is_old = |message: &DetailedMessage| newest.is_none_or(|newest| message.key <= newest);
-    Ok(history.messages.into_iter().filter(is_old).collect())
+    // Leave out the messages that have arrived since the room was opened. The session delivers
+    // those as events.
+    let newest_key = messages.last().map(|message| message.key);
+    let mut history = chat.detailed_history(Target::Room(room.to_owned()), count).await?;
+    history.messages.retain(|message| newest_key.is_none_or(|newest| message.key <= newest));
+    Ok(history.messages)
 }
 
+/// Joins a room, and prints its `message_count` most recent messages and its pins. `room_key` is
+/// the password that some rooms require.
 pub async fn join(
     context: &CommandContext,
     room: &str,
-    key: Option<&str>,
-    last: u64,
+    room_key: Option<&str>,
+    message_count: u64,
 ) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
-    let count = u32::try_from(last).unwrap_or(u32::MAX);
-    let opened = match key {
-        Some(key) => chat.join_with_key(room, key, count).await?,
-        None => chat.join(room, count).await?,
+    let limit = u32::try_from(message_count).unwrap_or(u32::MAX);
+    let opened = match room_key {
+        Some(room_key) => chat.join_with_key(room, room_key, limit).await?,
+        None => chat.join(room, limit).await?,
     };
 
-    let messages = last_messages(chat, &opened, last).await?;
+    let messages = last_messages(chat, &opened, message_count).await?;
     context.out.messages(chat, &messages).await?;
     printer::note_complete(opened.complete, &opened.unreachable);
     crate::commands::pins::show_on_join(chat, context.out, room).await?;
@@ -169,16 +190,21 @@ pub async fn join(
     })
 }
 
+/// Leaves a room. The last member of a private room is warned first, and at a terminal must
+/// confirm.
 pub async fn leave(context: &CommandContext, room: &str) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
 
     if is_last_member_of_private_room(chat, room).await? {
         let warning = last_member_warning(&sanitize::one_line(room));
-        if !std::io::stdin().is_terminal() {
+        if std::io::stdin().is_terminal() {
+            let is_confirmed = confirm(warning, "Leave it?").await?;
+            if !is_confirmed {
+                return Err(Trouble::Say("you are still a member".into()));
+            }
+        } else {
             note(&warning);
-        } else if !confirm(warning, "Leave it?").await? {
-            return Err(Trouble::Say("you are still a member".into()));
         }
     }
 
@@ -192,15 +218,19 @@ async fn is_last_member_of_private_room(chat: &Chat, room: &str) -> Result<bool,
     // A failure counts as no: older servers don't support this request, and a user who is outside
     // the room has nothing to lose.
     let Ok(restrictions) = chat.restrictions(room).await else { return Ok(false) };
-    if restrictions.rules.door != Door::Invited {
+    let is_private = restrictions.rules.door == Door::Invited;
+    if !is_private {
         return Ok(false);
     }
     Ok(chat.who(room).await?.len() == 1)
 }
 
+/// Requests a new nickname, and prints the name that the user has afterwards.
 pub async fn nick(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     let named = chat.nick(nick).await?;
+
+    // `taken` is the requested name, if another user holds it.
     let taken = named.taken.as_deref();
     let object = DoneObject { kind: "nick", nick: Some(&named.nick), taken, ..Default::default() };
     let name = sanitize::one_line(&named.nick);
@@ -212,7 +242,7 @@ pub async fn nick(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
     })
 }
 
-/// The error message for a missing room, with a suggestion if one has a similar name.
+/// The error message for a missing room. It suggests a room with a similar name, if there is one.
 pub async fn no_room_message(chat: &Chat, room: &str) -> String {
     suggest_room(chat, room)
         .await
@@ -223,8 +253,8 @@ pub async fn no_room_message(chat: &Chat, room: &str) -> String {
 pub async fn suggest_room(chat: &Chat, room: &str) -> Option<String> {
     // Without the list, only the suggestion is lost.
     let rooms = chat.rooms().await.unwrap_or_default();
-    let name = nearest(room, rooms.iter().map(|room| room.name.as_str()))?;
-    Some(format!("there is no room {room}; did you mean {name}?"))
+    let similar = nearest(room, rooms.iter().map(|listed| listed.name.as_str()))?;
+    Some(format!("there is no room {room}; did you mean {similar}?"))
 }
 
 /// Returns the room's name as its founder spelled it, or fails if it doesn't exist.
@@ -236,22 +266,25 @@ pub async fn require_room(chat: &Chat, room: &str) -> Result<String, Trouble> {
 }
 
 /// Parses a room name, or `@nick` for a direct conversation.
-pub fn target(room: &str) -> Result<Target, Trouble> {
-    match room.strip_prefix('@') {
+pub fn target(argument: &str) -> Result<Target, Trouble> {
+    match argument.strip_prefix('@') {
         Some(nick) => Ok(Target::Nick(nick.to_owned())),
         None => {
-            chatty_protocol::session::check_room(room).map_err(Trouble::Say)?;
-            Ok(Target::Room(room.to_owned()))
+            chatty_protocol::session::check_room(argument).map_err(Trouble::Say)?;
+            Ok(Target::Room(argument.to_owned()))
         }
     }
 }
 
-pub async fn history(context: &CommandContext, room: &str, last: u64) -> Result<(), Trouble> {
+/// Prints the `count` most recent messages of a room, or of a direct conversation if `room` is
+/// `@nick`.
+pub async fn history(context: &CommandContext, room: &str, count: u64) -> Result<(), Trouble> {
     let conversation = target(room)?;
     let chat = context.connect(Answers::ThatServer).await?;
-    let history = chat.detailed_history(conversation.clone(), last).await?;
+    let history = chat.detailed_history(conversation.clone(), count).await?;
 
-    // Scripts query rooms that have no messages yet, so this is not a failure.
+    // A missing room is reported, but the command succeeds, because scripts query rooms before
+    // their first message creates them.
     if let Target::Room(room) = &conversation
         && history.messages.is_empty()
         && chat.find_room(room).await?.is_none()
@@ -264,22 +297,25 @@ pub async fn history(context: &CommandContext, room: &str, last: u64) -> Result<
     Ok(())
 }
 
+/// Runs `history --thread`. Prints the thread that the message `mid` starts or belongs to: its
+/// first message, and its `reply_count` most recent replies.
 pub async fn thread(
     context: &CommandContext,
     room: &str,
-    last: u64,
+    reply_count: u64,
     mid: Mid,
     author: &AuthorArg,
 ) -> Result<(), Trouble> {
     let conversation = target(room)?;
     let chat = context.connect(Answers::ThatServer).await?;
     let root = messages::find(chat, &conversation, mid, author).await?.thread_root();
-    let thread = chat.thread(&conversation, root, last).await?;
+    let thread = chat.thread(&conversation, root, reply_count).await?;
     context.out.messages(chat, &thread.messages).await?;
     printer::note_complete(thread.complete, &thread.unreachable);
     Ok(())
 }
 
+/// Lists the rooms, each with its numbers of people and messages, and its topic.
 pub async fn rooms(context: &CommandContext) -> Result<(), Trouble> {
     let chat = context.connect(Answers::ThatServer).await?;
     for room in chat.rooms().await? {
@@ -291,44 +327,45 @@ pub async fn rooms(context: &CommandContext) -> Result<(), Trouble> {
             };
             let people = room.participants;
             let messages = room.messages;
-            let person = if people == 1 { "person" } else { "people" };
-            let message = if messages == 1 { "message" } else { "messages" };
-            format!("{name:<20} {people:>5} {person} {messages:>8} {message}{topic}")
+            let people_noun = if people == 1 { "person" } else { "people" };
+            let messages_noun = if messages == 1 { "message" } else { "messages" };
+            format!("{name:<20} {people:>5} {people_noun} {messages:>8} {messages_noun}{topic}")
         })?;
     }
     Ok(())
 }
 
+/// Lists the users in a room, each with their role and the servers on which they have it open.
 pub async fn who(context: &CommandContext, room: &str) -> Result<(), Trouble> {
     let chat = context.connect(Answers::ThatServer).await?;
-    let found = chat.find_room(room).await?;
+    let exact_name = chat.find_room(room).await?;
     let people = chat.who(room).await?;
 
     // A missing room is not a failure, because a script may be waiting for it to be created.
-    if found.is_none() && people.is_empty() {
+    if exact_name.is_none() && people.is_empty() {
         printer::print_error(&no_room_message(chat, room).await);
     }
 
-    let room = found.as_deref().unwrap_or(room);
-    let external =
-        super::profile::external_among(chat, people.iter().map(|person| person.account)).await?;
+    let room = exact_name.as_deref().unwrap_or(room);
+    let accounts = people.iter().map(|person| person.account);
+    let external_members = super::profile::external_among(chat, accounts).await?;
     for person in people {
-        let is_external = external.contains(&person.account);
+        let is_external = external_members.contains(&person.account);
         context.out.print(&ParticipantObject::of(room, &person, is_external), |paint| {
             let nick =
                 sanitize::one_line(&labelled_name(person.account, &person.nick, is_external));
             let servers: Vec<_> = person.servers.iter().map(|server| server.as_str()).collect();
             let location = if servers.is_empty() { "away".to_owned() } else { servers.join(", ") };
-            let rank = match (person.rank, person.member) {
-                (Rank::Member, false) => "watching".to_owned(),
-                (rank, _) => rank.to_string(),
-            };
-            format!("{nick:<20} {rank:<8} {}", paint.dim(&location))
+            // A user who has the room open without having joined it still has the lowest rank.
+            let is_watching = person.rank == Rank::Member && !person.member;
+            let role = if is_watching { "watching".to_owned() } else { person.rank.to_string() };
+            format!("{nick:<20} {role:<8} {}", paint.dim(&location))
         })?;
     }
     Ok(())
 }
 
+/// Removes a user from a room.
 pub async fn kick(
     context: &CommandContext,
     room: &str,
@@ -352,6 +389,7 @@ pub async fn kick(
     })
 }
 
+/// Runs `op` and `deop`, which make a user a moderator of a room, or a regular member again.
 pub async fn role(
     context: &CommandContext,
     room: &str,
@@ -375,24 +413,30 @@ pub async fn role(
     })
 }
 
-/// Sets a room's retention limits. An omitted limit is removed.
+/// Runs `retention`, which limits the age and the number of a room's messages. A limit that is
+/// `None` is removed.
 pub async fn keep(
     context: &CommandContext,
     room: &str,
     days: Option<u64>,
     messages: Option<u64>,
 ) -> Result<(), Trouble> {
+    // In a `Retention`, zero means no limit.
     let age_ms = days.unwrap_or(0).saturating_mul(DAY_MS);
     let retention = Retention { age_ms, messages: messages.unwrap_or(0) };
+
     let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
     chat.keep(room, retention).await?;
-    if retention != Retention::default() {
+    let has_limit = retention != Retention::default();
+    if has_limit {
         note(
             "Messages beyond this limit are erased permanently, including those that the room already has.",
         );
     }
 
+    // An alert is a message, and stops paging the people on call when it expires. That can happen
+    // early with any limit on the number of messages, or with an age of only one or two days.
     let may_expire_soon = retention.messages > 0 || matches!(days, Some(1..=2));
     if may_expire_soon {
         super::paging::warn_about_retention(chat, room).await;
@@ -409,21 +453,27 @@ pub async fn keep(
         .print(&object, |_| format!("{room} keeps {}", printer::describe_retention(retention)))
 }
 
+/// Prints a room's topic, after setting it to `new_topic` if that is given.
 pub async fn topic(
     context: &CommandContext,
     room: &str,
-    text: Option<&str>,
+    new_topic: Option<&str>,
 ) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     let room = &require_room(chat, room).await?;
-    let topic = chat.topic(room, text).await?;
+    let topic = chat.topic(room, new_topic).await?;
 
-    // Find out who set the topic, and when. Servers of the first release don't report this.
+    // Look up who set the topic, and when. Servers of the first release don't report this, so a
+    // failure is ignored.
     let set_by = match topic.as_str() {
         "" => None,
         topic => chat.topic_set(room, topic).await.unwrap_or_default(),
     };
-    let (nick, time) = set_by.map(|(nick, at_ms)| (nick, sanitize::rfc3339(at_ms))).unzip();
+    let (nick, time) = match set_by {
+        Some((nick, at_ms)) => (Some(nick), Some(sanitize::rfc3339(at_ms))),
+        None => (None, None),
+    };
+
     let object = DoneObject {
         kind: "topic",
         room: Some(room),
