@@ -1,5 +1,8 @@
-//! Offers to log in when a user at a terminal is about to get a new account under a name that is taken. Scripts are
-//! never asked: they get an account with a suffix.
+//! Offers to log in when a user is about to get a new account under a name that is taken. The name
+//! may be their own, from another computer.
+//!
+//! `main` calls this before interactive chat, `accept` and `own`, and only at a terminal. A script
+//! is never asked. Like a user who declines, it gets a new account whose name has a suffix.
 
 use chatty_client::chat::accounts::{Secret, taken_name};
 use chatty_client::chat::logins::Credentials;
@@ -11,10 +14,20 @@ use crate::commands::password_input::PasswordSource;
 use crate::commands::run::{CommandContext, TIMEOUT};
 use crate::output::printer;
 
-/// Returns once the user has logged in or has chosen a new account. `link` is the invitation they came with, if any.
-pub async fn offer_login(context: &CommandContext, link: Option<&Secret>) -> Result<(), Trouble> {
+/// Asks for the password until the user has logged in or has chosen a new account. Does nothing if
+/// their account is already stored on this computer, or if the name is free.
+///
+/// `link_secret` is the secret of the link that the user is redeeming, if any. Where guests are not
+/// allowed, servers require it before they say whether a name is taken.
+pub async fn offer_login(
+    context: &CommandContext,
+    link_secret: Option<&Secret>,
+) -> Result<(), Trouble> {
     let options = context.args.options(Answers::Anywhere, TIMEOUT)?;
-    let Some(name) = taken_name(&context.cluster, &options, link).await else { return Ok(()) };
+    let Some(name) = taken_name(&context.cluster, &options, link_secret).await else {
+        return Ok(());
+    };
+
     printer::note(&format!(
         "The name {name} is taken. If it is yours, enter your password to log in."
     ));
@@ -26,13 +39,17 @@ pub async fn offer_login(context: &CommandContext, link: Option<&Secret>) -> Res
     loop {
         let password = match PasswordSource::Prompt.next("password") {
             Ok(password) => password,
+            // The user cancelled the prompt, for example with Ctrl-C.
             Err(Trouble::Silent) => return Err(Trouble::Silent),
-            // The line was empty.
+            // The user entered no password, which chooses a new account.
             Err(_) => return Ok(()),
         };
-        match with_password(context, &name, Credentials::new(&name, password)).await {
+        let credentials = Credentials::new(&name, password);
+        match with_password(context, &name, credentials).await {
+            Ok(_current_name) => return Ok(()),
+            // Show the reason, such as a wrong password, and ask again.
             Err(Trouble::Say(reason)) => printer::print_error(&reason),
-            result => return result.map(drop),
+            Err(error) => return Err(error),
         }
     }
 }

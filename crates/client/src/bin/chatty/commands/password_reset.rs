@@ -1,4 +1,9 @@
-//! `reset-password`, and `accept` with the link that it prints.
+//! Both halves of resetting a forgotten password.
+//!
+//! The owner runs `reset-password` ([`run`]) to create a reset link for a user, or to list or
+//! revoke such links. The user then passes the link to `chatty accept` ([`accept`]), which sets a
+//! new password and logs them in. The link's secret contains the account's name, so the prompt can
+//! show that name before any server is asked.
 
 use std::path::Path;
 
@@ -17,12 +22,15 @@ use crate::commands::run::CommandContext;
 use crate::output::json::DoneObject;
 use crate::output::printer;
 
+/// A user's reset link, as `--json` prints it.
 #[derive(Serialize)]
 struct ResetLinkObject<'a> {
     #[serde(rename = "type")]
     kind: &'static str,
     nick: &'a str,
     expires: String,
+    /// The link's URLs, which all have the same secret. They are printed only when the link is
+    /// created, so `--list` leaves this empty.
     links: Vec<&'a str>,
 }
 
@@ -40,19 +48,28 @@ pub struct Arguments {
     revoke: bool,
 }
 
+/// Runs `reset-password`, which creates a link unless an option says to list or revoke.
 pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
-    let Some(nick) = &arguments.user else { return list(context).await };
-    if !arguments.revoke {
-        return make_link(context, nick).await;
+    match &arguments.user {
+        // Clap allows a missing user only with `--list`.
+        None => list(context).await,
+        Some(nick) if arguments.revoke => revoke_link(context, nick).await,
+        Some(nick) => create_link(context, nick).await,
     }
+}
 
-    context.connect(Answers::Anywhere).await?.revoke_reset_link(nick).await?;
+/// Revokes a user's reset link.
+async fn revoke_link(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
+    let chat = context.connect(Answers::Anywhere).await?;
+    chat.revoke_reset_link(nick).await?;
+
     let object = DoneObject { kind: "reset-link-revoked", nick: Some(nick), ..Default::default() };
     context
         .out
         .print(&object, |_| format!("revoked the reset link of {}", sanitize::one_line(nick)))
 }
 
+/// Prints whose reset links still work, who created each, and when it expires.
 async fn list(context: &CommandContext) -> Result<(), Trouble> {
     let links = context.connect(Answers::Anywhere).await?.reset_links().await?;
     if links.is_empty() {
@@ -63,18 +80,22 @@ async fn list(context: &CommandContext) -> Result<(), Trouble> {
         let expires = sanitize::rfc3339(link.expires_ms);
         let object =
             ResetLinkObject { kind: "reset-link", nick: &link.nick, expires, links: Vec::new() };
-        let by = link.by.as_deref().unwrap_or("a server operator");
+        let creator = link.by.as_deref().unwrap_or("a server operator");
         context.out.print(&object, |_| {
-            sanitize::one_line(&format!("{}: made by {by}, expires {}", link.nick, object.expires))
+            sanitize::one_line(&format!(
+                "{}: made by {creator}, expires {}",
+                link.nick, object.expires
+            ))
         })?;
     }
     Ok(())
 }
 
-/// Prints the links with which a user sets a new password.
-async fn make_link(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
+/// Creates a reset link for a user, and prints its URLs.
+async fn create_link(context: &CommandContext, nick: &str) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     let mut created = chat.reset_link(nick).await?;
+    // If the server sent no URL, build one from the cluster's URL as this client knows it.
     if created.links.is_empty() {
         created.links.push(link_to(&context.cluster.url(), &created.secret));
     }
@@ -93,41 +114,48 @@ async fn make_link(context: &CommandContext, nick: &str) -> Result<(), Trouble> 
     Ok(())
 }
 
-/// Whose password a secret resets.
+/// Returns the account whose password a link's secret resets. Fails if the secret is not the whole
+/// secret of a reset link.
 pub fn target(secret: &Secret) -> Result<ResetTarget, Trouble> {
     let incomplete = "This password reset link is incomplete. Copy all of it.";
     ResetTarget::of(secret).ok_or_else(|| Trouble::Say(incomplete.into()))
 }
 
-/// Sets a new password with a link, and logs in on this computer.
+/// Redeems a reset link: sets a new password, and logs in on this computer. The password comes from
+/// `password_file` if that is given, and otherwise from standard input or a prompt.
 pub async fn accept(
     context: &CommandContext,
     secret: Secret,
-    file: Option<&Path>,
+    password_file: Option<&Path>,
 ) -> Result<(), Trouble> {
     let name = target(&secret)?.name;
     let prompt = format!("new password for {}", sanitize::one_line(&name));
-    let password = PasswordSource::new(file)?.next_new(&prompt)?;
-    let start = async |options| {
+    let password = PasswordSource::new(password_file)?.next_new(&prompt)?;
+
+    // `sign_in` stores the account on this computer, under its name without any `~` suffix.
+    let stored_nick = without_suffix(&name);
+    let start_session = async |options| {
         Ok(Chat::reset_password(&context.cluster, options, secret, password).await?)
     };
-    let key = without_suffix(&name);
-
-    // The password is already changed when the server asks for a second factor.
-    let (nick, next) = match sign_in(context, key, start).await {
-        Err(failed) if failed.reason == Some(ErrorReason::SecondFactorRequired) => (
-            name.clone(),
-            format!("This chat requires a second factor. To set it up: chatty login {key}"),
-        ),
-        result => (result?, format!("To chat: chatty --nick {key}")),
+    let (nick, next_step) = match sign_in(context, stored_nick, start_session).await {
+        Ok(current_name) => (current_name, format!("To chat: chatty --nick {stored_nick}")),
+        // The login was refused, but the password is already changed.
+        Err(failed) if failed.reason == Some(ErrorReason::SecondFactorRequired) => {
+            let next_step = format!(
+                "This chat requires a second factor. To set it up: chatty login {stored_nick}"
+            );
+            (name.clone(), next_step)
+        }
+        Err(failed) => return Err(failed.into()),
     };
 
     let object = DoneObject { kind: "password-reset", nick: Some(&nick), ..Default::default() };
     context.out.print(&object, |_| {
         sanitize::one_line(&format!(
-            "The password of {nick} is reset, and all other devices are logged out. {next}"
+            "The password of {nick} is reset, and all other devices are logged out. {next_step}"
         ))
     })?;
+    // Later commands then use this cluster by default.
     remember(&context.cluster);
     Ok(())
 }

@@ -1,8 +1,12 @@
 //! Personal invitations: links that let a user of an imported chat take over their old rooms and
-//! messages, which belong to an *imported identity* (see `identities.rs`).
+//! messages. Those belong to an *imported identity*, a placeholder account (see `identities.rs`).
 //!
-//! `identity invite` creates or revokes the links with [`run`]. `accept` redeems one with
-//! [`prepare`] before it connects, and with [`claim`] afterwards.
+//! The owner creates or revokes the links with `identity invite` ([`run`]). It prints a CSV row for
+//! each person, so that the owner can send everyone their own link.
+//!
+//! The user redeems their link with `accept`, which calls [`prepare`] before it connects, and
+//! [`claim`] afterwards. Both first ask a server for the link's *offer*, which describes the
+//! identity. An ordinary invitation has no offer.
 
 use std::collections::HashMap;
 use std::io::{self, IsTerminal as _, Write as _};
@@ -45,20 +49,33 @@ pub struct Options {
     revoke: bool,
 }
 
-/// The JSON of one invitation.
+/// One invitation, as `--json` prints it. The fields after `identity` are the CSV's columns.
 #[derive(Serialize)]
 #[serde(tag = "type", rename = "personal-invitation")]
 struct InvitationObject<'a> {
+    /// The identity's ID.
     identity: String,
+    /// The person's full name, or their nickname if that is unknown.
     name: &'a str,
     email: &'a str,
+    /// The link for browsers. If no server has a web app, it equals `terminal_link`.
     link: &'a str,
+    /// The person's nickname in the other chat.
     nickname: &'a str,
     expires: &'a str,
+    /// The link for `chatty accept`.
     terminal_link: &'a str,
 }
 
-/// The JSON of `--revoke`.
+impl InvitationObject<'_> {
+    /// Formats the invitation as a CSV row, in the order of [`COLUMNS`].
+    fn csv_row(&self) -> String {
+        let Self { name, email, link, nickname, expires, terminal_link, .. } = *self;
+        csv::row(&[name, email, link, nickname, expires, terminal_link])
+    }
+}
+
+/// The result of `--revoke`, as `--json` prints it.
 #[derive(Serialize)]
 #[serde(tag = "type", rename = "personal-invitations-revoked")]
 struct RevokedObject {
@@ -69,21 +86,23 @@ struct RevokedObject {
 pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trouble> {
     let chat = context.connect(Answers::Anywhere).await?;
     let mut identities = chat.imported_identities().await?;
-    if !options.imported.is_empty() {
+    let has_named_identities = !options.imported.is_empty();
+    if has_named_identities {
         let named = options.imported.iter().map(|typed| find(identities.clone(), typed));
         identities = named.collect::<Result<_, _>>().map_err(Trouble::Say)?;
     }
 
-    identities.sort_by_cached_key(|identity| (fold(name_of(identity)), identity.id));
+    // Sort by name, ignoring case. An identity that was named twice counts once.
+    identities.sort_by_cached_key(|identity| (fold(display_name(identity)), identity.id));
     identities.dedup();
     if options.revoke {
         return revoke(context, chat, &identities).await;
     }
 
     // An identity that can't be invited is an error if it was named, and is left out otherwise.
-    if !options.imported.is_empty() {
+    if has_named_identities {
         for identity in &identities {
-            if let Some(reason) = obstacle(identity) {
+            if let Some(reason) = reason_not_to_invite(identity) {
                 let name = one_line(&identity.profile.name);
                 let error = format!("{name} is {reason}; use `chatty identity assign`");
                 return Err(Trouble::Say(error));
@@ -91,14 +110,19 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
         }
     }
 
-    let left_out = identities.extract_if(.., |identity| obstacle(identity).is_some()).count();
+    let count_before = identities.len();
+    identities.retain(|identity| reason_not_to_invite(identity).is_none());
+    let left_out = count_before - identities.len();
     invite(context, chat, &identities, options).await?;
 
+    // External members see only the rooms that they are added to. If this lookup fails, only the
+    // note is lost.
     let accounts = identities.iter().map(|identity| identity.id);
-    let external = super::profile::external_among(chat, accounts).await.unwrap_or_default().len();
-    if external > 0 {
+    let external = super::profile::external_among(chat, accounts).await.unwrap_or_default();
+    if !external.is_empty() {
+        let external_count = external.len();
         note(&format!(
-            "External members among them: {external}. Check that \"Anyone can join\" is off before you send their links, or they become full members."
+            "External members among them: {external_count}. Check that \"Anyone can join\" is off before you send their links, or they become full members."
         ));
     }
 
@@ -109,7 +133,7 @@ pub async fn run(context: &CommandContext, options: &Options) -> Result<(), Trou
 }
 
 /// The full name if it is known, and otherwise the name in the other chat.
-fn name_of(identity: &ImportedIdentity) -> &str {
+fn display_name(identity: &ImportedIdentity) -> &str {
     match &*identity.details.full_name {
         "" => &identity.profile.name,
         name => name,
@@ -117,7 +141,7 @@ fn name_of(identity: &ImportedIdentity) -> &str {
 }
 
 /// Why an identity can't be invited, or `None` if it can.
-const fn obstacle(identity: &ImportedIdentity) -> Option<&'static str> {
+const fn reason_not_to_invite(identity: &ImportedIdentity) -> Option<&'static str> {
     if identity.holder.is_some() {
         Some("already assigned")
     } else if identity.profile.is_bot {
@@ -140,9 +164,11 @@ async fn invite(
     let until_ms = in_days(chat, options.days).await?;
     let created = chat.invite_identities(&ids, until_ms).await?;
 
-    let base_url = |scheme| created.base_urls.iter().find(|url| url.starts_with(scheme)).cloned();
-    let terminal_url = base_url("chatty://").unwrap_or_else(|| context.cluster.url());
-    let web_url = base_url("http").unwrap_or_else(|| terminal_url.clone());
+    // Choose what the links for terminals and for browsers start with. `http` also matches `https`.
+    let url_with_scheme =
+        |scheme| created.base_urls.iter().find(|url| url.starts_with(scheme)).cloned();
+    let terminal_url = url_with_scheme("chatty://").unwrap_or_else(|| context.cluster.url());
+    let web_url = url_with_scheme("http").unwrap_or_else(|| terminal_url.clone());
     let by_identity: HashMap<_, _> =
         created.invitations.iter().map(|invitation| (invitation.identity, invitation)).collect();
 
@@ -152,53 +178,60 @@ async fn invite(
     }
 
     for identity in identities {
-        let name = name_of(identity);
-        let nickname = &*identity.profile.name;
         let Some(invitation) = by_identity.get(&identity.id) else {
+            let nickname = &identity.profile.name;
             note(&one_line(&format!(
                 "{nickname} got no link: the identity has just changed, or has had too many links."
             )));
             continue;
         };
 
-        let for_web = link(&web_url, LinkPurpose::Join, &invitation.secret);
-        let for_terminal = link(&terminal_url, LinkPurpose::Join, &invitation.secret);
-        let link = for_web.reveal();
-        let terminal_link = for_terminal.reveal();
-        let email = &*identity.details.contact.email;
-        let expires = &*rfc3339(invitation.expires_ms);
-        let identity = identity.id.to_string();
-        let object =
-            InvitationObject { identity, name, email, link, nickname, expires, terminal_link };
-        context
-            .out
-            .print(&object, |_| csv::row(&[name, email, link, nickname, expires, terminal_link]))?;
+        let web_link = link(&web_url, LinkPurpose::Join, &invitation.secret);
+        let terminal_link = link(&terminal_url, LinkPurpose::Join, &invitation.secret);
+        let expires = rfc3339(invitation.expires_ms);
+        let object = InvitationObject {
+            identity: identity.id.to_string(),
+            name: display_name(identity),
+            email: &identity.details.contact.email,
+            link: web_link.reveal(),
+            nickname: &identity.profile.name,
+            expires: &expires,
+            terminal_link: terminal_link.reveal(),
+        };
+        context.out.print(&object, |_| object.csv_row())?;
     }
 
+    print_summary(identities, by_identity.len());
+    Ok(())
+}
+
+/// Says on standard error how many of the identities got an invitation, and how many have no email
+/// address to send it to.
+fn print_summary(identities: &[ImportedIdentity], invitation_count: usize) {
     if identities.is_empty() {
         note("There is nobody to invite. See `chatty identity list`.");
-        return Ok(());
+        return;
     }
 
     note(&format!(
         "{}. Send each person only their own link: it gives access to their private messages.",
-        count(by_identity.len() as u64, "invitation", "invitations")
+        count(invitation_count as u64, "invitation", "invitations")
     ));
     let without_email =
         identities.iter().filter(|identity| identity.details.contact.email.is_empty()).count();
     if without_email > 0 {
         note(&format!("The export has no email address for {without_email} of them."));
     }
-    Ok(())
 }
 
+/// Revokes all personal invitations of these identities, and prints how many there were.
 async fn revoke(
     context: &CommandContext,
     chat: &Chat,
     identities: &[ImportedIdentity],
 ) -> Result<(), Trouble> {
     let mut object = RevokedObject { count: 0 };
-    for (id, _) in identities.iter().flat_map(|identity| &identity.details.invitations) {
+    for (id, _expires_ms) in identities.iter().flat_map(|identity| &identity.details.invitations) {
         chat.revoke_invitations(RevokeInvitations::Id(*id)).await?;
         object.count += 1;
     }
@@ -208,8 +241,8 @@ async fn revoke(
 }
 
 /// Fails if the user can't confirm the offer, because there is neither `--yes` nor a terminal.
-fn require_confirmable(offer: &IdentityOffer, yes: bool) -> Result<(), Trouble> {
-    if yes || io::stdin().is_terminal() {
+fn require_confirmable(offer: &IdentityOffer, skips_confirmation: bool) -> Result<(), Trouble> {
+    if skips_confirmation || io::stdin().is_terminal() {
         return Ok(());
     }
     Err(Trouble::Usage(one_line(&format!(
@@ -218,41 +251,59 @@ fn require_confirmable(offer: &IdentityOffer, yes: bool) -> Result<(), Trouble> 
     ))))
 }
 
-/// Runs before `accept` connects, and so before it creates an account. If the link is a personal
-/// invitation, suggests the old nickname to a newcomer, and records their choice in `args`.
+/// Lets a newcomer with a personal invitation choose their nickname, and suggests their old one.
+/// The choice is recorded in `args`. This must run before `accept` connects, because connecting
+/// creates the account. It does nothing for any other link.
 pub async fn prepare(
     args: &mut Args,
     cluster: &Cluster,
     secret: &Secret,
-    yes: bool,
+    skips_confirmation: bool,
 ) -> Result<(), Trouble> {
     let Some(offer) = query::identity_offer(cluster, secret).await else { return Ok(()) };
-    require_confirmable(&offer, yes)?;
+    require_confirmable(&offer, skips_confirmation)?;
+
+    // An `IdentityFile` stores an account on this computer, and is unrelated to imported
+    // identities. Find the file that `accept` would use if the user chose no nickname.
+    let account_file_of = |nick: &str| IdentityFile::of(cluster, nick).ok();
+    let default_file = match &args.identity {
+        Some(path) => Some(IdentityFile::new(path.clone())),
+        None => account_file_of(&nick_in(cluster)),
+    };
+    let Some(default_file) = default_file else { return Ok(()) };
 
     // Leave alone a user who already has an account here, or has chosen a nickname.
-    let stored_as = |nick: &str| IdentityFile::of(cluster, nick).ok();
-    let file =
-        args.identity.clone().map(IdentityFile::new).or_else(|| stored_as(&nick_in(cluster)));
-    let is_chosen = args.nick.is_some() || std::env::var_os("CHATTY_NICK").is_some();
-    let Some(file) = file.filter(|file| !file.exists() && !is_chosen) else { return Ok(()) };
-
-    let mut typed = String::new();
-    if !yes {
-        note(&one_line(&format!("This invitation is for {}.", offer.label())));
-        note("If you already have an account here, enter its nickname.");
-        write!(io::stderr(), "Nickname [{}]: ", one_line(&offer.nick))?;
-        if io::stdin().read_line(&mut typed)? == 0 {
-            return Err(Trouble::Silent);
-        }
+    let has_chosen_nick = args.nick.is_some() || std::env::var_os("CHATTY_NICK").is_some();
+    if default_file.exists() || has_chosen_nick {
+        return Ok(());
     }
 
-    let nick = if typed.trim().is_empty() { offer.nick } else { typed.trim().to_owned() };
-    if !stored_as(&nick).is_some_and(|file| file.exists()) {
+    let nick = if skips_confirmation { offer.nick } else { ask_for_nick(&offer)? };
+    let has_stored_account = account_file_of(&nick).is_some_and(|file| file.exists());
+    if !has_stored_account {
         // Store the new account in the file that `chatty` uses without `--nick`.
-        args.identity = Some(file.path().to_owned());
+        args.identity = Some(default_file.path().to_owned());
     }
     args.nick = Some(nick);
     Ok(())
+}
+
+/// Asks the user for their nickname. An empty answer chooses the one from the other chat.
+fn ask_for_nick(offer: &IdentityOffer) -> Result<String, Trouble> {
+    note(&one_line(&format!("This invitation is for {}.", offer.label())));
+    note("If you already have an account here, enter its nickname.");
+    write!(io::stderr(), "Nickname [{}]: ", one_line(&offer.nick))?;
+
+    let mut typed = String::new();
+    let is_end_of_input = io::stdin().read_line(&mut typed)? == 0;
+    if is_end_of_input {
+        return Err(Trouble::Silent);
+    }
+
+    match typed.trim() {
+        "" => Ok(offer.nick.clone()),
+        nick => Ok(nick.to_owned()),
+    }
 }
 
 /// Claims the identity that a personal invitation offers, after a confirmation, and returns the
@@ -260,22 +311,26 @@ pub async fn prepare(
 pub async fn claim(
     chat: &Chat,
     secret: Secret,
-    yes: bool,
+    skips_confirmation: bool,
 ) -> Result<Option<IdentityOffer>, Trouble> {
     let Some(offer) = chat.identity_offer(secret.clone()).await? else { return Ok(None) };
-    require_confirmable(&offer, yes)?;
+    require_confirmable(&offer, skips_confirmation)?;
+
     let warning = one_line(&format!(
         "The account {} will get the rooms and direct messages of {}. Only the chat's owner can undo that.",
         chat.state().nick,
         offer.label()
     ));
-    if !yes && !confirm(warning, "Use this account?").await? {
+    let is_confirmed = skips_confirmation || confirm(warning, "Use this account?").await?;
+    if !is_confirmed {
         let reason =
             "the link is still valid; for another account, run `chatty login` and accept it again";
         return Err(Trouble::Say(reason.into()));
     }
 
     chat.claim_identity(secret).await?;
+
+    // An account has no devices until it has a password.
     if chat.devices().await.is_ok_and(|devices| devices.is_empty()) {
         note("Your account exists only on this computer. Set a password: chatty register");
     }
