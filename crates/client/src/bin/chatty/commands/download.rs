@@ -1,4 +1,10 @@
-//! `download`: saves a message's file, or writes it to standard output.
+//! The `download` command fetches the file that is attached to a message. `--output` decides where
+//! the bytes go:
+//!
+//! - To standard output, for `-`. The command then prints nothing else there.
+//! - Straight into a device or a named pipe, if the path names one.
+//! - Otherwise to a regular file. A [`Destination`] writes it under a temporary name, and gives it
+//!   its final name once it is complete.
 
 use std::fs::File;
 use std::io::{self, IsTerminal as _};
@@ -32,7 +38,7 @@ pub struct Arguments {
     force: bool,
 }
 
-/// The confirmation of a saved file.
+/// The result, as `--json` prints it. `path` is where the file was saved.
 #[derive(Serialize)]
 struct DownloadedObject<'a> {
     #[serde(rename = "type")]
@@ -43,6 +49,7 @@ struct DownloadedObject<'a> {
     file: FileObject<'a>,
 }
 
+/// Finds the message, and downloads its file.
 pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
     let output = arguments.output.as_deref();
     let is_stdout = output.is_some_and(|path| path == "-" || path == "/dev/stdout");
@@ -71,8 +78,9 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
     let path = match output {
         // A device or a named pipe is written to, never replaced.
         Some(path) if is_special_file(path) => {
-            let failed = |error| Trouble::Say(format!("can't write {}: {error}", path.display()));
-            let sink = File::options().write(true).open(path).map_err(failed)?;
+            let open_error =
+                |error| Trouble::Say(format!("can't write {}: {error}", path.display()));
+            let sink = File::options().write(true).open(path).map_err(open_error)?;
             download.write_to(sink).await?;
             path.to_owned()
         }
@@ -106,21 +114,23 @@ struct Download<'a> {
 }
 
 impl Download<'_> {
-    /// Saves the file at `wanted`, or else under its own name, and returns the path that it got.
-    async fn save(&self, wanted: Option<&Path>, overwrite: Overwrite) -> Result<PathBuf, Trouble> {
-        let mut stop = StopSignals::listen()?;
-        let destination = match Destination::create(wanted, &self.file.name, overwrite) {
+    /// Saves the file, and returns its final path. `output` is the file or folder that the user
+    /// chose. Without it, the file is saved under its own name in the current folder.
+    async fn save(&self, output: Option<&Path>, overwrite: Overwrite) -> Result<PathBuf, Trouble> {
+        // Catch Ctrl-C, so that `destination` is dropped and removes its partial file.
+        let mut signals = StopSignals::listen()?;
+        let destination = match Destination::create(output, &self.file.name, overwrite) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
                 return Err(Trouble::Say(format!("{error}; use --force to replace it")));
             }
             created => created?,
         };
 
-        let written = stop.unless_stopped(self.write_to(destination.writer()?)).await;
-        let Some(result) = written else {
+        let outcome = signals.unless_stopped(self.write_to(destination.writer()?)).await;
+        let Some(written) = outcome else {
             return Err(Trouble::Say("the download was cancelled".into()));
         };
-        result?;
+        written?;
         Ok(destination.finish().await?)
     }
 
@@ -129,6 +139,7 @@ impl Download<'_> {
         let bar = TransferBar::new(&self.file.name, self.file.size);
         match self.chat.download(self.message, sink, |progress| bar.update(progress)).await {
             Ok(_) => Ok(()),
+            // The program that reads the pipe has exited, as `head` does. Fail without a message.
             Err(TransferFailure::Write(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
                 Err(Trouble::Silent)
             }

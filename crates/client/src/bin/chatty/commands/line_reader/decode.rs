@@ -1,16 +1,28 @@
-//! Converts text to UTF-8 from the encoding that its byte order mark (BOM) indicates.
+//! Converts input to UTF-8 from the encoding that its byte order mark (BOM) indicates, and removes
+//! the BOM. Input without a BOM is taken to be UTF-8 already.
+//!
+//! The input arrives in chunks, which may end in the middle of a BOM or a character. Decoding never
+//! fails: invalid input yields invalid UTF-8, which the caller detects. That lets `line_reader`
+//! reject only the affected line.
 
-const UTF8: &[u8] = b"\xef\xbb\xbf";
-const UTF16_LE: &[u8] = b"\xff\xfe";
-const UTF16_BE: &[u8] = b"\xfe\xff";
+const UTF8_BOM: &[u8] = b"\xef\xbb\xbf";
+const UTF16_LE_BOM: &[u8] = b"\xff\xfe";
+const UTF16_BE_BOM: &[u8] = b"\xfe\xff";
 
-/// Replaces an invalid character. This byte never occurs in UTF-8, so its line is rejected.
+/// The output for an invalid UTF-16 character. This byte never occurs in UTF-8, so the caller
+/// rejects the text that contains it.
 const INVALID_BYTE: u8 = 0xff;
+
+/// The UTF-16 code units that start a character of two units.
+const HIGH_SURROGATES: std::ops::Range<u16> = 0xd800..0xdc00;
 
 /// An incremental converter to UTF-8. Input without a UTF-16 BOM passes through unchecked.
 #[derive(Debug, Default)]
-pub struct Decoder(Encoding);
+pub struct Decoder {
+    encoding: Encoding,
+}
 
+/// The input's encoding, with the state needed to decode it.
 #[derive(Debug)]
 enum Encoding {
     /// Not known yet. Holds the first bytes while they could still be a BOM.
@@ -26,91 +38,101 @@ impl Default for Encoding {
 }
 
 impl Decoder {
-    /// Decodes these bytes and appends the result.
-    pub fn push(&mut self, bytes: &[u8], to: &mut Vec<u8>) {
-        match &mut self.0 {
-            Encoding::Utf8 => to.extend_from_slice(bytes),
-            Encoding::Utf16(utf16) => bytes.iter().for_each(|byte| utf16.push(*byte, to)),
-            Encoding::Undetected(first) => {
-                first.extend_from_slice(bytes);
-                let first = std::mem::take(first);
-                if [UTF8, UTF16_LE, UTF16_BE].iter().any(|mark| is_partial_bom(mark, &first)) {
-                    self.0 = Encoding::Undetected(first);
-                } else {
-                    self.detect(&first, to);
+    /// Decodes the next chunk of the input, and appends the result to `output`.
+    pub fn push(&mut self, bytes: &[u8], output: &mut Vec<u8>) {
+        match &mut self.encoding {
+            Encoding::Utf8 => output.extend_from_slice(bytes),
+            Encoding::Utf16(utf16) => bytes.iter().for_each(|byte| utf16.push(*byte, output)),
+            Encoding::Undetected(buffered) => {
+                buffered.extend_from_slice(bytes);
+                let boms = [UTF8_BOM, UTF16_LE_BOM, UTF16_BE_BOM];
+                let needs_more = boms.iter().any(|bom| is_partial_bom(bom, buffered.as_slice()));
+                if !needs_more {
+                    let start = std::mem::take(buffered);
+                    self.detect_and_decode(&start, output);
                 }
             }
         }
     }
 
-    fn detect(&mut self, first: &[u8], to: &mut Vec<u8>) {
-        let (encoding, rest) = if let Some(rest) = first.strip_prefix(UTF16_LE) {
+    /// Chooses the encoding from the start of the input, and decodes the bytes after any BOM.
+    fn detect_and_decode(&mut self, start: &[u8], output: &mut Vec<u8>) {
+        let (encoding, rest) = if let Some(rest) = start.strip_prefix(UTF16_LE_BOM) {
             (Encoding::Utf16(Utf16::new(u16::from_le_bytes)), rest)
-        } else if let Some(rest) = first.strip_prefix(UTF16_BE) {
+        } else if let Some(rest) = start.strip_prefix(UTF16_BE_BOM) {
             (Encoding::Utf16(Utf16::new(u16::from_be_bytes)), rest)
         } else {
-            (Encoding::Utf8, first.strip_prefix(UTF8).unwrap_or(first))
+            (Encoding::Utf8, start.strip_prefix(UTF8_BOM).unwrap_or(start))
         };
-        self.0 = encoding;
-        self.push(rest, to);
+        self.encoding = encoding;
+        self.push(rest, output);
     }
 
-    /// Appends whatever remains at the end of the input.
-    pub fn finish(&mut self, to: &mut Vec<u8>) {
-        match &mut self.0 {
-            Encoding::Undetected(first) => to.append(first),
+    /// Ends the input, and appends whatever is still buffered to `output`.
+    pub fn finish(&mut self, output: &mut Vec<u8>) {
+        match &mut self.encoding {
+            // The input ended within what could have been a BOM.
+            Encoding::Undetected(buffered) => output.append(buffered),
             Encoding::Utf8 => {}
-            Encoding::Utf16(utf16) => utf16.finish(to),
+            Encoding::Utf16(utf16) => utf16.finish(output),
         }
     }
 }
 
-/// Whether these bytes are a proper prefix of the BOM.
-fn is_partial_bom(mark: &[u8], bytes: &[u8]) -> bool {
-    bytes.len() < mark.len() && mark.starts_with(bytes)
+/// Whether `bytes` are the start of `bom`, but not all of it.
+fn is_partial_bom(bom: &[u8], bytes: &[u8]) -> bool {
+    bytes.len() < bom.len() && bom.starts_with(bytes)
 }
 
+/// A UTF-16 decoder that takes one byte at a time. Two bytes make a code unit. A character is one
+/// code unit, or a high surrogate followed by a low one.
 #[derive(Debug)]
 struct Utf16 {
-    unit: fn([u8; 2]) -> u16,
-    /// The first byte of a code unit.
-    half: Option<u8>,
-    /// A pending high surrogate.
-    high: Option<u16>,
+    /// Combines two bytes into a code unit, in the input's byte order.
+    unit_from_bytes: fn([u8; 2]) -> u16,
+    /// The first byte of a code unit whose second byte has not arrived yet.
+    first_byte: Option<u8>,
+    /// A high surrogate whose low surrogate has not arrived yet.
+    high_surrogate: Option<u16>,
 }
 
 impl Utf16 {
-    fn new(unit: fn([u8; 2]) -> u16) -> Self {
-        Self { unit, half: None, high: None }
+    fn new(unit_from_bytes: fn([u8; 2]) -> u16) -> Self {
+        Self { unit_from_bytes, first_byte: None, high_surrogate: None }
     }
 
-    fn push(&mut self, byte: u8, to: &mut Vec<u8>) {
-        let Some(first) = self.half.take() else {
-            self.half = Some(byte);
+    /// Takes the next byte. If that completes a character, appends the character as UTF-8.
+    fn push(&mut self, byte: u8, output: &mut Vec<u8>) {
+        let Some(first_byte) = self.first_byte.take() else {
+            self.first_byte = Some(byte);
             return;
         };
 
-        let unit = (self.unit)([first, byte]);
-        let high = self.high.take();
-        if high.is_none() && (0xd800..0xdc00).contains(&unit) {
-            self.high = Some(unit);
+        let unit = (self.unit_from_bytes)([first_byte, byte]);
+        let high_surrogate = self.high_surrogate.take();
+        if high_surrogate.is_none() && HIGH_SURROGATES.contains(&unit) {
+            self.high_surrogate = Some(unit);
             return;
         }
 
-        for decoded in char::decode_utf16(high.into_iter().chain([unit])) {
+        // Two units that don't form a valid pair yield two results, the first of them an error.
+        let units = high_surrogate.into_iter().chain([unit]);
+        for decoded in char::decode_utf16(units) {
             match decoded {
-                // UTF-32 starts with the same BOM, and half of its units are zero.
-                Ok('\0') | Err(_) => to.push(INVALID_BYTE),
-                Ok(c) => to.extend_from_slice(c.encode_utf8(&mut [0; 4]).as_bytes()),
+                // NUL counts as invalid in order to reject UTF-32. Its little-endian BOM starts
+                // like that of UTF-16, and its text then decodes with many NULs.
+                Ok('\0') | Err(_) => output.push(INVALID_BYTE),
+                Ok(c) => output.extend_from_slice(c.encode_utf8(&mut [0; 4]).as_bytes()),
             }
         }
     }
 
-    fn finish(&mut self, to: &mut Vec<u8>) {
-        let half = self.half.take();
-        let high = self.high.take();
-        if half.is_some() || high.is_some() {
-            to.push(INVALID_BYTE);
+    /// Ends the input, and marks it as invalid if it stops within a character.
+    fn finish(&mut self, output: &mut Vec<u8>) {
+        let first_byte = self.first_byte.take();
+        let high_surrogate = self.high_surrogate.take();
+        if first_byte.is_some() || high_surrogate.is_some() {
+            output.push(INVALID_BYTE);
         }
     }
 }
