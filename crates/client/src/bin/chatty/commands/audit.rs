@@ -1,4 +1,8 @@
-//! `audit`: prints the audit log.
+//! The `audit` command prints the audit log, which records actions such as bans and suspensions.
+//! Only the owner and administrators can read it.
+//!
+//! The command fetches the log page by page, newest entry first. It prints each entry as a line of
+//! text, or as an object with `--json`.
 
 use chatty_client::sanitize::{one_line, rfc3339};
 use chatty_client::{AccountId, AuditCategory, AuditEntry, ReadAuditLog};
@@ -24,20 +28,26 @@ pub struct Arguments {
     last: Option<usize>,
 }
 
-/// The JSON of one entry.
+/// One entry, as `--json` prints it. Times are in RFC 3339 format.
 #[derive(Serialize)]
 struct EntryObject<'a> {
     id: &'a str,
     time: String,
+    /// The code that identifies the kind of action.
     action: &'a str,
     category: Option<&'static str>,
+    /// The nickname of the user who acted, or `None` for a server operator.
     actor: Option<&'a str>,
     actor_account: Option<String>,
+    /// The nickname of the user who was acted on, if any.
     target: Option<&'a str>,
     target_account: Option<String>,
     room: Option<&'a str>,
+    /// A reason, a new value, a server's name or an ID. It may be empty.
     detail: &'a str,
+    /// When the ban, suspension or invitation ends.
     until: Option<String>,
+    /// The action in words.
     text: String,
 }
 
@@ -62,7 +72,8 @@ impl<'a> EntryObject<'a> {
     }
 }
 
-fn line(entry: &AuditEntry) -> String {
+/// Formats an entry as `TIME  ACTION (until TIME): DETAIL`. The last two parts are optional.
+fn describe(entry: &AuditEntry) -> String {
     let until =
         entry.until_ms.map(|ms| format!(" (until {})", format_time(ms))).unwrap_or_default();
     let separator = if entry.detail.is_empty() { "" } else { ": " };
@@ -74,6 +85,7 @@ fn line(entry: &AuditEntry) -> String {
     ))
 }
 
+/// Prints the entries that `arguments` select, and warns if some may be missing.
 pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), Trouble> {
     let chat = context.connect(Answers::ThatServer).await?;
     let user = match arguments.user.as_deref() {
@@ -85,19 +97,21 @@ pub async fn run(context: &CommandContext, arguments: &Arguments) -> Result<(), 
     };
 
     let category = arguments.category.as_deref().and_then(AuditCategory::from_code);
-    let mut before = None;
+    // The position at which the next page starts. The first page needs none.
+    let mut next_page = None;
     let mut remaining = arguments.last.unwrap_or(usize::MAX);
     let mut is_complete = true;
     loop {
-        let page = chat.audit_log(ReadAuditLog::new(category, user, before)).await?;
+        let page = chat.audit_log(ReadAuditLog::new(category, user, next_page)).await?;
         for entry in page.entries.iter().take(remaining) {
-            context.out.print(&EntryObject::of(entry), |_| line(entry))?;
+            context.out.print(&EntryObject::of(entry), |_| describe(entry))?;
         }
 
-        before = page.next;
+        next_page = page.next;
         remaining = remaining.saturating_sub(page.entries.len());
         is_complete &= page.is_complete;
-        if before.is_none() || remaining == 0 {
+        let was_last_page = next_page.is_none();
+        if was_last_page || remaining == 0 {
             break;
         }
     }

@@ -1,4 +1,9 @@
-//! `health`: lists the problems that a person must act on, from every server that answers.
+//! The `health` command lists the problems that a person must act on, such as a full disk.
+//!
+//! It queries all known servers at once, without a session, and merges their reports. One server
+//! may report a problem of another, for example that it is unreachable. The command fails if there
+//! is any problem, or if no server answers. Servers also report warnings, which are printed but
+//! don't make the command fail.
 
 use std::path::Path;
 
@@ -15,7 +20,7 @@ use crate::output::printer::{self, Paint, Printer};
 const RED: &str = "31";
 const GREEN: &str = "32";
 
-/// The output. `GET /health` has the same fields.
+/// The result, as `--json` prints it. The HTTP endpoint `GET /health` has the same fields.
 #[derive(Serialize)]
 struct Health {
     healthy: bool,
@@ -23,57 +28,71 @@ struct Health {
     warnings: Vec<Problem>,
 }
 
-/// Why a server on this machine is not serving, if it has recorded a reason.
+/// What one server reports.
+struct ServerReport {
+    problems: Vec<Problem>,
+    warnings: Vec<Problem>,
+}
+
+/// Returns why a server on this machine is not serving, if it has recorded a reason on its disk.
 pub fn local_problem(args: &Args) -> Option<Problem> {
     Cluster::local_problem(args.cluster.as_deref().map(Path::new))
 }
 
 /// Asks all known servers at once, and reports their problems together.
 pub async fn run(args: &Args, cluster: &Cluster, out: Printer) -> Result<(), Trouble> {
-    let check_server = |(name, address): (String, String)| {
-        (name, tokio::spawn(problems_at(cluster.clone(), address)))
-    };
+    // Earlier sessions may have learned of servers that the cluster's configuration doesn't list.
     let learned =
         cluster.learned_servers().into_iter().map(|server| (server.name.to_string(), server.addr));
-    let queries: Vec<_> = named_addresses(cluster).chain(learned).map(check_server).collect();
+    let mut queries = Vec::new();
+    for (name, address) in named_addresses(cluster).chain(learned) {
+        queries.push((name, tokio::spawn(query_server(cluster.clone(), address))));
+    }
 
-    let mut reports = Vec::new();
-    let mut silent = Vec::new();
+    // Each server that answers adds one list, which is empty if it knows of no problem.
+    let mut problem_lists = Vec::new();
     let mut warnings = Vec::new();
+    let mut silent_servers = Vec::new();
     for (name, query) in queries {
         match query.await? {
-            Ok((problems, server_warnings)) => {
-                reports.push(problems);
-                warnings.extend(server_warnings);
+            Ok(answer) => {
+                problem_lists.push(answer.problems);
+                warnings.extend(answer.warnings);
             }
-            Err(error) => silent.push((name, error)),
+            Err(error) => silent_servers.push((name, error)),
         }
     }
 
     // A silent server's address may be outdated, or unreachable only from here. Mention it only if
-    // no server answered, or if the others can't reach it either.
-    for (name, error) in silent {
-        let is_reported_unreachable = reports
+    // no server answered, or if the others can't reach it either. They report that with codes such
+    // as `server_unreachable` and `address_unreachable`.
+    for (name, error) in silent_servers {
+        let is_reported_unreachable = problem_lists
             .iter()
             .flatten()
             .any(|problem| problem.server == name && problem.code.ends_with("unreachable"));
-        if reports.is_empty() || is_reported_unreachable {
+        if problem_lists.is_empty() || is_reported_unreachable {
             printer::note(&format!("{name} did not answer: {}", sanitize::one_line(&error)));
         }
     }
 
     if let Some(problem) = local_problem(args) {
-        reports.push(vec![problem]);
+        problem_lists.push(vec![problem]);
     }
-    if reports.is_empty() {
-        let action = "Run `chatty-server start` on the servers, or check this machine's network connection. If all have lost \
-                      their data, run `chatty-server recover --from BACKUP` on one.";
-        reports.push(vec![Problem::new("no_answer", "", "No server answers.", action)]);
+    if problem_lists.is_empty() {
+        let action = "Run `chatty-server start` on the servers, or check this machine's network \
+                      connection. If all have lost their data, run `chatty-server recover --from \
+                      BACKUP` on one.";
+        let no_server = "";
+        let problem = Problem::new("no_answer", no_server, "No server answers.", action);
+        problem_lists.push(vec![problem]);
     }
-    report(out, Problem::merge(reports.iter().flatten()), Problem::merge(&warnings))
+
+    // Merging drops the duplicates of a problem that several servers report.
+    report(out, Problem::merge(problem_lists.iter().flatten()), Problem::merge(&warnings))
 }
 
-/// Prints the problems, and fails if there are any.
+/// Prints the problems and the warnings, and fails if there are any problems.
 pub fn report(out: Printer, problems: Vec<Problem>, warnings: Vec<Problem>) -> Result<(), Trouble> {
     let health = Health { healthy: problems.is_empty(), problems, warnings };
     out.print(&health, |paint| {
@@ -93,29 +112,35 @@ pub fn report(out: Printer, problems: Vec<Problem>, warnings: Vec<Problem>) -> R
     }
 }
 
-/// Returns one server's problems and its warnings, in that order.
-async fn problems_at(
-    cluster: Cluster,
-    address: String,
-) -> Result<(Vec<Problem>, Vec<Problem>), String> {
-    if let Ok((report, more)) = query::health_with_warnings(&cluster, &address, TIMEOUT).await {
-        return Ok((report.problems, more.warnings));
+/// Asks the server at `address` for its report. Returns the reason if the server doesn't answer.
+async fn query_server(cluster: Cluster, address: String) -> Result<ServerReport, String> {
+    if let Some(report) = query_health(&cluster, &address).await {
+        return Ok(report);
     }
 
-    // An older server answers only the status query. If that succeeds, ask for the health again,
-    // because a current server may just have started.
+    // Either the server is down, or it is too old for the health query. Old servers do answer the
+    // status query. If that succeeds, repeat the health query, because a current server may just
+    // have started.
     let status = query::status(&cluster, &address, TIMEOUT).await?;
-    if let Ok((report, more)) = query::health_with_warnings(&cluster, &address, TIMEOUT).await {
-        return Ok((report.problems, more.warnings));
+    if let Some(report) = query_health(&cluster, &address).await {
+        return Ok(report);
     }
 
     let name = status.server.as_str();
     let summary =
         format!("{name} runs a version of chatty-server that does not report its health.");
     let action = format!("Upgrade chatty-server on {name}, and restart it.");
-    Ok((vec![Problem::new("upgrade_needed", name, &summary, &action)], Vec::new()))
+    let problem = Problem::new("upgrade_needed", name, &summary, &action);
+    Ok(ServerReport { problems: vec![problem], warnings: Vec::new() })
 }
 
+/// Sends the health query once. Returns `None` if it fails for any reason.
+async fn query_health(cluster: &Cluster, address: &str) -> Option<ServerReport> {
+    let (health, warnings) = query::health_with_warnings(cluster, address, TIMEOUT).await.ok()?;
+    Some(ServerReport { problems: health.problems, warnings: warnings.warnings })
+}
+
+/// Formats the problems one below the other, or returns "healthy" if there are none.
 fn format_problems(paint: Paint, problems: &[Problem]) -> String {
     if problems.is_empty() {
         return paint.text(GREEN, "healthy");

@@ -1,9 +1,14 @@
-//! `paging` and its subcommands, and the warnings that other commands print if they would leave
-//! nobody on call.
+//! The `paging` command, and the warnings that other commands print if they would keep an alert
+//! from reaching someone.
 //!
 //! A *paging webhook* posts alerts in a room, and notifies ("pages") a user group until someone
-//! acknowledges them. After a delay it can also page a *fallback* group. Pages can reach a phone
-//! through ntfy, a push notification service.
+//! acknowledges them. Until then, an alert is *open*. After a delay the webhook can also page a
+//! *fallback* group. The members of both groups are *on call*, and a member's *reach* says how a
+//! page would get to them, or why it wouldn't. Pages can reach a phone through ntfy, a push
+//! notification service, where a user subscribes to a URL called a *topic*.
+//!
+//! The `warn_…` functions print to standard error and never fail. They know only of the webhooks
+//! that the user can see.
 
 use std::path::PathBuf;
 
@@ -55,49 +60,54 @@ pub enum PagingCommand {
     },
 }
 
+/// Runs a subcommand of `paging`.
 pub async fn run(context: &CommandContext, command: &PagingCommand) -> Result<(), Trouble> {
-    let done =
+    let print_done =
         |kind: &str, text: &str| context.out.print(&json!({ "type": kind }), |_| text.into());
     match command {
         PagingCommand::Status => status(context).await,
         PagingCommand::Acknowledge { room } => {
             let chat = context.connect(Answers::Anywhere).await?;
             let room = require_room(chat, room).await?;
-            let visible = webhooks_in(chat, Some(&room)).await;
+            // Fetch the webhooks first, while they still count the alerts as open.
+            let webhooks_before = webhooks_in(chat, Some(&room)).await;
             chat.acknowledge_alerts(&room).await?;
 
-            let text = describe_acknowledged(&visible);
-            done("acknowledged", &text)
+            let text = describe_acknowledged(&webhooks_before);
+            print_done("acknowledged", &text)
         }
+        // Clap allows a missing URL only with `--off`.
         PagingCommand::Ntfy { url: None, .. } => {
             let chat = context.connect(Answers::Anywhere).await?;
             chat.set_ntfy(None).await?;
             warn_if_unreachable(chat).await;
-            done("ntfy-off", "Nothing is sent to ntfy any more.")
+            print_done("ntfy-off", "Nothing is sent to ntfy any more.")
         }
         PagingCommand::Ntfy { url: Some(url), token_file, with_text, .. } => {
             let token = match token_file {
                 Some(file) => PasswordSource::new(Some(file))?.next("the access token")?,
                 None => Secret::default(),
             };
-            let ntfy = Ntfy::pasted(url, token.reveal(), *with_text, "en".into());
+            let language = "en".to_owned();
+            let ntfy = Ntfy::pasted(url, token.reveal(), *with_text, language);
             context.connect(Answers::Anywhere).await?.set_ntfy(Some(ntfy)).await?;
-            done("ntfy-on", "Your pages go to that topic. Try it: chatty paging test")
+            print_done("ntfy-on", "Your pages go to that topic. Try it: chatty paging test")
         }
         PagingCommand::Test => {
             context.connect(Answers::ThatServer).await?.test_page().await?;
-            done("test-page", "ntfy has accepted a test page. Check that your phone rings.")
+            print_done("test-page", "ntfy has accepted a test page. Check that your phone rings.")
         }
         PagingCommand::Revoke { id } => {
             let chat = context.connect(Answers::Anywhere).await?;
             chat.revoke_paging_webhook(id).await?;
             warn_of_open_alerts(chat, id).await;
-            done("webhook-revoked", "Webhook revoked. Its messages stay.")
+            print_done("webhook-revoked", "Webhook revoked. Its messages stay.")
         }
     }
 }
 
-/// Says how many alerts were acknowledged, given the room's webhooks from just before that.
+/// Returns a sentence about how many alerts were acknowledged. `webhooks` are the room's webhooks
+/// as they were before the acknowledgement.
 fn describe_acknowledged(webhooks: &[PagingWebhook]) -> String {
     if webhooks.is_empty() {
         return "No paging webhook of that room concerns you. Any open alerts there are now \
@@ -105,14 +115,14 @@ fn describe_acknowledged(webhooks: &[PagingWebhook]) -> String {
             .into();
     }
 
-    let open: u64 = webhooks.iter().map(|webhook| u64::from(webhook.open_alerts)).sum();
-    match open {
+    let open_alerts: u64 = webhooks.iter().map(|webhook| u64::from(webhook.open_alerts)).sum();
+    match open_alerts {
         0 => "That room had no open alerts.".into(),
-        _ => format!("Acknowledged {}.", printer::count(open, "alert", "alerts")),
+        _ => format!("Acknowledged {}.", printer::count(open_alerts, "alert", "alerts")),
     }
 }
 
-/// Prints each webhook that the user can see, and then their ntfy setting if they have one.
+/// Prints each paging webhook that the user can see, and then the user's ntfy subscription, if any.
 async fn status(context: &CommandContext) -> Result<(), Trouble> {
     let status = context.connect(Answers::ThatServer).await?.paging().await?;
     if status.webhooks.is_empty() {
@@ -122,9 +132,10 @@ async fn status(context: &CommandContext) -> Result<(), Trouble> {
     for webhook in &status.webhooks {
         let mut object = json!(webhook);
         object["type"] = "paging".into();
-        context.out.print(&object, |_| describe(webhook))?;
+        context.out.print(&object, |_| describe_webhook(webhook))?;
     }
 
+    // Without a host, the user has no subscription.
     let NtfyStatus { host: Some(host), shows_text, has_ended, .. } = &status.ntfy else {
         return Ok(());
     };
@@ -143,7 +154,8 @@ async fn status(context: &CommandContext) -> Result<(), Trouble> {
     })
 }
 
-const fn explain(problem: PagingProblem) -> &'static str {
+/// Says what is wrong with a webhook. "It" in these texts is the webhook.
+const fn describe_problem(problem: PagingProblem) -> &'static str {
     match problem {
         PagingProblem::NobodyReachable => "nobody can be reached",
         PagingProblem::Paused => {
@@ -162,7 +174,7 @@ const fn explain(problem: PagingProblem) -> &'static str {
 /// Lists the members of a group, each with how a page would reach them.
 fn describe_members(members: &[OnCall]) -> String {
     if members.is_empty() {
-        // An external member is shown only their own reach.
+        // The group may still have members. For example, an external member sees only themselves.
         return "no members that you can see".into();
     }
 
@@ -170,6 +182,7 @@ fn describe_members(members: &[OnCall]) -> String {
     texts.join(", ")
 }
 
+/// Returns a member's nickname, followed by their reach in parentheses.
 fn describe_member(member: &OnCall) -> String {
     let reach = match member.reach {
         Reach::Ntfy => "by ntfy",
@@ -187,7 +200,7 @@ fn describe_member(member: &OnCall) -> String {
 }
 
 /// Describes a webhook in several lines: its open alerts, whom it pages, and any problem.
-fn describe(webhook: &PagingWebhook) -> String {
+fn describe_webhook(webhook: &PagingWebhook) -> String {
     let PagingWebhook { id, name, group, open_alerts, .. } = webhook;
     let open = printer::count((*open_alerts).into(), "open alert", "open alerts");
     let mut lines = Vec::new();
@@ -204,62 +217,72 @@ fn describe(webhook: &PagingWebhook) -> String {
         }
     }
     if let Some(problem) = webhook.problem {
-        lines.push(format!("Problem: {}.", explain(problem)));
+        lines.push(format!("Problem: {}.", describe_problem(problem)));
     }
 
     lines.iter().map(|line| one_line(line)).collect::<Vec<_>>().join("\n    ")
 }
 
-/// The paging webhooks that the user can see. An older server has none.
+/// Fetches the paging webhooks that the user can see. Returns none if the request fails, as it does
+/// on an older server.
 pub async fn webhooks(chat: &Chat) -> Vec<PagingWebhook> {
     chat.paging().await.map(|status| status.webhooks).unwrap_or_default()
 }
 
-/// Warns of each webhook that pages this group and doesn't reach its members.
+/// Warns of each webhook that pages this group, directly or as its fallback, but would not reach
+/// all of the group's members.
 pub async fn warn_about_group(chat: &Chat, group: &str) {
     let is_that_group = |name: &str| name.to_lowercase() == group.to_lowercase();
     for webhook in webhooks(chat).await {
-        let fallback = webhook.fallback.as_ref().filter(|fallback| is_that_group(&fallback.group));
-        let members = match fallback {
-            Some(_) => &webhook.fallback_members,
-            None if is_that_group(&webhook.group) => &webhook.members,
-            None => continue,
+        let is_fallback =
+            webhook.fallback.as_ref().is_some_and(|fallback| is_that_group(&fallback.group));
+        let members = if is_fallback {
+            &webhook.fallback_members
+        } else if is_that_group(&webhook.group) {
+            &webhook.members
+        } else {
+            continue;
         };
 
-        // The members are listed only if the user can read the room, which `room` then names.
+        // The server names the room and lists the members only if the user can read the room.
+        let are_members_known = webhook.room.is_some();
         let reaches_all =
             !members.is_empty() && members.iter().all(|member| member.reach.is_reachable());
+        // A revoked webhook is not broken: it still pages for its open alerts.
         let is_broken = webhook.problem.is_some_and(|problem| problem != PagingProblem::Revoked);
-        if is_broken || (webhook.room.is_some() && !reaches_all) {
+        if is_broken || (are_members_known && !reaches_all) {
             printer::note("Warning: not everyone in that group would be paged.");
-            describe(&webhook).lines().for_each(printer::note);
+            describe_webhook(&webhook).lines().for_each(printer::note);
         }
     }
 }
 
+/// Whether `typed` names the user `nick`, ignoring case and a leading `@`.
 fn is_named(nick: &str, typed: &str) -> bool {
     nick.to_lowercase() == typed.trim_start_matches('@').to_lowercase()
 }
 
 /// Finds a user in the group that a webhook pages, or in its fallback group.
-fn member<'a>(webhook: &'a PagingWebhook, nick: &str) -> Option<&'a OnCall> {
+fn find_member<'a>(webhook: &'a PagingWebhook, nick: &str) -> Option<&'a OnCall> {
     let mut everyone = webhook.members.iter().chain(&webhook.fallback_members);
     everyone.find(|member| is_named(&member.nick, nick))
 }
 
 /// The paging webhooks that the user can see in a room, or in all rooms if `room` is `None`.
 async fn webhooks_in(chat: &Chat, room: Option<&str>) -> Vec<PagingWebhook> {
-    let mut all = webhooks(chat).await;
-    all.retain(|webhook| room.is_none() || webhook.room.as_deref() == room);
-    all
+    let mut visible = webhooks(chat).await;
+    if room.is_some() {
+        visible.retain(|webhook| webhook.room.as_deref() == room);
+    }
+    visible
 }
 
 fn warn(text: &str) {
     printer::note(&one_line(&format!("Warning: {text}")));
 }
 
-/// Warns if a user who is about to lose the right to post has created a paging webhook, because
-/// that pauses it. A `room` of `None` means the whole chat.
+/// Warns of each paging webhook that `nick` has created. Call this before they lose the right to
+/// post in `room`, because that pauses their webhooks. A `room` of `None` means the whole chat.
 pub async fn warn_before_pausing(chat: &Chat, nick: &str, room: Option<&str>) {
     for PagingWebhook { id, group, creator, .. } in webhooks_in(chat, room).await {
         if is_named(&creator, nick) {
@@ -274,7 +297,7 @@ pub async fn warn_before_pausing(chat: &Chat, nick: &str, room: Option<&str>) {
 /// whole chat.
 pub async fn warn_before_leaving(chat: &Chat, nick: &str, room: Option<&str>) {
     for webhook in webhooks_in(chat, room).await {
-        if member(&webhook, nick).is_some() {
+        if find_member(&webhook, nick).is_some() {
             warn(&format!(
                 "the webhook {} pages {nick}, and will no longer reach them. Check `chatty paging status`.",
                 webhook.id
@@ -290,25 +313,28 @@ pub async fn warn_before_removing(chat: &Chat, nick: &str, room: Option<&str>) {
     warn_before_leaving(chat, nick, room).await;
 }
 
-/// Warns if the user is on call, and no page would reach their phone.
+/// Warns if this session's user is on call, and no page would reach their phone.
 pub async fn warn_if_unreachable(chat: &Chat) {
-    let me = chat.state().nick;
-    let misses_phone = |me: &OnCall| !matches!(me.reach, Reach::Ntfy | Reach::Push);
-    let all = webhooks(chat).await;
-    if all.iter().any(|webhook| member(webhook, &me).is_some_and(misses_phone)) {
+    let own_nick = chat.state().nick;
+    let visible = webhooks(chat).await;
+    let mut own_entries = visible.iter().filter_map(|webhook| find_member(webhook, &own_nick));
+    let misses_phone = own_entries.any(|entry| !matches!(entry.reach, Reach::Ntfy | Reach::Push));
+    if misses_phone {
         warn("you are on call, and no page reaches your phone. Run `chatty paging ntfy URL`.");
     }
 }
 
 /// Warns if a webhook that was just revoked has open alerts.
 pub async fn warn_of_open_alerts(chat: &Chat, id: &str) {
-    let all = webhooks(chat).await;
-    if all.iter().any(|webhook| webhook.id.eq_ignore_ascii_case(id) && webhook.open_alerts > 0) {
+    let visible = webhooks(chat).await;
+    if visible.iter().any(|webhook| webhook.id.eq_ignore_ascii_case(id) && webhook.open_alerts > 0)
+    {
         warn("its open alerts go on paging. `chatty paging acknowledge ROOM` ends them.");
     }
 }
 
-/// Warns if a room's messages now expire so soon that an alert may stop paging.
+/// Warns if a room has a paging webhook. Call this after setting a short retention limit there,
+/// because an alert stops paging when its message expires.
 pub async fn warn_about_retention(chat: &Chat, room: &str) {
     if !webhooks_in(chat, Some(room)).await.is_empty() {
         warn("that room has a paging webhook, and an alert that has expired no longer pages.");
