@@ -1,10 +1,12 @@
-//! API tokens: named credentials with which a program acts as an account over HTTP.
+//! Creates, lists, checks and revokes API tokens: named credentials with which a program acts as an
+//! account over HTTP. Apps (`features/apps`) use the same tokens with other prefixes.
 //!
-//! A token holds its account, its ID and the cluster's signature of both, so no disk has the
-//! secret. Its register says whether it is revoked. Like a push subscription, it also ends with the
-//! login that created it, so that a thief can't keep access after the password is changed.
+//! A token is a text that holds the account, the token's ID and the cluster's signature of both.
+//! That text is never stored. The token's register holds only its name, its creation time and the
+//! login that created it, or `None` once the token is revoked. A token also ends with that login,
+//! so that a thief can't keep access after the password is changed.
 //!
-//! `sessions/connect/api.rs` restricts the sessions that attach with one.
+//! `sessions/connect/api.rs` restricts the sessions that attach with an API token.
 
 pub use chatty_protocol::features::account::api_tokens::{
     ACTIVE_MAX, API_TOKEN_PREFIX, ApiToken, ApiTokenId, ApiTokenList, CreateApiToken,
@@ -29,24 +31,30 @@ use crate::types::token::{LoginClaims, TokenKey};
 use crate::wire::session::ErrorReason;
 
 impl StoredApiToken {
+    /// Converts the stored token to the description that its user is shown.
     fn info(self, id: ApiTokenId) -> ApiToken {
         ApiToken::new(id, self.name, self.created_ms)
     }
 }
 
-/// Reads a token's register. Returns `None` if this server has not received the token, and
-/// `Some(None)` if it is revoked or was created before the cluster's keys were replaced.
-fn register(
-    state: &ReplicatedState,
-    account: AccountId,
-    id: ApiTokenId,
-) -> Option<Option<StoredApiToken>> {
-    let key = registers::api_token(account, id);
-    let token = state.get_or(key, None)?;
-    if state.predates_keys(key) {
-        return Some(None);
+/// What a token's register says on this server.
+enum TokenRecord {
+    /// The token doesn't exist, or has not reached this server yet.
+    Missing,
+    /// The token was revoked, or was created before the cluster's keys were replaced.
+    Revoked,
+    /// The token was not revoked. The login that created it may still have ended.
+    Stored(StoredApiToken),
+}
+
+fn read_token(state: &ReplicatedState, account: AccountId, id: ApiTokenId) -> TokenRecord {
+    let register = registers::api_token(account, id);
+    // A value that this version can't decode is read as `None`, and so counts as revoked.
+    let Some(value) = state.get_or(register, None) else { return TokenRecord::Missing };
+    if state.predates_keys(register) {
+        return TokenRecord::Revoked;
     }
-    Some(token)
+    value.map_or(TokenRecord::Revoked, TokenRecord::Stored)
 }
 
 /// An account's working tokens.
@@ -57,39 +65,41 @@ pub(crate) fn active(
     state.features(API_TOKEN, RoomId::own(account)).filter_map(move |(subkey, ..)| {
         let id = ApiTokenId::of_subkey(subkey);
         check(state, account, id).ok()?;
-        let stored = register(state, account, id).flatten()?;
+        let TokenRecord::Stored(stored) = read_token(state, account, id) else { return None };
         Some(stored.info(id))
     })
 }
 
-/// Checks that a token has not been revoked or outlived its login, and returns that login.
+/// Checks that a token has not been revoked, and that the login that created it has not ended.
+/// Returns that login, or `None` if the token was created without one, as a guest's is.
 pub(crate) fn check(
     state: &ReplicatedState,
     account: AccountId,
     id: ApiTokenId,
 ) -> Result<Option<LoginClaims>, Refusal> {
-    let Some(stored) = register(state, account, id) else {
-        let reason = "this server has not received that API token yet; try another server";
-        return Err((ErrorReason::NotReady, reason.into()));
+    let stored = match read_token(state, account, id) {
+        TokenRecord::Stored(stored) => stored,
+        TokenRecord::Missing => {
+            let reason = "this server has not received that API token yet; try another server";
+            return Err((ErrorReason::NotReady, reason.into()));
+        }
+        TokenRecord::Revoked if bug!(RevokedApiTokenWorks) => return Ok(None),
+        TokenRecord::Revoked => {
+            let reason = text!("token-revoked", "this API token was revoked; create a new one");
+            return Err((ErrorReason::BadToken, reason));
+        }
     };
 
-    let reason = match stored {
-        None if !bug!(RevokedApiTokenWorks) => {
-            text!("token-revoked", "this API token was revoked; create a new one")
-        }
-        Some(StoredApiToken { login, .. })
-            if state.accepts_token(account, login.as_ref()).is_err()
-                && !bug!(ApiTokenOutlivesLogin) =>
-        {
-            text!(
-                "token-ended",
-                "this API token ended when the account's password was changed, or the device that \
+    let has_login_ended = state.accepts_token(account, stored.login.as_ref()).is_err();
+    if has_login_ended && !bug!(ApiTokenOutlivesLogin) {
+        let reason = text!(
+            "token-ended",
+            "this API token ended when the account's password was changed, or the device that \
              created it was logged out; create a new one"
-            )
-        }
-        stored => return Ok(stored.and_then(|stored| stored.login)),
-    };
-    Err((ErrorReason::BadToken, reason))
+        );
+        return Err((ErrorReason::BadToken, reason));
+    }
+    Ok(stored.login)
 }
 
 /// What the tokens of users and of apps start with.
@@ -112,7 +122,8 @@ pub(crate) fn open(key: &TokenKey, token: &[u8]) -> Option<(AccountId, ApiTokenI
     let account = AccountId::from_bytes(*account);
     let id = ApiTokenId(u64::from_be_bytes(*rest.first_chunk()?));
 
-    // The tokens are hashed because `blake3::Hash` compares in constant time.
+    // Verify the signature by building the token again. The two tokens are hashed because
+    // `blake3::Hash` compares in constant time.
     let expected = blake3::hash(seal(key, prefix, account, id).reveal().as_bytes());
     (expected == blake3::hash(token)).then_some((account, id))
 }
@@ -145,25 +156,29 @@ impl FeatureHandler for CreateApiToken {
         let account = context.account();
         let id = new_id(context);
 
-        // The first run writes the register and has the request run again, which answers it here.
-        if let Some(stored) = register(context.state(), account, id) {
-            let Some(stored) = stored else {
+        // The request runs twice. The first run finds no token and writes it below. The second run,
+        // once the linked servers have that write, responds here. So does a retry.
+        match read_token(context.state(), account, id) {
+            TokenRecord::Missing => {}
+            TokenRecord::Revoked => {
                 let reason = text!("token-already-revoked", "that token was already revoked");
                 return Err((ErrorReason::Conflict, reason));
-            };
-            let info = stored.info(id);
-            let secret = seal(context.token_key(), API_TOKEN_PREFIX, account, id);
-            context.answer(CreatedApiToken::new(info, secret).to_item());
-            context.done();
-            return Ok(());
+            }
+            TokenRecord::Stored(stored) => {
+                let info = stored.info(id);
+                let secret = seal(context.token_key(), API_TOKEN_PREFIX, account, id);
+                context.answer(CreatedApiToken::new(info, secret).to_item());
+                context.done();
+                return Ok(());
+            }
         }
 
-        let full = text!(
+        let limit_error = text!(
             "limit-tokens",
             "you have reached the limit of {max} API tokens; revoke one",
             max = ACTIVE_MAX
         );
-        context.require_capacity(registers::api_token(account, id), ACTIVE_MAX, full)?;
+        context.require_capacity(registers::api_token(account, id), ACTIVE_MAX, limit_error)?;
 
         let name = self.name.clone();
         let created_ms = context.clock_ms();
@@ -197,22 +212,21 @@ impl FeatureHandler for RevokeApiToken {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let account = context.account();
-        let Some(stored) = register(context.state(), account, self.id) else {
-            let reason = text!(
-                "no-such-token",
-                "your account has no such API token; check the list of tokens"
-            );
-            return Err((ErrorReason::Unknown, reason));
-        };
-
-        let is_revoked = stored.is_none();
-        if is_revoked {
-            context.done();
-            return Ok(());
+        match read_token(context.state(), account, self.id) {
+            TokenRecord::Missing => {
+                let reason = text!(
+                    "no-such-token",
+                    "your account has no such API token; check the list of tokens"
+                );
+                return Err((ErrorReason::Unknown, reason));
+            }
+            TokenRecord::Revoked => context.done(),
+            TokenRecord::Stored(_) => {
+                context.change(registers::api_token(account, self.id), &None)?;
+                // The request responds in a second run, once the linked servers have the write.
+                context.rerun_when_settled();
+            }
         }
-
-        context.change(registers::api_token(account, self.id), &None)?;
-        context.rerun_when_settled();
         Ok(())
     }
 }

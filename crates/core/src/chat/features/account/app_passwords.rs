@@ -1,7 +1,9 @@
-//! App passwords, for clients that can neither ask for a code nor open a provider's page.
+//! Creates app passwords. An app password is a generated password with limited rights, for a client
+//! that can neither ask for a second factor nor open a sign-on provider's page, such as on IRC.
 //!
-//! Like a certificate, each is stored as a device, whose ID is its hash. So it is listed and revoked like any other, and
-//! ends with the login that created it.
+//! An app password is stored as one of the account's devices, whose ID is the password's hash. So
+//! it is listed and revoked like any other device, and ends with the login that created it.
+//! `sessions/auth/login.rs` recognises it at a login.
 
 pub use chatty_protocol::features::account::app_passwords::{
     APP_PASSWORD_PREFIX, AppPassword, CreateAppPassword,
@@ -21,14 +23,16 @@ use crate::types::token::LoginClaims;
 use crate::types::{first_sixteen, to_bytes};
 use crate::wire::session::ErrorReason;
 
-/// The device that a password would be. It has 128 random bits, so a fast hash is enough.
+/// The ID of the device under which `password` is stored, if it is an app password. An app password
+/// has 128 random bits, so a fast hash is enough.
 pub(crate) fn device_of(password: &Secret) -> DeviceId {
     let hash = blake3::derive_key("chatty 1 app passwords", password.reveal().as_bytes());
     DeviceId::new(first_sixteen(&hash.into()))
 }
 
-/// A retry by the same login gets the same password at any server.
-fn new_password(context: &RequestContext<'_>, login: LoginClaims) -> Secret {
+/// Derives the password that this request creates. A retry by the same login derives the same
+/// password on any server.
+fn derive_password(context: &RequestContext<'_>, login: LoginClaims) -> Secret {
     let seed = to_bytes(&(context.new_secret(), login));
     Secret::of(&context.token_key().sign("chatty 1 new app passwords", &seed).to_be_bytes())
 }
@@ -48,8 +52,8 @@ impl FeatureHandler for CreateAppPassword {
         check_device(self.name.trim())?;
         context.require_login_features()?;
 
-        let name = format!("{APP_PASSWORD_PREFIX}{}", self.name.trim());
-        if context.state().devices(account).iter().any(|(.., device)| device.name == name) {
+        let device_name = format!("{APP_PASSWORD_PREFIX}{}", self.name.trim());
+        if context.state().devices(account).iter().any(|(.., device)| device.name == device_name) {
             let reason = text!(
                 "app-password-exists",
                 "you already have an app password with that name; revoke it, or choose another name"
@@ -57,16 +61,26 @@ impl FeatureHandler for CreateAppPassword {
             return Err((ErrorReason::Conflict, reason));
         }
 
+        // The requesting device becomes a source: revoking it revokes the app password too.
         let mut origin = DeviceOrigin::inherited(context.state(), account, login.device);
         origin.sources.insert(login.device);
-        context.add_device(login, device_of(&new_password(context, login)), name, origin)?;
-        self.execute_retry(context)
+
+        let device = device_of(&derive_password(context, login));
+        context.add_device(login, device, device_name, origin)?;
+        respond_with_password(self, context)
     }
 
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let password = new_password(context, context.require_login()?);
-        context.answer(AppPassword::new(self.name.trim().into(), password).to_item());
-        context.done();
-        Ok(())
+        respond_with_password(self, context)
     }
+}
+
+fn respond_with_password(
+    request: &CreateAppPassword,
+    context: &mut RequestContext<'_>,
+) -> Result<(), Refusal> {
+    let password = derive_password(context, context.require_login()?);
+    context.answer(AppPassword::new(request.name.trim().into(), password).to_item());
+    context.done();
+    Ok(())
 }

@@ -1,4 +1,5 @@
-//! Logging in with a TLS client certificate.
+//! Adds a TLS client certificate to an account, and logs in with it. IRC clients use this instead
+//! of a password.
 //!
 //! A certificate is stored as one of the account's devices. It is therefore listed and revoked like
 //! any other, and stops working when the password changes or the device that added it is revoked.
@@ -20,7 +21,8 @@ use crate::types::audit::AuditAction;
 use crate::types::token::DeviceScope;
 use crate::wire::session::ErrorReason;
 
-/// The longest chain of certificates that were each added with the previous one.
+/// The maximum number of a certificate's *sources*: the device that adds it, and that device's own
+/// sources. A client that logged in with a certificate can add another, so such chains could grow.
 const SOURCES_MAX: usize = 16;
 
 impl FeatureHandler for AddCertificate {
@@ -33,10 +35,14 @@ impl FeatureHandler for AddCertificate {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let account = context.account();
-        let id = self.0.device();
+        let fingerprint = self.0;
+        let device = fingerprint.device();
         let login = context.require_login()?;
-        let before = context.state().device(account, id);
-        if before.is_some_and(|(_, device)| device.access == DeviceAccess::TakenBack) {
+
+        let existing = context.state().device(account, device);
+        let is_revoked =
+            existing.is_some_and(|(_, stored)| stored.access == DeviceAccess::TakenBack);
+        if is_revoked {
             return Err((
                 ErrorReason::Conflict,
                 text!("certificate-revoked", "that certificate was revoked; create a new one"),
@@ -55,14 +61,15 @@ impl FeatureHandler for AddCertificate {
             ));
         }
 
-        context.add_device(login, id, self.0.device_name(), origin)?;
+        context.add_device(login, device, fingerprint.device_name(), origin)?;
         context.done();
         Ok(())
     }
 }
 
-/// Issues a token for the account with this name, if it has added the certificate since its password
-/// last changed. The caller must have verified that the client holds the certificate's key.
+/// Issues a token with the limited rights of an app password. Returns `None` unless an account with
+/// this name has the certificate among its working devices. The caller must have verified that the
+/// client holds the certificate's key.
 pub(crate) fn log_in(
     state: &ReplicatedState,
     node: &Node,

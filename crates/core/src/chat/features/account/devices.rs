@@ -1,4 +1,11 @@
-//! Listing the devices that can use an account without its password, and revoking a lost one.
+//! Lists an account's devices, and revokes a lost one.
+//!
+//! A *device* is anything that can use the account without its password: a client that has logged
+//! in or was approved, an app password or a certificate. `chat/accounts.rs` describes how devices
+//! are stored.
+//!
+//! Clients add a random *tag* to their hostname, as in `laptop (3fa9c1)`, because many computers
+//! share a hostname. The list shows a tag only where it tells two devices apart.
 
 use std::collections::BTreeMap;
 
@@ -22,6 +29,9 @@ use crate::types::id::DeviceId;
 use crate::types::strings::hex;
 use crate::types::token::DeviceScope;
 use crate::wire::session::ErrorReason;
+
+/// The number of hexadecimal digits in a device name's tag.
+const TAG_DIGITS: usize = 6;
 
 impl FeatureHandler for ListDevices {
     const ACCESS: Access<Self> = Access::new(Scopes::CHAT, Needs::Nothing, Audit::None);
@@ -47,6 +57,8 @@ impl FeatureHandler for ListDevices {
         devices.sort_by_key(|device| (std::cmp::Reverse(device.since_ms), device.id));
         context.answer(DeviceList { devices }.to_item());
 
+        // Also report the signs that someone else may have used the account: password resets, and
+        // logins with the right password but a wrong second factor.
         if let Some(resets) = password_resets(context.state(), context.account()) {
             context.answer(resets.to_item());
         }
@@ -58,10 +70,10 @@ impl FeatureHandler for ListDevices {
     }
 }
 
-/// Removes the tag that clients add to a hostname, as in `laptop (3fa9c1)`.
+/// A device's name without its tag, if it has one: `laptop` for `laptop (3fa9c1)`.
 fn without_tag(name: &str) -> &str {
     let tagged = name.strip_suffix(')').and_then(|name| name.rsplit_once(" ("));
-    let is_tag = |tag: &str| tag.len() == 6 && hex::decode(tag).is_some();
+    let is_tag = |tag: &str| tag.len() == TAG_DIGITS && hex::decode(tag).is_some();
     match tagged {
         Some((host, tag)) if is_tag(tag) => host,
         _ => name,
@@ -70,14 +82,14 @@ fn without_tag(name: &str) -> &str {
 
 /// Removes the tags from the devices' names, except where they tell two devices apart.
 fn hide_needless_tags(devices: &mut [Device]) {
-    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    let mut devices_per_host: BTreeMap<String, usize> = BTreeMap::new();
     for device in &*devices {
-        *counts.entry(without_tag(&device.name).to_owned()).or_default() += 1;
+        *devices_per_host.entry(without_tag(&device.name).to_owned()).or_default() += 1;
     }
 
     for device in devices {
         let host = without_tag(&device.name);
-        if counts.get(host) == Some(&1) {
+        if devices_per_host.get(host) == Some(&1) {
             device.name.truncate(host.len());
         }
     }
@@ -91,6 +103,7 @@ fn authorize_revocation(
 ) -> Result<(), Refusal> {
     let state = context.state();
     let account = context.account();
+    // App passwords have the scope `App` too, but their names have another prefix.
     let is_certificate = state.device_scope(account, request.device) == DeviceScope::App
         && state
             .device(account, request.device)
@@ -118,12 +131,14 @@ impl FeatureHandler for RevokeDevice {
             return Err((ErrorReason::Unknown, reason));
         };
 
+        let is_revoked = device.access == DeviceAccess::TakenBack;
         // A server that is behind can't tell whether the write is redundant.
-        if device.access != DeviceAccess::TakenBack || !context.is_caught_up() {
-            let device = accounts::StoredDevice { access: DeviceAccess::TakenBack, ..device };
-            // Keep the record of how it logged in, on which the devices that it approved depend.
+        if !is_revoked || !context.is_caught_up() {
+            let revoked = accounts::StoredDevice { access: DeviceAccess::TakenBack, ..device };
+            // The origin names the devices that added or approved this device. Keep it, because
+            // the access of the devices that this one has approved depends on it.
             let origin = context.state().device_origin(context.account(), self.device);
-            let value = (device, Trailing::of(origin.sources), Trailing::of(origin.approvers));
+            let value = (revoked, Trailing::of(origin.sources), Trailing::of(origin.approvers));
             context.change(registers::device(context.account(), self.device), &value)?;
         }
         context.done();
@@ -131,14 +146,16 @@ impl FeatureHandler for RevokeDevice {
     }
 }
 
-/// Ends the sessions of a revoked device, and lets an approved one collect its token.
+/// Runs on each server once a change to a device is on its disk. Ends the sessions of a revoked
+/// device, and lets an approved device collect its token (see `approval.rs`).
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    context.review_sessions(context.event.actor);
+    let account = context.event.actor;
+    context.review_sessions(account);
     super::ntfy::on_login_changed(context);
 
-    let account = context.event.actor;
     let device = DeviceId::new(context.change.about);
-    if !context.state().device_origin(account, device).approvers.is_empty() {
+    let was_approved = !context.state().device_origin(account, device).approvers.is_empty();
+    if was_approved {
         let at_ms = context.event.hlc.ms();
         context.approvals().on_approved(at_ms, device, account);
     }
