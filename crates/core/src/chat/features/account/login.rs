@@ -1,5 +1,9 @@
-//! Login by name and password on any server. The response is a token with which the client
-//! attaches.
+//! Declares the limits of a [`Login`], with which a client exchanges a name and a password for a
+//! token on any server. The client then attaches with that token.
+//!
+//! A login comes before the attach, and doesn't reach the `execute` method in this file.
+//! `chat/sessions/auth/login.rs` checks the password, and the module `with_code` then checks the
+//! second factor and issues the token. The module `status` tells a user how their account logs in.
 
 pub(crate) mod status;
 pub(crate) mod with_code;
@@ -23,6 +27,8 @@ impl FeatureHandler for Login {
         vec![TextField::name(&self.name), password_text(&self.password), device_text(&self.device)]
     }
 
+    /// Always refuses, because a login at the right time is handled elsewhere: see the module's
+    /// comment.
     fn execute(&self, _context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         Err((ErrorReason::Invalid, "log in before attaching, on a new connection".into()))
     }

@@ -1,5 +1,8 @@
-//! Changing a password. This invalidates the account's other tokens, and ends its other sessions as
-//! each server receives the change.
+//! Changes the password of a user who knows the current one. This invalidates the account's other
+//! tokens, and ends its other sessions as each server receives the change.
+//!
+//! Hashing is slow, so it happens outside the event loop, and the request runs twice. The first run
+//! asks for the old password to be verified and the new one hashed. The second stores the hash.
 
 pub use chatty_protocol::features::account::password::ChangePassword;
 
@@ -31,9 +34,7 @@ impl FeatureHandler for ChangePassword {
             .check_new_with(context.limits().password_chars)
             .map_err(|error| (ErrorReason::Invalid, error))?;
 
-        let hash =
-            context.state().password(context.account()).map(|password| password.hash.to_string());
-        let Some(hash) = hash else {
+        let Some(current) = context.state().password(context.account()) else {
             let reason = text!(
                 "no-password-yet",
                 "you are a guest and have no password; register to set one"
@@ -41,15 +42,20 @@ impl FeatureHandler for ChangePassword {
             return Err((ErrorReason::Forbidden, reason));
         };
 
-        let given = self.old.clone();
-        let new = self.new.clone();
-        if let PasswordCheck::NewHash(hash) =
-            context.check_password(PasswordWork::Change { given, hash, new })?
-        {
-            let device = context.device_name();
-            context.set_password(hash, &device)?;
-            context.done();
-        }
+        let work = PasswordWork::Change {
+            hash: current.hash.to_string(),
+            given: self.old.clone(),
+            new: self.new.clone(),
+        };
+        let PasswordCheck::NewHash(new_hash) = context.check_password(work)? else {
+            // The work has only begun. A wrong password is an error in the second run.
+            return Ok(());
+        };
+
+        // The requesting device stays logged in, with a new token.
+        let device_name = context.device_name();
+        context.set_password(new_hash, &device_name)?;
+        context.done();
         Ok(())
     }
 }

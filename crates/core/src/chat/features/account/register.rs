@@ -1,5 +1,12 @@
-//! Registration: a guest gets a permanent name and a password. The account, with its rooms and
-//! direct messages, stays the same.
+//! Registration, which gives a guest a permanent name and a password. The account, with its rooms
+//! and direct messages, stays the same. A user who already has a password can give it to register
+//! another name.
+//!
+//! The request runs up to three times, because it waits twice: for the password to be hashed or
+//! verified, and for the other servers to answer its claim to the name.
+//!
+//! This file also has the checks of passwords and device names that the other account features
+//! share, and the reaction to any change of an account's credentials.
 
 pub use chatty_protocol::features::account::register::{DEVICE_BYTES_MAX, RegisterAccount};
 
@@ -35,9 +42,10 @@ impl FeatureHandler for RegisterAccount {
         check_device(&self.device)?;
         context.require_free_nick(&self.name)?;
 
-        let hash =
+        // Verify the account's password if it has one. Otherwise hash the new one.
+        let stored_hash =
             context.state().password(context.account()).map(|password| password.hash.to_string());
-        let work = match hash {
+        let work = match stored_hash {
             Some(hash) => PasswordWork::Check { given: self.password.clone(), hashes: vec![hash] },
             None => {
                 self.password
@@ -47,14 +55,17 @@ impl FeatureHandler for RegisterAccount {
             }
         };
 
-        let proved = context.check_password(work)?;
-        if proved == PasswordCheck::Pending
-            || context.register_name(&self.name, &proved)? == ClaimStatus::Pending
-        {
+        // After either `Pending`, the request runs again.
+        let password_check = context.check_password(work)?;
+        if password_check == PasswordCheck::Pending {
+            return Ok(());
+        }
+        let claim = context.register_name(&self.name, &password_check)?;
+        if claim == ClaimStatus::Pending {
             return Ok(());
         }
 
-        if let PasswordCheck::NewHash(hash) = proved {
+        if let PasswordCheck::NewHash(hash) = password_check {
             context.set_password(hash, &self.device)?;
         }
         context.done();
@@ -72,7 +83,7 @@ pub(crate) fn device_text(device: &str) -> TextField<'_> {
     TextField { what: "device name", text: device, max: DEVICE_BYTES_MAX }
 }
 
-/// Validates a device name.
+/// Checks that a device name is not empty and has no control characters.
 pub(crate) fn check_device(device: &str) -> Result<(), Refusal> {
     if device.is_empty() || device.contains(char::is_control) {
         let reason = text!(
@@ -84,12 +95,18 @@ pub(crate) fn check_device(device: &str) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Updates where the user can post, and ends sessions that used old credentials.
+/// Runs on each server once a change to an account is on its disk, such as a new registered name,
+/// password, second factor or link to the sign-on provider.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    context.changed_everywhere(context.event.actor);
-    context.review_sessions(context.event.actor);
+    let account = context.event.actor;
+    // Where the user can post may have changed, so send them their rooms again.
+    context.changed_everywhere(account);
+    // End the sessions that used the old credentials.
+    context.review_sessions(account);
     super::ntfy::on_login_changed(context);
-    if login_status_if_in_use(context.state(), context.event.actor).is_some() {
+
+    let is_login_status_sent = login_status_if_in_use(context.state(), account).is_some();
+    if is_login_status_sent {
         context.changed_for_own_devices();
     }
 }
@@ -100,7 +117,7 @@ mod tests {
 
     #[test]
     fn device_name_is_one_nonempty_line() {
-        let is_good = ["bob's phone", "", "bob's\nphone"].map(|name| check_device(name).is_ok());
-        assert_eq!(is_good, [true, false, false]);
+        let is_valid = ["bob's phone", "", "bob's\nphone"].map(|name| check_device(name).is_ok());
+        assert_eq!(is_valid, [true, false, false]);
     }
 }

@@ -1,18 +1,22 @@
-//! Password resets: the owner, or an operator on a server, makes a link with which one account sets a new password.
+//! Makes and uses password reset links, with which one account sets a new password.
 //!
-//! Each account has at most one link, so a newer link replaces an older one. A link ends after a day, when the
-//! account's password changes (which includes using the link), and when the cluster changes owner or the device that
-//! made it is logged out, unless an operator made it. Disks hold only a keyed hash of its secret.
+//! A link's *maker* is the owner, or an operator on a server's command line. Each account has at
+//! most one link, so a newer link replaces an older one. Disks hold only a *digest*, a keyed hash
+//! of the link's secret. A link ends after a day, and when the account's password changes, which
+//! includes using the link. The owner's links also end when the cluster changes owner, or when the
+//! device that made them is logged out.
 //!
-//! Using a link takes a majority of servers, so that a partitioned server cannot accept a link that has ended
-//! elsewhere. The server first writes a claim, of which the earliest counts, and waits for the other servers' claims.
-//! Only the winner sets the password. That writes the same registers as a password change, and so ends all other tokens
-//! in the same way. It also removes the second factor, which the user may have lost.
+//! Using a link takes a majority of servers, so that a partitioned server cannot accept a link that
+//! has ended elsewhere. An *attempt* is one [`ResetPassword`] request with its retries. It first
+//! writes a *claim* to the link, of which the earliest counts, and waits for the other servers'
+//! claims. Only the winner sets the password, which ends all other tokens as any password change
+//! does. It also removes the second factor, which the user may have lost.
 //!
-//! A link lets its maker take the account over. So every reset is recorded permanently, and reported both in the
-//! account's device list and to each device that it logs out.
+//! A link lets its maker take the account over. So every reset leaves a permanent *record*, and is
+//! reported both in the account's device list and to each device that it logs out.
 //!
-//! A link from "Forgot my password" (`email/forgot.rs`) has the account itself as its maker, and keeps the second factor.
+//! An *emailed* link comes from "Forgot my password" (`email/forgot.rs`). It is not stored, has the
+//! account itself as its maker, and keeps the second factor.
 
 pub(crate) mod list;
 
@@ -54,13 +58,14 @@ pub use list::{ListResetLinks, ResetLinkInfo, RevokeResetLink};
 
 /// How long a link works.
 const VALID_MS: u64 = 86_400_000;
-/// The expiry time of a revoked link.
+/// The value of `expires_ms` that marks a link as revoked.
 const REVOKED: u64 = 0;
 /// The most links that one account can use. Claims and records are stored permanently.
 const RESETS_MAX: usize = 1000;
 /// The most resets that an account's device list reports.
 const REPORTED_MAX: usize = 20;
-/// The longest secret: 33 bytes and a name, at eight characters for five bytes.
+/// The maximum length of a secret in base 32, which takes eight characters for five bytes. A secret
+/// holds a name, its length (1 byte), the account's ID (16 bytes) and 16 random bytes.
 const SECRET_CHARS_MAX: usize = 464;
 /// The key derivation context of a secret's stored hash.
 const DIGEST_CONTEXT: &str = "chatty 1 password reset links";
@@ -68,7 +73,8 @@ const DIGEST_CONTEXT: &str = "chatty 1 password reset links";
 const ATTEMPT_CONTEXT: &str = "chatty 1 password reset attempts";
 
 impl StoredLink {
-    /// Prepares a link for an account, from 16 random bytes. `by` is the owner who makes it, or `None` for an operator.
+    /// Prepares a link for an account, from 16 random bytes. `by` is the owner who makes it, or
+    /// `None` for an operator.
     pub(crate) fn new(
         state: &ReplicatedState,
         key: &TokenKey,
@@ -104,7 +110,8 @@ impl StoredLink {
         state.get(registers::reset_link(account)).map(|(link, _)| link)
     }
 
-    /// The response to the link's creator, with a link to each of `base_urls`.
+    /// Builds the response to the link's maker, with the secret and a complete link for each of
+    /// `base_urls`. `random` must be the bytes from which this link was prepared.
     pub(crate) fn reveal(
         self,
         account: AccountId,
@@ -117,7 +124,7 @@ impl StoredLink {
         ResetLinkFields { name: target.name, links, secret, expires_ms: self.expires_ms }.build()
     }
 
-    /// Checks that this link, which must be the newest one of `account`, has not ended and can be used now.
+    /// Checks that this link, which must be the newest one of `account`, can be used now.
     fn check(
         &self,
         state: &ReplicatedState,
@@ -135,14 +142,16 @@ impl StoredLink {
             return Err(provider::password_refused());
         }
 
-        let current_password = state.password(account).map(|password| password.event);
-        if current_password != self.replaces && !bug!(ResetLinkReused) {
+        // A password is identified by the event that set it.
+        let current_password_id = state.password(account).map(|password| password.event);
+        if current_password_id != self.replaces && !bug!(ResetLinkReused) {
             return Err(link_ended(text!(
                 "reset-link-outdated",
                 "This password reset link was already used, or the password has changed since it was made."
             )));
         }
 
+        // Changing the second factor, or replacing the cluster's keys, revokes earlier links too.
         let register = registers::reset_link(account);
         let factor_changed_ms = state.credential_changes(account).factor.since.ms();
         let predates_factor = state.written_ms(register) < factor_changed_ms;
@@ -160,7 +169,8 @@ impl StoredLink {
             )));
         }
 
-        if self.by.is_some() && self.owners != owner_count(state) {
+        let is_from_owner = self.by.is_some();
+        if is_from_owner && self.owners != owner_count(state) {
             return Err(link_ended(text!(
                 "reset-link-former-owner",
                 "This password reset link was made before the chat changed owner."
@@ -208,7 +218,8 @@ fn check_resettable(
         return Err((ErrorReason::Forbidden, reason));
     }
 
-    if state.features(RESET_CLAIM, RoomId::own(account)).count() >= RESETS_MAX {
+    let links_used = state.features(RESET_CLAIM, RoomId::own(account)).count();
+    if links_used >= RESETS_MAX {
         let reason = text!(
             "limit-resets",
             "{nick} has reached the limit of {max} password resets.",
@@ -220,8 +231,8 @@ fn check_resettable(
     Ok(())
 }
 
-/// Whether the login with which the owner made an account's link has ended. That login is stored after the link.
-/// Links of operators and of 0.2.0 have none.
+/// Whether the login with which the owner made an account's link has ended. The link's register
+/// holds that login as its last field, except in links that an operator or version 0.2.0 has made.
 fn is_maker_logged_out(state: &ReplicatedState, account: AccountId) -> bool {
     let Some((link, login)) = state.get(registers::reset_link(account)) else { return false };
     let Some(maker) = link.by else { return false };
@@ -246,13 +257,14 @@ fn link_ended(problem: Text) -> Refusal {
     )
 }
 
-/// The random part of the requester's link. A retry gets the same bytes at any server.
+/// The 16 random bytes of the link that this request makes. A retry gets the same bytes at any
+/// server.
 fn random_part(context: &RequestContext<'_>) -> Vec<u8> {
     context.new_secret().bytes().unwrap_or_default()
 }
 
-/// Responds with the link that this request made. `stored` is the account's newest link, which on a retry may be
-/// another one.
+/// Responds with the link that this request made. `stored` is the account's newest link. In a retry
+/// that may be a later link, and the request is then refused.
 fn answer_with_link(
     request: MakeResetLink,
     context: &mut RequestContext<'_>,
@@ -309,7 +321,8 @@ impl FeatureHandler for MakeResetLink {
     }
 }
 
-/// Identifies this attempt across retries. It also names the new password in tokens.
+/// The ID of this attempt, which is the same in each retry. It also becomes the ID of the new
+/// password, so a retry can tell that the attempt has succeeded.
 fn attempt_id(request: &ResetPassword, context: &RequestContext<'_>) -> Mid {
     let bytes = crate::types::to_bytes(&(context.change_id(), &request.secret, &request.device));
     Mid::new(context.token_key().sign(ATTEMPT_CONTEXT, &bytes))
@@ -329,8 +342,8 @@ fn valid_link(
         return Err((ErrorReason::NotReady, reason));
     }
 
-    let digest = digest(context.token_key(), &request.secret);
-    let link = StoredLink::of(context.state(), account).filter(|link| link.digest == digest);
+    let given_digest = digest(context.token_key(), &request.secret);
+    let link = StoredLink::of(context.state(), account).filter(|link| link.digest == given_digest);
 
     // An emailed link is not stored, so any unknown secret may be one.
     if link.is_none() && email::is_enabled(context.state()) {
@@ -351,7 +364,8 @@ fn valid_link(
     Ok(link)
 }
 
-/// Verifies a secret from "Forgot my password" by deriving it again, and returns a link that stands for it.
+/// Verifies the secret of an emailed link by deriving it again. Returns a `StoredLink` that stands
+/// in for that link, or `None` if the secret is wrong or no longer works.
 fn emailed_link(context: &RequestContext<'_>, secret: &Secret) -> Option<StoredLink> {
     let key = context.token_key();
     let target = ResetTarget::of(secret)?;
@@ -363,7 +377,8 @@ fn emailed_link(context: &RequestContext<'_>, secret: &Secret) -> Option<StoredL
         return None;
     }
 
-    // `reset_secret` has checked that the link still works, so only `digest` and `by` matter from here on.
+    // `reset_secret` has checked that the link still works, so only `digest` and `by` matter from
+    // here on. The other fields are placeholders.
     Some(StoredLink {
         digest: given_digest,
         name: target.name,
@@ -374,14 +389,15 @@ fn emailed_link(context: &RequestContext<'_>, secret: &Secret) -> Option<StoredL
     })
 }
 
-/// Writes the new password and everything that goes with it. The record of the reset comes first, so that no server
-/// has the new password without the record.
+/// Writes the reset's record, a guest's registered name, the requesting device, the new password
+/// and the removal of the second factor, as far as each applies. The record comes first, so that no
+/// server has the new password without it.
 fn write_reset(
     request: &ResetPassword,
     context: &mut RequestContext<'_>,
     account: AccountId,
     link: &StoredLink,
-    hash: &str,
+    password_hash: &str,
 ) -> Result<(), Refusal> {
     let state = context.state();
     let password_id = attempt_id(request, context);
@@ -390,11 +406,13 @@ fn write_reset(
     };
     let guest_name = name_to_register(state, account);
 
-    // Only an emailed link, whose maker is the account itself, keeps the second factor.
+    let is_emailed = link.by == Some(account);
     let has_factor = state.has_second_factor(account);
-    let keeps_factor = has_factor && link.by == Some(account);
-    let removes_factor = has_factor && !keeps_factor;
-    // A generation's ID is the XOR of the credentials' IDs, so equal ones would cancel out.
+    let keeps_factor = has_factor && is_emailed;
+    let removes_factor = has_factor && !is_emailed;
+
+    // Tokens name the account's *generation*: the XOR of the IDs of the last change to each of its
+    // credentials. The removal needs another ID than the password, or the two would cancel out.
     let factor_removal_id = Mid::new(password_id.bits().rotate_left(1));
 
     // The device is stored with the generation that the account will have after these writes.
@@ -404,6 +422,7 @@ fn write_reset(
         credentials.factor.id = factor_removal_id;
     }
 
+    // Refuse before the first write if the password can't be overwritten now.
     context.require_writable(registers::password(account).raw())?;
     context.write_own_of(account, registers::reset_record(account, password_id), &link.by)?;
     if let Some(name) = guest_name {
@@ -417,12 +436,13 @@ fn write_reset(
             password: credentials.generation().id,
             access: DeviceAccess::Open,
         };
+        // No other device has added or approved this one, so those two fields are absent.
         let value = (device, Trailing::ABSENT, Trailing::ABSENT);
         context.write_own_of(account, registers::device(account, device_id), &value)?;
     }
-    context.write_own_of(account, registers::password(account), &(password_id, hash))?;
+    context.write_own_of(account, registers::password(account), &(password_id, password_hash))?;
 
-    // The factor is removed after the password is replaced, so that the old password never works alone.
+    // The factor is removed last, so that the old password never works alone.
     if removes_factor {
         let value = (factor_removal_id, None);
         context.write_own_of(account, registers::second_factor(account), &value)?;
@@ -430,7 +450,8 @@ fn write_reset(
     Ok(())
 }
 
-/// A guest's name, unless another account holds it. A reset registers it, or it would be freed after a month away.
+/// The name that a reset registers for a guest, whose nickname would otherwise be freed after a
+/// month away. Returns `None` if the account has a registered name, or another holds the nickname.
 fn name_to_register(state: &ReplicatedState, account: AccountId) -> Option<String> {
     if state.has_registered(account) {
         return None;
@@ -438,8 +459,8 @@ fn name_to_register(state: &ReplicatedState, account: AccountId) -> Option<Strin
     state.wanted_nick(account).filter(|name| state.is_free_for(account, name)).map(str::to_owned)
 }
 
-/// The claims for the requesting device's token, if this attempt has already set the account's password. `None` means
-/// that the request must go on to use the link.
+/// The contents of the token for the requesting device, if this attempt has already set the
+/// account's password. `None` means that the request must go on to use the link.
 fn completed_login(
     request: &ResetPassword,
     context: &RequestContext<'_>,
@@ -447,11 +468,14 @@ fn completed_login(
 ) -> Result<Option<LoginClaims>, Refusal> {
     let state = context.state();
     let attempt = attempt_id(request, context);
-    if state.password(account).is_none_or(|password| password.event != attempt) {
+    let has_set_password =
+        state.password(account).is_some_and(|password| password.event == attempt);
+    if !has_set_password {
         return Ok(None);
     }
 
-    // An emailed link keeps the second factor, and a repeated reset must not bypass one that was set up since.
+    // No token is issued while the account has a second factor. Either an emailed link has kept the
+    // factor, or it was set up after the reset, and repeating the request must not bypass it.
     if state.has_second_factor(account) {
         let maker = state.get(registers::reset_record(account, attempt)).flatten();
         let was_emailed = maker == Some(account);
@@ -481,7 +505,9 @@ impl FeatureHandler for ResetPassword {
         vec![link, password_text(&self.password), device_text(&self.device)]
     }
 
-    /// Runs again after each wait: for the claim, the other servers, the hash, and the disk.
+    /// Runs several times, because it waits for the other servers, for the claim, for the hash and
+    /// for the disk. Each step that starts a wait returns `Ok` without a response, and arranges the
+    /// next run. The last run finds the password set, and responds with a token.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Some(ResetTarget { account, .. }) = ResetTarget::of(&self.secret) else {
             let reason = text!(
@@ -496,12 +522,13 @@ impl FeatureHandler for ResetPassword {
             .map_err(|reason| (ErrorReason::Invalid, reason))?;
         check_device(&self.device)?;
 
-        if let Some(claims) = completed_login(self, context, account)? {
-            context.answer_logged_in(account, claims, DeviceScope::Full);
+        if let Some(login) = completed_login(self, context, account)? {
+            context.answer_logged_in(account, login, DeviceScope::Full);
             return Ok(());
         }
 
-        // The link may have been made a moment ago, and still be on its way to this disk.
+        // The link may have been made a moment ago, and still be on its way to this disk. If this
+        // server has not caught up with its peers, it asks them now.
         if !context.has_caught_up() {
             return Ok(());
         }
@@ -512,7 +539,8 @@ impl FeatureHandler for ResetPassword {
         let hashing = context.check_password(PasswordWork::Hash(self.password.clone()))?;
         let PasswordCheck::NewHash(hash) = hashing else { return Ok(()) };
 
-        // The quorum check is not enough: a server that was cut off a moment ago still counts its peers as linked.
+        // The quorum check in `valid_link` is not enough: a server that was cut off a moment ago
+        // still counts its peers as connected.
         if !context.is_replicated(claim) && !bug!(ResetWithoutQuorum) {
             let reason =
                 text!("reset-pending", "the reset has not reached a majority of servers yet");
@@ -525,8 +553,9 @@ impl FeatureHandler for ResetPassword {
     }
 }
 
-/// Claims the link for this attempt. Returns the claim's event once the linked servers have shown no earlier claim.
-/// `None` means that the request runs again.
+/// Claims the link for this attempt, and refuses if another attempt was first. Returns the claim's
+/// event once this server's peers have answered without an earlier claim. `None` means that the
+/// request is waiting, and runs again.
 fn win_claim(
     request: &ResetPassword,
     context: &mut RequestContext<'_>,
@@ -536,6 +565,7 @@ fn win_claim(
     let attempt = attempt_id(request, context);
     let register = registers::reset_claim(account, link.digest);
     let Some(Written { value: winner, key, .. }) = context.state().written(register) else {
+        // Nobody has claimed the link yet, as far as this server knows.
         context.write_own_of(account, register, &attempt)?;
         context.rerun_when_settled();
         return Ok(None);
@@ -547,7 +577,9 @@ fn win_claim(
     }
 
     let claim = key.event();
-    if context.has_heard_peers(claim) { Ok(Some(claim)) } else { Ok(None) }
+    // If the peers have not been asked for their claims yet, this asks them.
+    let have_peers_answered = context.has_heard_peers(claim);
+    Ok(have_peers_answered.then_some(claim))
 }
 
 /// All resets of an account with their times, newest first.
@@ -564,7 +596,8 @@ fn reset_history(state: &ReplicatedState, account: AccountId) -> Vec<(Hlc, Passw
     resets
 }
 
-/// The name to report for the maker of an account's link. For an emailed link, that is the chat's sender address.
+/// The name to report for the maker of an account's link. For an emailed link, that is the chat's
+/// sender address.
 fn maker_name(state: &ReplicatedState, account: AccountId, maker: AccountId) -> String {
     if maker == account
         && let Some(sender) = state.cluster_setting(EMAIL_FROM)
@@ -574,7 +607,7 @@ fn maker_name(state: &ReplicatedState, account: AccountId, maker: AccountId) -> 
     state.nick(maker).unwrap_or_else(|| maker.to_string())
 }
 
-/// The latest resets, for the account's device list. Returns `None` if its password was never reset.
+/// The latest resets, for the account's device list. Returns `None` if there were none.
 pub(crate) fn password_resets(
     state: &ReplicatedState,
     account: AccountId,
@@ -584,16 +617,22 @@ pub(crate) fn password_resets(
     (!resets.is_empty()).then_some(PasswordResets::new(resets))
 }
 
-/// The reason to give a device whose token was rejected: the first reset since it logged in, or else `otherwise`.
-/// Changing the password again after a reset does not hide it.
+/// The reason to give a device whose token was rejected. That is the first reset since the device
+/// logged in, even if the password has changed again. Without such a reset, it is `otherwise`.
+///
+/// `login` is the login that the token names, or `None` for a guest's token, which is older than
+/// every reset.
 pub(crate) fn logout_reason(
     state: &ReplicatedState,
     account: AccountId,
-    given: Option<&LoginClaims>,
+    login: Option<&LoginClaims>,
     otherwise: Text,
 ) -> Text {
     let mut oldest_first = reset_history(state, account).into_iter().rev();
-    match oldest_first.find(|(at, _)| given.is_none_or(|given| given.set_at < *at)) {
+    // `set_at` is when the credentials that the device logged in with were set.
+    let first_since_login =
+        oldest_first.find(|(reset_at, _)| login.is_none_or(|login| login.set_at < *reset_at));
+    match first_since_login {
         Some((_, reset)) => text!(
             "password-reset-log-in",
             "{notice} Log in with the new password. If you did not ask for this, someone else may have \

@@ -1,4 +1,7 @@
-//! Listing and revoking the reset links that still work. Only the owner may.
+//! Lets the owner list the password reset links that still work, and revoke one.
+//!
+//! An account has at most one stored link, so a link is identified by its account. Links from
+//! "Forgot my password" are not stored, and can't be listed or revoked here.
 
 use chatty_protocol::features::account::reset::list::ResetLinkInfoFields;
 pub use chatty_protocol::features::account::reset::list::{
@@ -19,6 +22,21 @@ use crate::wire::session::ErrorReason;
 /// The maximum number of links in a list. The newest are listed.
 const LISTED_MAX: usize = 1000;
 
+/// Describes an account's link, or returns `None` if it has no link that still works.
+fn working_link_info(context: &RequestContext<'_>, account: AccountId) -> Option<ResetLinkInfo> {
+    let link = StoredLink::of(context.state(), account)?;
+    link.check(context.state(), context.clock_ms(), account).ok()?;
+
+    // `None` means that an operator made the link on a server.
+    let maker_nick = link.by.map(|owner| context.nick_of(owner));
+    let info = ResetLinkInfoFields {
+        nick: context.nick_of(account),
+        by: maker_nick,
+        expires_ms: link.expires_ms,
+    };
+    Some(info.build())
+}
+
 impl FeatureHandler for ListResetLinks {
     const ACCESS: Access<Self> =
         Access::new(Scopes::FULL, Needs::Rank(ChatRank::Owner), Audit::None);
@@ -29,25 +47,16 @@ impl FeatureHandler for ListResetLinks {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        // These are all the accounts that have ever had a link.
         let accounts = context.state().subjects(RESET_LINK, RoomId::cluster()).map(AccountId::new);
-        let mut links: Vec<_> = accounts
-            .filter_map(|account| {
-                let link = StoredLink::of(context.state(), account)?;
-                link.check(context.state(), context.clock_ms(), account).ok()?;
-                let by = link.by.map(|owner| context.nick_of(owner));
-                Some(
-                    ResetLinkInfoFields {
-                        nick: context.nick_of(account),
-                        by,
-                        expires_ms: link.expires_ms,
-                    }
-                    .build(),
-                )
-            })
-            .collect();
+        let mut links: Vec<_> =
+            accounts.filter_map(|account| working_link_info(context, account)).collect();
 
+        // All links last equally long, so this puts the newest first.
         links.sort_by_key(|link| std::cmp::Reverse(link.expires_ms));
-        links.iter().take(LISTED_MAX).for_each(|link| context.answer(link.to_item()));
+        for link in links.iter().take(LISTED_MAX) {
+            context.answer(link.to_item());
+        }
         context.done();
         Ok(())
     }
@@ -62,15 +71,16 @@ impl FeatureHandler for RevokeResetLink {
     const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let link = StoredLink::of(context.state(), self.0);
-        let link = link.ok_or((
-            ErrorReason::Unknown,
-            text!("no-such-reset-link", "That user has no reset link. Check the list."),
-        ))?;
-        context.change(
-            registers::reset_link(self.0),
-            &(StoredLink { expires_ms: REVOKED, ..link }, Trailing::ABSENT),
-        )?;
+        let account = self.0;
+        let Some(link) = StoredLink::of(context.state(), account) else {
+            let reason =
+                text!("no-such-reset-link", "That user has no reset link. Check the list.");
+            return Err((ErrorReason::Unknown, reason));
+        };
+
+        let revoked = StoredLink { expires_ms: REVOKED, ..link };
+        // The second field is the login that made the link, which no longer matters.
+        context.change(registers::reset_link(account), &(revoked, Trailing::ABSENT))?;
         context.done();
         Ok(())
     }
