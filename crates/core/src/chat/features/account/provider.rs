@@ -1,8 +1,13 @@
-//! Logging in through a single sign-on provider.
+//! Logs users in through a single sign-on provider, and unlinks accounts from it.
 //!
-//! The server program talks to the provider, and gives the browser a short-lived proof of who
-//! logged in. The browser exchanges that for a token at any server. No token of the provider is
-//! stored. The provider is identified by its issuer, and each of its users by a subject.
+//! `crates/services/src/sso` talks to the provider, and describes who logged in with a
+//! [`ProviderIdentity`]. It gives the browser a *proof*: that identity and the time, encrypted with
+//! the cluster's key. The browser exchanges the proof for a chatty token with [`ProviderLogin`], at
+//! any server and within ten minutes. No token of the provider is stored.
+//!
+//! As in OpenID Connect, the *issuer* identifies the provider, and a *subject* one of its users. An
+//! account is *linked* to the subject who logs in to it. The module `accounts` finds or creates a
+//! subject's account, and `expiry` pauses accounts whose last login at the provider is too old.
 
 pub(crate) mod accounts;
 pub(crate) mod expiry;
@@ -31,10 +36,11 @@ use crate::types::token::{Token, TokenKey};
 use crate::types::{first_sixteen, to_bytes};
 use crate::wire::session::ErrorReason;
 
-/// How long a proof works, which is the time to choose or link an account.
+/// How long a proof works. The user has this long to create or link an account.
 const PROOF_VALID_MS: u64 = 600_000;
 /// Longer names and time zones from the provider are cut, so that a proof stays small.
 const CLAIM_CHARS_MAX: usize = 64;
+/// The key derivation context with which proofs are encrypted.
 const PROOF_CONTEXT: &str = "chatty 1 provider proofs";
 
 /// A user whom the provider has authenticated.
@@ -42,20 +48,22 @@ const PROOF_CONTEXT: &str = "chatty 1 provider proofs";
 #[non_exhaustive]
 pub struct ProviderIdentity {
     pub(crate) subject: Subject,
-    /// The suggestion for a nickname. It need not be valid or free.
+    /// Their user name at the provider, from which a nickname is derived. It need not be a valid or
+    /// free nickname itself.
     pub user_name: String,
-    /// Their full name, or nothing.
+    /// Their full name, or an empty string.
     pub full_name: String,
-    /// Their IANA time zone, or nothing.
+    /// Their IANA time zone, or an empty string.
     pub time_zone: String,
     /// Whether they are in the administrators' group.
     pub is_admin: bool,
-    /// Their verified email address, or nothing. It is the last field of a proof, where older
-    /// servers ignore it.
+    /// Their verified email address, or an empty string. It is not serialized here. A proof carries
+    /// it as its last field instead, where older servers ignore it.
     #[serde(skip)]
     pub email: String,
 }
 
+/// Hashes a value to 128 bits, with the same result on every server.
 fn hash(value: &impl Serialize) -> u128 {
     first_sixteen(&blake3::derive_key("chatty 1 provider subjects", &to_bytes(value)).into())
 }
@@ -73,7 +81,7 @@ impl ProviderIdentity {
         }
     }
 
-    /// The proof that they logged in at this time.
+    /// Builds the encrypted proof that this user logged in at the Unix millisecond `issued_ms`.
     pub fn proof(&self, key: &TokenKey, issued_ms: u64) -> Secret {
         let mut identity = self.clone();
         for claim in [&mut identity.user_name, &mut identity.full_name, &mut identity.time_zone] {
@@ -85,17 +93,19 @@ impl ProviderIdentity {
     }
 }
 
-/// The contents of a proof.
+/// The decrypted contents of a proof.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Proof {
     pub(crate) identity: ProviderIdentity,
+    /// When the user logged in at the provider, in Unix milliseconds.
     issued_ms: u64,
+    /// The user's verified address, if it is valid. `identity.email` is empty after decoding.
     email: Trailing<String>,
 }
 
 impl Proof {
-    /// Checks that no device was revoked since the login. A revoked device could otherwise use the
-    /// proof to get back in.
+    /// Checks that the account has revoked no device since this proof was issued. A revoked device
+    /// could otherwise use the proof to get back in.
     pub(crate) fn check_unrevoked(
         &self,
         context: &RequestContext<'_>,
@@ -116,8 +126,9 @@ impl Proof {
         let proof: Self = postcard::from_bytes(&bytes).map_err(|_| proof_ended())?;
 
         let is_recent = context.clock_ms().abs_diff(proof.issued_ms) < PROOF_VALID_MS;
-        let is_of_issuer = Some(proof.identity.subject.issuer) == current_issuer(context.state());
-        if is_recent && is_of_issuer { Ok(proof) } else { Err(proof_ended()) }
+        let is_from_current_issuer =
+            Some(proof.identity.subject.issuer) == current_issuer(context.state());
+        if is_recent && is_from_current_issuer { Ok(proof) } else { Err(proof_ended()) }
     }
 }
 
@@ -131,42 +142,54 @@ fn proof_ended() -> Refusal {
     (ErrorReason::BadLink, reason)
 }
 
-/// The account that a login is for: the one that was found for the provider's user, or a guest's
-/// account whose token they present in order to link it.
+/// The account that a login is for. That is the subject's account in `resolution`, unless the user
+/// presents the token of a guest's account in order to link that instead.
 fn chosen_account(
     request: &ProviderLogin,
     context: &RequestContext<'_>,
-    found: &Resolution,
+    resolution: &Resolution,
 ) -> Result<AccountId, Refusal> {
     let state = context.state();
-    let token = match &request.choice {
-        AccountChoice::Existing if state.wanted_nick(found.account).is_none() => {
+    let sealed_token = match &request.choice {
+        // An account that has never had a nickname doesn't exist yet.
+        AccountChoice::Existing if state.wanted_nick(resolution.account).is_none() => {
             let reason =
                 text!("provider-no-account", "you have no account here yet; create or link one");
             return Err((ErrorReason::NoAccountYet, reason));
         }
         AccountChoice::LinkGuest { token } => token,
-        _ => return Ok(found.account),
+        _ => return Ok(resolution.account),
     };
 
-    let can_link = |opened: &Token| {
-        let account = opened.account;
-        let credential = Credential::of_token(opened, token);
-        let is_admitted = match context.admit_credential(account, credential) {
-            Ok(_) => true,
-            // Signing on is how an account with an expired sign-on resumes.
-            Err((code, _)) => code == ErrorReason::LoginExpired,
-        };
-        is_admitted
-            && credential.scope(state, account).is_full()
-            && state.wanted_nick(account).is_some()
-            && state.password(account).is_none()
-    };
+    if let Some(token) = Token::open(sealed_token, context.token_key(), context.cluster_id()) {
+        let is_subjects_account = token.account == resolution.account;
+        let credential = Credential::of_token(&token, sealed_token);
+        if is_subjects_account || can_link_without_password(context, token.account, credential) {
+            return Ok(token.account);
+        }
+    }
 
-    let token = Token::open(token, context.token_key(), context.cluster_id());
-    let token = token.filter(|token| token.account == found.account || can_link(token));
     let reason = text!("link-needs-password", "log in with that account's password to link it");
-    token.map(|token| token.account).ok_or((ErrorReason::Forbidden, reason))
+    Err((ErrorReason::Forbidden, reason))
+}
+
+/// Whether a token's credential is enough to link its account. The token must be valid and have
+/// full rights, and the account must exist and have no password.
+fn can_link_without_password(
+    context: &RequestContext<'_>,
+    account: AccountId,
+    credential: Credential,
+) -> bool {
+    let state = context.state();
+    let is_admitted = match context.admit_credential(account, credential) {
+        Ok(_) => true,
+        // An expired sign-on is no obstacle, because signing on is how such an account resumes.
+        Err((code, _)) => code == ErrorReason::LoginExpired,
+    };
+    is_admitted
+        && credential.scope(state, account).is_full()
+        && state.wanted_nick(account).is_some()
+        && state.password(account).is_none()
 }
 
 impl FeatureHandler for ProviderLogin {
@@ -186,25 +209,30 @@ impl FeatureHandler for ProviderLogin {
         vec![device_text(&self.device)]
     }
 
-    /// Runs again after each wait, so that the token is only issued once the linked servers know
-    /// the account.
+    /// Takes one step in each run: it links the account, or records this login at the provider, or
+    /// issues the token. After a write it runs again once this server's peers have that write, so
+    /// that they know the account before the token exists.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_device(&self.device)?;
         let proof = Proof::open(context, &self.proof)?;
+
+        // If this server has not caught up with its peers, it asks them now, and the request runs
+        // again.
         if !context.has_caught_up() {
             return Ok(());
         }
 
-        let found = resolve(context, proof.identity.subject);
-        let account = chosen_account(self, context, &found)?;
+        let resolution = resolve(context, proof.identity.subject);
+        let account = chosen_account(self, context, &resolution)?;
         let state = context.state();
         proof.check_unrevoked(context, account)?;
 
-        if !found.is_linked_to(state, account) {
-            check_linkable(context, &found, account)?;
-            link(context, &found, account, &proof)?;
+        if !resolution.is_linked_to(state, account) {
+            check_linkable(context, &resolution, account)?;
+            link(context, &resolution, account, &proof)?;
         } else if state.confirmation(account).at_ms < proof.issued_ms {
-            confirm(context, &found, account, &proof)?;
+            // The account's last recorded login at the provider is older than this proof.
+            confirm(context, &resolution, account, &proof)?;
         } else {
             let generation = state.generation(account).unwrap_or_default();
             return context.log_in_device(account, generation, &self.device);
@@ -228,7 +256,8 @@ impl FeatureHandler for UnlinkProvider {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let account = self.account;
-        if context.state().link(account).flatten().is_none() {
+        let linked_subject = context.state().link(account).flatten();
+        if linked_subject.is_none() {
             let reason = text!("provider-not-linked", "that account doesn't use single sign-on");
             return Err((ErrorReason::Invalid, reason));
         }
@@ -238,10 +267,12 @@ impl FeatureHandler for UnlinkProvider {
             return Err((ErrorReason::Forbidden, reason));
         }
 
+        // A link without a subject unlinks the account. The new change ID ends its tokens.
         let change_id = Mid::at(context.clock_ms(), context.random_bits());
         let keeps_password = context.state().password(account).is_some();
         let value = (change_id, None::<Subject>, keeps_password);
         let register = registers::provider_link(account);
+        // The last argument orders this write after the register's current value.
         context.store_for(account, register, &value, register.raw())?;
         context.done();
         Ok(())
