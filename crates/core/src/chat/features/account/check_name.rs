@@ -1,6 +1,10 @@
-//! Checking a name before making an account, so that a client can offer to log in instead of taking it with a suffix.
+//! Tells a client whether a name is taken, before the client creates an account with it.
 //!
-//! The answer does not say whether the name has a password. It reveals no more than making the account would.
+//! A new account whose name is taken would get that name with a suffix. A client that checks first
+//! can offer to log in instead.
+//!
+//! The response reveals no more than creating the account would. It doesn't say whether the name
+//! has a password, and a client that may not create an account is never told that a name is taken.
 
 pub use chatty_protocol::features::account::check_name::{CheckName, NAME_IN_USE};
 use chatty_protocol::features::cause::Cause;
@@ -18,7 +22,8 @@ impl FeatureHandler for CheckName {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if context.admits_newcomer() && context.state().account(&self.name).is_some() {
+        let may_create_account = context.admits_newcomer();
+        if may_create_account && context.state().account(&self.name).is_some() {
             return Err((ErrorReason::NameTaken, Cause::NameInUse.text()));
         }
         context.done();

@@ -1,4 +1,7 @@
-//! A user's favourite conversations, which their devices share.
+//! Stores a user's favourite conversations, which their devices share.
+//!
+//! A user has one register for each room that they have ever marked, which says whether it is a
+//! favourite now. They also inherit the favourites of the imported identities that they hold.
 
 use std::collections::BTreeSet;
 
@@ -28,18 +31,25 @@ impl FeatureHandler for SetFavourite {
         let account = context.account();
         let current = favourites_of(context.state(), account).unwrap_or_default().rooms;
         let is_change = current.contains(&room) != is_favourite;
-        let full = text!(
+
+        let limit_error = text!(
             "rooms-favourites-limit",
             "you have {max} favourites, which is the limit; remove one first",
             max = FAVOURITES_MAX
         );
+        // `require_capacity` below is not enough: it doesn't count inherited favourites, and it
+        // always accepts a room that has been marked before.
         if is_favourite && is_change && current.len() >= FAVOURITES_MAX {
-            return Err((ErrorReason::Full, full));
+            return Err((ErrorReason::Full, limit_error));
         }
 
         // A server that is behind can't tell whether the write is redundant.
         if is_change || !context.is_caught_up() {
-            context.require_capacity(registers::favourite(account, room), FAVOURITES_MAX, full)?;
+            context.require_capacity(
+                registers::favourite(account, room),
+                FAVOURITES_MAX,
+                limit_error,
+            )?;
             context.change(registers::favourite(account, room), &is_favourite)?;
         }
         context.done();
@@ -50,17 +60,19 @@ impl FeatureHandler for SetFavourite {
 /// A user's favourites, or `None` if neither they nor their imported identities ever chose any.
 pub(crate) fn favourites_of(state: &ReplicatedState, account: AccountId) -> Option<Favourites> {
     let users = std::iter::once(account).chain(state.identities_of(account));
+    // The registers are stored in the user's own room, and the subject of each is the marked room.
     let rooms_of = |user| state.subjects(FAVOURITE, RoomId::own(user)).map(RoomId::new);
     let ever_chosen: BTreeSet<RoomId> = users.flat_map(rooms_of).collect();
     if ever_chosen.is_empty() {
         return None;
     }
 
-    let chosen = ever_chosen.into_iter().filter(|room| is_favourite(state, account, *room));
-    Some(Favourites::new(chosen.take(SENT_MAX).collect()))
+    let favourites = ever_chosen.into_iter().filter(|room| is_favourite(state, account, *room));
+    Some(Favourites::new(favourites.take(SENT_MAX).collect()))
 }
 
-/// The favourites of a user's imported identities count until the user decides otherwise.
+/// Whether a room is one of a user's favourites. The choice of one of their imported identities
+/// counts until the user makes their own for that room.
 pub(crate) fn is_favourite(state: &ReplicatedState, account: AccountId, room: RoomId) -> bool {
     state.profile_value(account, |user| registers::favourite(user, room))
 }

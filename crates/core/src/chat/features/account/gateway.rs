@@ -1,7 +1,14 @@
-//! The requests that start, order and end a gateway session.
+//! Handles the requests that only a gateway session sends.
 //!
 //! A gateway session serves a client that keeps no state of its own, such as an IRC client. It has
 //! all of its user's rooms open. Without a token, its user is a *visitor*, who has no account.
+//!
+//! - [`StartGateway`] makes a new session a gateway session, before it attaches.
+//! - [`Synchronize`] waits until the linked servers have delivered the effects of the session's
+//!   earlier requests to their clients.
+//! - [`Quit`] ends the session, with a reason that may be empty.
+//!
+//! The handlers here only validate the requests. `chat/sessions/gateway` does the work.
 
 pub use chatty_protocol::features::account::gateway::{Quit, StartGateway, Synchronize};
 
@@ -39,10 +46,13 @@ impl FeatureHandler for Quit {
     const COST: u64 = cost::LOOKUP;
 
     fn texts(&self) -> Vec<TextField<'_>> {
-        vec![TextField { what: "reason", text: &self.0, max: TOPIC_BYTES_MAX }]
+        let reason = &self.0;
+        // A reason can be as long as a room's topic.
+        vec![TextField { what: "reason", text: reason, max: TOPIC_BYTES_MAX }]
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        context.quit(&self.0)
+        let reason = &self.0;
+        context.quit(reason)
     }
 }

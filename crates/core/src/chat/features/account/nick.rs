@@ -1,5 +1,11 @@
-//! Changing a nickname. The first claim wins unless the name is registered; see
-//! [`crate::chat::state::ReplicatedState::nick`].
+//! Changes a user's nickname.
+//!
+//! Two users may ask for one name on different servers. So a request first makes a *claim* to the
+//! name, and runs again once the linked servers have answered. Only then does it respond. The first
+//! claim wins unless the name is registered; see [`crate::chat::state::ReplicatedState::nick`].
+//!
+//! A *visitor* is a gateway's user without an account. Their claim is not stored, so it takes a
+//! path of its own.
 
 pub use chatty_protocol::features::account::nick::Nick;
 
@@ -22,27 +28,37 @@ impl FeatureHandler for Nick {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         validate_nick(&self.nick).map_err(|error| (ErrorReason::Invalid, error))?;
+
         if context.state().is_visitor(context.account()) {
-            let id = context.id;
-            match context.gateway().name_visitor(id, &self.nick)? {
+            let session = context.id;
+            match context.gateway().name_visitor(session, &self.nick)? {
                 Progress::Done => context.answer_with_name(),
                 Progress::Waiting => context.rerun_when_durable(),
             }
-        } else if context.claim_nick(&self.nick)? == ClaimStatus::Settled {
-            context.answer_with_name();
+        } else {
+            let status = context.claim_nick(&self.nick)?;
+            respond_if_settled(context, status);
         }
         Ok(())
     }
 
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if context.claim_nick_retry(&self.nick)? == ClaimStatus::Settled {
-            context.answer_with_name();
-        }
+        let status = context.claim_nick_retry(&self.nick)?;
+        respond_if_settled(context, status);
         Ok(())
     }
 }
 
-/// Shows the change to users who share a room with the account.
+/// Responds with the user's nickname if their claim is decided. For a pending claim, the request
+/// has already been queued to run again.
+fn respond_if_settled(context: &mut RequestContext<'_>, status: ClaimStatus) {
+    if status == ClaimStatus::Settled {
+        context.answer_with_name();
+    }
+}
+
+/// Runs on each server once a new nickname is on its disk. Shows the change to the users who share
+/// a room with the account.
 pub(crate) fn changed(context: &mut CommitContext<'_, event::Nick>) {
     context.show_to_neighbours();
 }

@@ -18,7 +18,7 @@ const OFFSET_MINUTES_MAX: u16 = 18 * 60;
 /// The maximum length of a time zone's name, in bytes.
 const ZONE_NAME_BYTES_MAX: usize = 64;
 
-/// An account's preferences, if it ever set any.
+/// An account's preferences, or `None` if it never set any.
 pub(crate) fn stored_preferences(
     state: &ReplicatedState,
     account: AccountId,
@@ -26,7 +26,7 @@ pub(crate) fn stored_preferences(
     state.get(registers::notifications(account))
 }
 
-/// The preferences that apply to an account.
+/// An account's preferences, or the defaults if it never set any.
 pub(crate) fn preferences_of(
     state: &ReplicatedState,
     account: AccountId,
@@ -34,17 +34,28 @@ pub(crate) fn preferences_of(
     stored_preferences(state, account).unwrap_or_default()
 }
 
-fn check_preferences(preferences: &NotificationPreferences) -> Result<(), Refusal> {
-    let TimeZone { name, offsets, .. } = &preferences.time_zone;
-    let is_invalid = |(start, end): (u16, u16)| start == end || start.max(end) >= DAY_MINUTES;
-    // At the weekend, equal times mean the whole day.
-    let is_weekend_invalid = |(start, end): (u16, u16)| start.max(end) >= DAY_MINUTES;
+/// Checks both kinds of quiet hours. Each is a start and an end, in minutes after local midnight.
+fn check_quiet_hours(preferences: &NotificationPreferences) -> Result<(), Refusal> {
+    let is_within_day = |(start, end): (u16, u16)| start < DAY_MINUTES && end < DAY_MINUTES;
+    let are_daily_hours_valid = preferences
+        .quiet_hours
+        .is_none_or(|(start, end)| is_within_day((start, end)) && start != end);
+    // At the weekend, equal times are allowed. They mean the whole day.
+    let are_weekend_hours_valid = preferences.weekend_quiet_hours.is_none_or(is_within_day);
+    if are_daily_hours_valid && are_weekend_hours_valid {
+        return Ok(());
+    }
 
-    let reason = if preferences.quiet_hours.is_some_and(is_invalid)
-        || preferences.weekend_quiet_hours.is_some_and(is_weekend_invalid)
-    {
-        text!("quiet-hours-invalid", "quiet hours need two different times from 00:00 to 23:59")
-    } else if !name.bytes().all(|byte| byte.is_ascii_graphic()) {
+    let reason =
+        text!("quiet-hours-invalid", "quiet hours need two different times from 00:00 to 23:59");
+    Err((ErrorReason::Invalid, reason))
+}
+
+/// Checks a time zone, which the client sends as a name and a list of offsets. Each offset is the
+/// time from which it applies, and the minutes by which the zone is then ahead of UTC.
+fn check_time_zone(time_zone: &TimeZone) -> Result<(), Refusal> {
+    let TimeZone { name, offsets, .. } = time_zone;
+    let reason = if !name.bytes().all(|byte| byte.is_ascii_graphic()) {
         text!("time-zone-invalid", "a time zone needs a name like Europe/Paris")
     } else if offsets.len() > OFFSETS_MAX || !offsets.is_sorted_by_key(|(from_ms, _)| from_ms) {
         text!(
@@ -74,13 +85,14 @@ impl FeatureHandler for SetNotificationPreferences {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_preferences(&self.preferences)?;
+        check_quiet_hours(&self.preferences)?;
+        check_time_zone(&self.preferences.time_zone)?;
+
         let account = context.account();
         let current = preferences_of(context.state(), account);
 
         // A server that is behind can't tell whether the write is redundant.
         if current != self.preferences || !context.is_caught_up() {
-            // An account has one such register, so it needs no limit.
             context.change(registers::notifications(account), &self.preferences)?;
         }
         context.done();

@@ -1,8 +1,11 @@
-//! Sets up and tests an account's ntfy subscription. ntfy is a service that forwards what is posted
-//! to a topic's URL to a phone. Such a notification is called a page.
+//! Sets up and tests an account's ntfy subscription.
 //!
-//! The subscription is stored among the account's push subscriptions, so that whatever ends those
-//! also ends it.
+//! ntfy is a third-party service that notifies a phone of whatever is posted to a URL such as
+//! `https://ntfy.example.org/my-topic`. The last part of that URL is the *topic*. A notification
+//! that chatty sends this way is called a *page*.
+//!
+//! The subscription is stored among the account's push subscriptions (`push.rs`). Like those, it
+//! ends with the login that made it.
 
 pub use chatty_protocol::features::account::ntfy::*;
 
@@ -22,29 +25,36 @@ use crate::types::push::{Authority, ENDPOINT_BYTES_MAX, Endpoint, Subscription};
 use crate::wire::session::ErrorReason;
 
 /// The subkey of the ntfy subscription among the account's push subscriptions, whose other subkeys
-/// are hashes. A subscription is only stored once every server has format 7.
+/// are hashes.
 pub(super) const SUBKEY: u8 = 0;
 /// The longest topic that ntfy accepts.
 const TOPIC_BYTES_MAX: usize = 64;
 
-/// The host and the topic of a topic's URL.
-fn split(url: &str) -> Option<(Authority, &str)> {
+/// Splits `https://HOST/TOPIC` into the host and the topic. Returns `None` for any other URL.
+fn split_topic_url(url: &str) -> Option<(Authority, &str)> {
     let (host, topic) = url.strip_prefix("https://")?.split_once('/')?;
-    let is_topic = (1..=TOPIC_BYTES_MAX).contains(&topic.len())
+    let is_valid_topic = (1..=TOPIC_BYTES_MAX).contains(&topic.len())
         && topic.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
-    if !is_topic {
+    if !is_valid_topic {
         return None;
     }
     Some((Authority::parse(host)?, topic))
 }
 
-/// The account's subscription, if it gets pages.
-fn active(state: &ReplicatedState, pushes: &Pushes, account: AccountId) -> Option<Subscription> {
-    let mut all = subscriptions(state, account).map(|(_, subscription)| subscription);
-    all.find(|subscription| subscription.is_ntfy() && pushes.allows(subscription))
+/// The account's ntfy subscription, if its login is still valid and this server's settings allow
+/// its host.
+fn working_subscription(
+    state: &ReplicatedState,
+    pushes: &Pushes,
+    account: AccountId,
+) -> Option<Subscription> {
+    subscriptions(state, account)
+        .map(|(_, subscription)| subscription)
+        .find(|subscription| subscription.is_ntfy() && pushes.allows(subscription))
 }
 
-/// Whether the account has a subscription, even one that has ended.
+/// Whether the account has set up an ntfy subscription and not removed it. The subscription may
+/// have stopped working.
 pub(crate) fn is_set_up(state: &ReplicatedState, account: AccountId) -> bool {
     state.get(registers::push_subscription(account, SUBKEY.into())).flatten().is_some()
 }
@@ -57,11 +67,12 @@ pub(crate) fn status(
 ) -> Option<NtfyStatus> {
     let stored = state.get(registers::push_subscription(account, SUBKEY.into()))?;
     let Some(ntfy) = stored.and_then(|stored| stored.subscription.ntfy()) else {
+        // The subscription was removed.
         return Some(NtfyStatus::default());
     };
 
-    let host = split(ntfy.url.reveal()).map(|(host, _)| host.to_string());
-    let has_ended = active(state, pushes, account).is_none();
+    let host = split_topic_url(ntfy.url.reveal()).map(|(host, _)| host.to_string());
+    let has_ended = working_subscription(state, pushes, account).is_none();
     Some(NtfyStatus::new(host, ntfy.shows_text, has_ended))
 }
 
@@ -73,9 +84,9 @@ pub(super) fn on_login_changed(context: &mut CommitContext<'_>) {
 }
 
 /// Checks that push notifications are on, and that the topic's URL and token are acceptable.
-fn check(context: &RequestContext<'_>, ntfy: &Ntfy) -> Result<(), Refusal> {
+fn check_setup(context: &RequestContext<'_>, ntfy: &Ntfy) -> Result<(), Refusal> {
     let settings = context.pushes().settings.as_ref().ok_or_else(turned_off)?;
-    let Some((host, _)) = split(ntfy.url.reveal()) else {
+    let Some((host, _)) = split_topic_url(ntfy.url.reveal()) else {
         let reason = text!(
             "ntfy-url-invalid",
             "give a topic's HTTPS address, such as https://ntfy.example.org/my-topic; a topic has up to 64 letters, digits, - and _"
@@ -83,7 +94,11 @@ fn check(context: &RequestContext<'_>, ntfy: &Ntfy) -> Result<(), Refusal> {
         return Err((ErrorReason::Invalid, reason));
     };
 
-    if !Endpoint::parse(ntfy.url.reveal(), &settings.extra_hosts).is_ok_and(|to| to.is_listed) {
+    // `parse` also accepts the browsers' push services, but an ntfy server must be listed in
+    // `extra_hosts`.
+    let is_host_listed = Endpoint::parse(ntfy.url.reveal(), &settings.extra_hosts)
+        .is_ok_and(|endpoint| endpoint.is_listed);
+    if !is_host_listed {
         let reason = text!(
             "ntfy-host-unlisted",
             "the ntfy server {host} is not allowed; ask the operator to add it to the setting push.extra_hosts",
@@ -111,16 +126,19 @@ impl FeatureHandler for SetNtfy {
         vec![
             TextField { what: "link", text: ntfy.url.reveal(), max: ENDPOINT_BYTES_MAX },
             TextField { what: "token", text: ntfy.token.reveal(), max: TOKEN_BYTES_MAX },
+            // The language has the same length limit as a name.
             TextField::name(&ntfy.language),
         ]
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if let Some(ntfy) = &self.ntfy {
-            check(context, ntfy)?;
+            check_setup(context, ntfy)?;
+            // Servers before version 7 of the server protocol don't know ntfy subscriptions.
             require_format_7(context)?;
         }
 
+        // A request without a topic stores `None`, which removes the subscription.
         let stored = self.ntfy.as_ref().map(|ntfy| StoredSubscription {
             subscription: Subscription::of_ntfy(ntfy),
             login: context.login(),
@@ -136,9 +154,10 @@ impl FeatureHandler for TestPage {
     const COST: u64 = 5 * cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let missing = text!("ntfy-not-set-up", "you have no working ntfy topic; set one up first");
-        let subscription = active(context.state(), context.pushes(), context.account())
-            .ok_or((ErrorReason::Unknown, missing))?;
+        let reason = text!("ntfy-not-set-up", "you have no working ntfy topic; set one up first");
+        let subscription =
+            working_subscription(context.state(), context.pushes(), context.account())
+                .ok_or((ErrorReason::Unknown, reason))?;
         super::push::send_test(context, subscription)
     }
 }

@@ -1,8 +1,13 @@
 //! Handles the requests with which a gateway saves and fetches what its clients have received and
 //! read. A gateway serves clients that keep no state of their own, such as IRC clients.
 //!
-//! Each device has a cursor, which says what it has received. Each conversation has a read time, up
-//! to which the user has read it. `chat/history/positions.rs` stores both.
+//! The servers keep two kinds of *position* for such clients, in `chat/history/positions.rs`:
+//!
+//! - Each device has a *cursor*, which says what it has received. The gateway asks with
+//!   [`GetCursor`] what the session has been sent, and stores that with [`SaveCursor`] once the
+//!   client has confirmed it. The device's next session replays the messages after the cursor.
+//! - Each of a user's conversations has a *read time*, up to which the user has read it.
+//!   [`ReadTime`] lists or advances these, and the user's gateway sessions are told of each change.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,8 +36,9 @@ impl FeatureHandler for GetCursor {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_gateway()?;
-        let busy = || (ErrorReason::Busy, "read the pending messages first".into());
-        let cursor = context.delivered_cursor().ok_or_else(busy)?;
+        let Some(cursor) = context.delivered_cursor() else {
+            return Err((ErrorReason::Busy, "read the pending messages first".into()));
+        };
         context.respond::<Self>(&Cursor(cursor));
         Ok(())
     }
@@ -49,7 +55,8 @@ impl FeatureHandler for SaveCursor {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_gateway()?;
         let key = PositionKey::cursor(context.account(), &self.device);
-        if !context.save_cursor(key, &self.cursor) {
+        let is_saved = context.save_cursor(key, &self.cursor);
+        if !is_saved {
             let reason =
                 text!("limit-device-names", "you have too many device names; use an earlier one");
             return Err((ErrorReason::Full, reason));
@@ -70,22 +77,15 @@ impl FeatureHandler for ReadTime {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.require_gateway()?;
-        let account = context.account();
         if let Self::Advance(room, time_ms) = *self {
-            if !context.advance_read_time(room, time_ms) {
+            let is_accepted = context.advance_read_time(room, time_ms);
+            if !is_accepted {
                 let reason =
                     text!("limit-read-markers", "you have read markers in too many conversations");
                 return Err((ErrorReason::Full, reason));
             }
         } else {
-            let positions = context.positions();
-            let state = context.state();
-            let with_time = |room| {
-                let position = positions.get(state, PositionKey::read_time(account, room))?;
-                Some((room, position.time_ms))
-            };
-            let read: BTreeSet<_> = positions.rooms_read(state, account).collect();
-            let times = ReadTimes(read.into_iter().filter_map(with_time).collect());
+            let times = list_read_times(context);
             context.answer(times.to_item());
         }
         context.done();
@@ -93,32 +93,51 @@ impl FeatureHandler for ReadTime {
     }
 }
 
+/// All of the requester's read times, ordered by room.
+fn list_read_times(context: &RequestContext<'_>) -> ReadTimes {
+    let account = context.account();
+    let positions = context.positions();
+    let state = context.state();
+
+    // `rooms_read` may list a room twice.
+    let rooms: BTreeSet<_> = positions.rooms_read(state, account).collect();
+    let times = rooms.into_iter().filter_map(|room| {
+        let position = positions.get(state, PositionKey::read_time(account, room))?;
+        Some((room, position.time_ms))
+    });
+    ReadTimes(times.collect())
+}
+
 impl RequestContext<'_> {
-    /// Advances the read times to entries that any client has displayed. This does nothing for a
-    /// user who has no read time yet, so that only the users of gateways cause these writes.
+    /// Advances the requester's read times to the timeline entries that one of their clients has
+    /// `shown`. What they read in the web app thus counts as read on IRC too.
+    ///
+    /// This does nothing for a user who has no read time yet, so that only the users of gateways
+    /// cause these writes.
     pub(crate) fn advance_read_times(&mut self, shown: &[(RoomId, Key)]) {
         let account = self.account();
-        if self.positions().rooms_read(self.state(), account).next().is_none() {
+        let has_read_times = self.positions().rooms_read(self.state(), account).next().is_some();
+        if !has_read_times {
             return;
         }
 
-        let mut newest: BTreeMap<RoomId, Key> = BTreeMap::new();
+        let mut newest_by_room: BTreeMap<RoomId, Key> = BTreeMap::new();
         for &(room, key) in shown {
-            let latest = newest.entry(room).or_insert(key);
-            *latest = key.max(*latest);
+            let newest = newest_by_room.entry(room).or_insert(key);
+            *newest = key.max(*newest);
         }
 
-        for (room, key) in newest {
-            if self.state().is_member(room, account)
-                || self.state().direct_with(room, account).is_some()
-            {
+        for (room, key) in newest_by_room {
+            let is_participant = self.state().is_member(room, account)
+                || self.state().direct_with(room, account).is_some();
+            if is_participant {
                 self.advance_read_time(room, key.hlc.ms());
             }
         }
     }
 
-    /// Moves a read time forward, but no further into the future than clocks may differ. Returns
-    /// false if the user has too many read times.
+    /// Moves a read time forward, but no further into the future than clocks may differ. An earlier
+    /// time changes nothing. Returns `false` only if the user has too many read times.
     fn advance_read_time(&mut self, room: RoomId, time_ms: u64) -> bool {
         let key = PositionKey::read_time(self.account(), room);
         let time_ms = time_ms.min(self.clock_ms().saturating_add(self.max_skew_ms()));
@@ -129,11 +148,12 @@ impl RequestContext<'_> {
     }
 }
 
-/// Handles a position from another server.
+/// Records a position that another server has broadcast. If it advances a read time, tells the
+/// user's gateway sessions.
 pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, now: Now, event: &RawEphemeral) {
-    if let Some((key, time_ms)) = positions::on_remote(chat, node, now, event)
-        && key.kind == READ_TIME
-    {
+    // `None` means that the event brought nothing new.
+    let Some((key, time_ms)) = positions::on_remote(chat, node, now, event) else { return };
+    if key.kind == READ_TIME {
         announce(chat, node, key, time_ms);
     }
 }

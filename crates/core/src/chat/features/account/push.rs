@@ -1,8 +1,15 @@
-//! Push notifications: an account's subscriptions, and the rooms in which every message notifies it.
+//! Stores an account's push subscriptions, and the rooms in which every message notifies it.
+//! `chat/notifications/push` reads both to decide who is notified of what.
 //!
-//! Each subscription is a register in the account's own room, under a subkey that starts out as a hash of the
-//! subscription's endpoint. Registers are never removed, so an ended subscription holds `None`, and its subkey can be
-//! reused for another endpoint. `chat/notifications/push` decides who is notified of what.
+//! A *subscription* lets the servers send Web Push notifications to one browser. Its *endpoint* is
+//! the URL, at the browser's push service, to which they are posted. A subscription is *active* as
+//! long as the login that made it is valid.
+//!
+//! Each subscription is a register in the account's own room, and its subkey is normally a hash of
+//! the endpoint. Registers are never removed: that of a removed subscription holds `None`. So once
+//! an account has [`SUBSCRIPTIONS_MAX`] registers, a new endpoint takes over an existing subkey.
+//!
+//! *Notify all* is a user's choice, for one room, to be notified of every message in it.
 
 use std::collections::BTreeSet;
 
@@ -19,8 +26,7 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::notifications::push::Test;
 use crate::chat::registers::values::StoredSubscription;
 use crate::chat::registers::{NOTIFY_ALL, PUSH_SUBSCRIPTION};
-use crate::chat::state::ReplicatedState;
-use crate::chat::state::imported_direct::is_marked;
+use crate::chat::state::{ReplicatedState, imported_direct};
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::text;
@@ -34,14 +40,14 @@ use crate::wire::session::ErrorReason;
 const NOTIFY_ALL_MAX: usize = 10_000;
 
 impl StoredSubscription {
-    /// A subscription lasts as long as the token of the device that made it.
+    /// Whether the login that made this subscription is still valid.
     fn is_active(&self, state: &ReplicatedState, account: AccountId) -> bool {
         state.accepts_token(account, self.login.as_ref()).is_ok() || bug!(PushAfterLogout)
     }
 }
 
-/// The subkey and value of each of an account's subscription registers. The value is `None` if the subscription has
-/// ended, or was made before the cluster's keys were replaced.
+/// The subkey and value of each of an account's subscription registers. The value is `None` if the
+/// subscription was removed, or was made before the cluster's keys were replaced.
 fn stored_subscriptions(
     state: &ReplicatedState,
     account: AccountId,
@@ -54,19 +60,19 @@ fn stored_subscriptions(
     })
 }
 
-/// An account's active subscriptions, and since when it has had each.
+/// An account's active subscriptions, each with the time at which it was stored.
 pub(crate) fn subscriptions(
     state: &ReplicatedState,
     account: AccountId,
 ) -> impl Iterator<Item = (Hlc, Subscription)> {
     stored_subscriptions(state, account).filter_map(move |(subkey, stored)| {
         let stored = stored.filter(|stored| stored.is_active(state, account))?;
-        let written = state.winner(&registers::push_subscription(account, subkey).raw())?;
-        Some((written.hlc, stored.subscription))
+        let last_write = state.winner(&registers::push_subscription(account, subkey).raw())?;
+        Some((last_write.hlc, stored.subscription))
     })
 }
 
-/// Ends a subscription that its push service no longer knows.
+/// Removes a subscription that its push service no longer knows.
 pub(crate) fn end_subscription(
     chat: &mut Chat,
     node: &mut Node,
@@ -81,7 +87,7 @@ pub(crate) fn end_subscription(
     for subkey in subkeys_of(&chat.state, account, &endpoint) {
         let by = Author::without_session(account);
         let register = registers::push_subscription(account, subkey);
-        // If this server can't write, the next one to try the subscription ends it.
+        // If this server can't write, the next server that pushes to the subscription removes it.
         _ = chat.write_change(node, now, by, register, &None::<StoredSubscription>);
     }
 }
@@ -97,23 +103,24 @@ fn subkeys_of(state: &ReplicatedState, account: AccountId, endpoint: &str) -> Ve
     subkeys
 }
 
-/// The subkey for a new endpoint. Registers are never removed, so at the limit it reuses one that
-/// has ended, or else the oldest.
-fn free_subkey(state: &ReplicatedState, account: AccountId, endpoint: &str) -> u128 {
-    let fresh = first_sixteen(&blake3::hash(endpoint.as_bytes()));
+/// Chooses the subkey for a new endpoint. Below the limit, that is the endpoint's hash. At the
+/// limit, it is the subkey of the oldest subscription that is not active, or else of the oldest.
+fn choose_subkey(state: &ReplicatedState, account: AccountId, endpoint: &str) -> u128 {
+    let endpoint_hash = first_sixteen(&blake3::hash(endpoint.as_bytes()));
     if stored_subscriptions(state, account).count() < SUBSCRIPTIONS_MAX {
-        return fresh;
+        return endpoint_hash;
     }
 
-    // The account's ntfy subscription has a fixed subkey, which browsers must not take.
+    // The account's ntfy subscription (`ntfy.rs`) has a fixed subkey, which browsers must not take.
     let browsers = stored_subscriptions(state, account)
         .filter(|(subkey, _)| *subkey != u128::from(super::ntfy::SUBKEY));
     let reused = browsers.min_by_key(|(subkey, stored)| {
         let is_active = stored.as_ref().is_some_and(|stored| stored.is_active(state, account));
         let last_write = state.winner(&registers::push_subscription(account, *subkey).raw());
+        // `false` sorts first, so inactive subscriptions are chosen before active ones.
         (is_active, last_write)
     });
-    reused.map_or(fresh, |(subkey, _)| subkey)
+    reused.map_or(endpoint_hash, |(subkey, _)| subkey)
 }
 
 /// The refusal on a server that has no push settings.
@@ -129,7 +136,8 @@ impl FeatureHandler for GetPushKey {
     const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let key = context.pushes().settings.as_ref().ok_or_else(turned_off)?.public_key.clone();
+        let settings = context.pushes().settings.as_ref().ok_or_else(turned_off)?;
+        let key = settings.public_key.clone();
         context.respond::<Self>(&PushKey::new(key));
         Ok(())
     }
@@ -150,6 +158,7 @@ impl FeatureHandler for SubscribePush {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let settings = context.pushes().settings.as_ref().ok_or_else(turned_off)?;
         let endpoint = &self.subscription.endpoint;
+        // The endpoint must be at a well-known push service, or at one that the operator has added.
         Endpoint::parse(endpoint, &settings.extra_hosts).map_err(|details| {
             (ErrorReason::Invalid, text!("push-service-refused", "{details}", details))
         })?;
@@ -165,11 +174,11 @@ impl FeatureHandler for SubscribePush {
             login: context.login(),
         });
 
-        // A server that is behind can't tell whether the write is redundant.
         let is_stored = stored_subscriptions(state, account).any(|(_, stored)| stored == new);
+        // A server that is behind can't tell whether the write is redundant.
         if !is_stored || !context.is_caught_up() {
             let existing = subkeys_of(state, account, endpoint).pop();
-            let subkey = existing.unwrap_or_else(|| free_subkey(state, account, endpoint));
+            let subkey = existing.unwrap_or_else(|| choose_subkey(state, account, endpoint));
             context.change(registers::push_subscription(account, subkey), &new)?;
         }
         context.done();
@@ -189,12 +198,13 @@ impl FeatureHandler for UnsubscribePush {
         let account = context.account();
         let mut subkeys = subkeys_of(context.state(), account, &self.endpoint);
 
-        // The subscription may still be on its way to this server, so end the register that it would be written to.
-        // At the limit, that register could hold another subscription.
+        // If this server is behind, the subscription may still be on its way here. So clear the
+        // register in which it would arrive. That is only safe below the limit: at the limit, the
+        // register could hold another subscription.
         let is_below_limit =
             stored_subscriptions(context.state(), account).count() < SUBSCRIPTIONS_MAX;
         if subkeys.is_empty() && is_below_limit && !context.is_caught_up() {
-            subkeys.push(free_subkey(context.state(), account, &self.endpoint));
+            subkeys.push(choose_subkey(context.state(), account, &self.endpoint));
         }
 
         for subkey in subkeys {
@@ -231,7 +241,8 @@ impl FeatureHandler for TestPush {
     }
 }
 
-/// Sends a test notification, whose outcome answers the request.
+/// Queues a test notification. The request gets no response yet: the outcome of the push answers
+/// it later.
 pub(super) fn send_test(
     context: &mut RequestContext<'_>,
     subscription: Subscription,
@@ -244,12 +255,14 @@ pub(super) fn send_test(
     };
     let now_ms = context.clock_ms();
     let web_address = context.listeners().link_origin(context.server_name()).to_owned();
-    if context.pushes_mut().send_test(test, now_ms, web_address) {
+    let is_queued = context.pushes_mut().send_test(test, now_ms, web_address);
+    if is_queued {
         return Ok(());
     }
     Err((ErrorReason::Full, text!("push-test-running", "another test is in progress; try again")))
 }
 
+/// Checks that a user who turns on "notify all" can read the room. Anyone can turn it off.
 fn authorize_notify_all(
     request: &SetNotifyAll,
     context: &mut RequestContext<'_>,
@@ -271,15 +284,16 @@ impl FeatureHandler for SetNotifyAll {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let register = registers::notify_all(context.account(), self.room);
         let was_on = notifies_all(context.state(), context.account(), self.room);
-        let is_on = self.to == Switch::On;
+        let turns_on = self.to == Switch::On;
 
-        if was_on != is_on || !context.is_caught_up() {
-            let full = text!(
+        // A server that is behind can't tell whether the write is redundant.
+        if was_on != turns_on || !context.is_caught_up() {
+            let limit_error = text!(
                 "limit-notify-all",
                 "all messages of {max} rooms notify you, which is the limit",
                 max = NOTIFY_ALL_MAX
             );
-            context.require_capacity(register, NOTIFY_ALL_MAX, full)?;
+            context.require_capacity(register, NOTIFY_ALL_MAX, limit_error)?;
             context.change(register, &self.to)?;
         }
         context.done();
@@ -287,7 +301,9 @@ impl FeatureHandler for SetNotifyAll {
     }
 }
 
-/// Makes every message in a room notify an account, unless it has made its own choice or has reached the limit.
+/// Turns on "notify all" on a user's behalf, for a new private room that serves as a group
+/// conversation. Does nothing for a visitor, or if the user has made their own choice or has
+/// reached the limit.
 pub(crate) fn notify_all_by_default(
     context: &mut RequestContext<'_>,
     account: AccountId,
@@ -304,28 +320,29 @@ pub(crate) fn notify_all_by_default(
     context.write_own_of(account, register, &Switch::On)
 }
 
-/// Whether every message in a room notifies a member who has made no choice. That is so in group conversations,
-/// including imported ones, whose messages notify as direct messages do.
+/// Whether every message in a room notifies a member who has made no choice. That is so in group
+/// conversations, and in rooms that were direct or group conversations before they were imported.
 pub(crate) fn notifies_all_by_default(state: &ReplicatedState, room: RoomId) -> bool {
-    room.is_conversation() || is_marked(state, room)
+    room.is_conversation() || imported_direct::is_marked(state, room)
 }
 
 /// Whether an account is notified of every message in a room.
 pub(crate) fn notifies_all(state: &ReplicatedState, account: AccountId, room: RoomId) -> bool {
+    // A choice that this version can't decode counts as `Off`.
     match state.get_or(registers::notify_all(account, room), Switch::Off) {
         Some(chosen) => chosen == Switch::On,
         None => notifies_all_by_default(state, room),
     }
 }
 
-/// The update that lists the rooms in which every message notifies an account. Returns `None` if the account has made
-/// no choice, and is in no room that notifies by default.
+/// The update that lists the rooms in which every message notifies an account. Returns `None` if
+/// the account has made no choice, and is in no room that notifies by default.
 pub(crate) fn notify_all_rooms(
     state: &ReplicatedState,
     account: AccountId,
 ) -> Option<NotifyAllRooms> {
-    let chosen = state.features(NOTIFY_ALL, RoomId::own(account));
-    let mut candidates: BTreeSet<_> = chosen.map(|(room, ..)| RoomId::new(room)).collect();
+    let choices = state.features(NOTIFY_ALL, RoomId::own(account));
+    let mut candidates: BTreeSet<_> = choices.map(|(room, ..)| RoomId::new(room)).collect();
     let by_default =
         state.memberships(account).filter(|room| notifies_all_by_default(state, *room));
     candidates.extend(by_default.take(NOTIFY_ALL_MAX));

@@ -1,5 +1,9 @@
 //! Notification settings: muted rooms, ignored users and highlight words. They are stored with the
 //! account and shared by its devices.
+//!
+//! A [`Setting`] is one entry, such as "this room is muted". Each has its own register in the
+//! account's own room, under a hash of the setting. The register holds the setting and whether it
+//! is on or off.
 
 pub use chatty_protocol::features::account::settings::{
     ChangeSetting, SETTINGS_MAX, Setting, Settings, Switch, WORD_BYTES_MAX,
@@ -16,7 +20,7 @@ use crate::text;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::ErrorReason;
 
-/// Reads an account's settings.
+/// The settings that an account has turned on, sorted.
 pub(crate) fn settings_of(state: &ReplicatedState, account: AccountId) -> Settings {
     let hashes = state.subjects(SETTINGS, RoomId::own(account));
     let stored = hashes.filter_map(|hash| state.get(registers::setting(account, hash)));
@@ -26,7 +30,7 @@ pub(crate) fn settings_of(state: &ReplicatedState, account: AccountId) -> Settin
     Settings { settings }
 }
 
-/// Whether one user ignores another.
+/// Whether `account` ignores `other`.
 pub(crate) fn ignores(state: &ReplicatedState, account: AccountId, other: AccountId) -> bool {
     matches!(
         state.get(registers::setting(account, Setting::Ignored(other).subkey())),
@@ -59,25 +63,32 @@ impl FeatureHandler for ChangeSetting {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_setting(&self.what)?;
-        let register = registers::setting(context.account(), self.what.subkey());
-        let Settings { settings } = settings_of(context.state(), context.account());
-        let is_made = settings.contains(&self.what);
-        let full = text!(
+        let setting = &self.what;
+        check_setting(setting)?;
+        let register = registers::setting(context.account(), setting.subkey());
+        let enabled = settings_of(context.state(), context.account()).settings;
+        let was_on = enabled.contains(setting);
+        let turns_on = self.to == Switch::On;
+
+        let limit_error = text!(
             "limit-settings",
             "you have reached the limit of {max} active settings; remove one first",
             max = SETTINGS_MAX
         );
-        if self.to == Switch::On && !is_made && settings.len() >= SETTINGS_MAX {
-            return Err((ErrorReason::Full, full));
+        // `require_capacity` below is not enough: it always accepts a setting that was on before.
+        if turns_on && !was_on && enabled.len() >= SETTINGS_MAX {
+            return Err((ErrorReason::Full, limit_error));
         }
 
-        if is_made != (self.to == Switch::On) || !context.is_caught_up() {
-            context.require_capacity(register, SETTINGS_MAX, full)?;
-            // A removed word must not stay on disk, and the register's key says which it was.
-            let is_erased = self.to == Switch::Off && matches!(self.what, Setting::Word(_));
+        // A server that is behind can't tell whether the write is redundant.
+        if was_on != turns_on || !context.is_caught_up() {
+            context.require_capacity(register, SETTINGS_MAX, limit_error)?;
+
+            // A removed word must not stay on disk, so a meaningless placeholder is stored instead.
+            // The hash in the register's key is enough to tell which setting is off.
+            let removes_word = !turns_on && matches!(setting, Setting::Word(_));
             let stored =
-                if is_erased { Setting::Muted(RoomId::default()) } else { self.what.clone() };
+                if removes_word { Setting::Muted(RoomId::default()) } else { setting.clone() };
             context.change(register, &(stored, self.to))?;
         }
         context.done();
@@ -85,7 +96,8 @@ impl FeatureHandler for ChangeSetting {
     }
 }
 
-/// Updates the user's devices, and recomputes unread counts with the new settings.
+/// Runs on each server once a changed setting is on its disk. Applies it to the user's unread
+/// counts and push notifications, and tells their gateway sessions whom they now ignore.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.changed_unread_settings();
     context.changed_push_settings();
