@@ -1,8 +1,12 @@
 //! The audit log: who did what to whom, and when.
 //!
-//! - `describe.rs`: which writes are recorded, and as what
-//! - `write.rs`: appending and expiring records
-//! - `read.rs`: the request, and what each reader sees
+//! The server that accepts an action, such as a ban, appends a *record* of it to its log. Records
+//! are ordinary events, so they replicate like the action itself. Administrators read them a page
+//! at a time.
+//!
+//! - `describe.rs` decides which writes are recorded, and as what.
+//! - `write.rs` appends records, and decides when they expire.
+//! - `read.rs` handles the request for a page, and decides what each reader sees.
 
 pub(crate) mod describe;
 pub(crate) mod read;

@@ -1,7 +1,10 @@
-//! Serves pages of the audit log to administrators.
+//! Handles [`ReadAuditLog`], which serves a page of the audit log to the owner or an administrator.
 //!
-//! The request starts a disk read. `finish_read` then hides the records about rooms that the
-//! reader must not know of, and responds.
+//! The handler starts a disk read. When the records arrive, `finish_read` turns those that the
+//! reader may see into *entries*, which have names as well as IDs, and responds.
+//!
+//! A record about a private room is visible only to that room's moderators. Other administrators
+//! don't see it at all. The owner sees it *redacted*: who did what, but not where or to whom.
 
 pub use chatty_protocol::features::admin::audit::read::{
     AuditEntry, AuditPage, AuditUser, ENTRIES_PER_PAGE, ReadAuditLog,
@@ -22,18 +25,26 @@ use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Key, Now};
 use crate::wire::session::{Item, Plain};
 
+/// Converts a stored record to the entry that a client receives, by looking up its names.
 fn audit_entry(state: &ReplicatedState, id: String, at_ms: u64, record: AuditRecord) -> AuditEntry {
-    let user = |account: AccountId| {
-        let visitor = record.visitor_names.iter().find(|(visitor, _)| *visitor == account);
-        let name = visitor.map(|(_, name)| name.clone()).or_else(|| state.author_name(account));
-        AuditUser::new(account, name.unwrap_or_else(|| state.display_name(account)))
+    // A visitor's name is stored in the record. `author_name` knows webhooks and imported users.
+    let named_user = |account: AccountId| {
+        let name = match record.visitor_names.iter().find(|(visitor, _)| *visitor == account) {
+            Some((_, name)) => name.clone(),
+            None => state.author_name(account).unwrap_or_else(|| state.display_name(account)),
+        };
+        AuditUser::new(account, name)
     };
+
+    // The record only has the name of a room that was public. Others get their current name.
+    let current_room_name = || Some(state.name(record.room?)?.to_owned());
+
     AuditEntryFields {
         id,
         at_ms,
-        actor: record.actor.map(user),
-        target: record.target.map(user),
-        room: record.public_name.or_else(|| Some(state.name(record.room?)?.to_owned())),
+        actor: record.actor.map(named_user),
+        target: record.target.map(named_user),
+        room: record.public_name.or_else(current_room_name),
         action: record.action,
         detail: record.detail,
         until_ms: record.until_ms,
@@ -41,15 +52,17 @@ fn audit_entry(state: &ReplicatedState, id: String, at_ms: u64, record: AuditRec
     .build()
 }
 
+/// Whether the reader moderates a room. The permission to kick stands for that here.
 fn moderates(state: &ReplicatedState, now_ms: u64, reader: AccountId, room: RoomId) -> bool {
     access::authorize(state, now_ms, reader, room, Permission::Kick).is_ok()
 }
 
 /// Whether a reader can see a record in full.
 ///
-/// A room that has become private hides its earlier records too, because many rooms are public for
-/// only a moment. The owner, who sees every room's name anyway, still sees those records, so that
-/// nobody can hide their actions this way.
+/// A room's moderators see all its records. Others see a record only if the room was public then
+/// and still is, because many rooms are public for only a moment. For the owner it is enough that
+/// the room was public then: they see every room's name anyway, and nobody should be able to hide
+/// their actions by making a room private.
 fn is_visible(
     state: &ReplicatedState,
     now_ms: u64,
@@ -57,8 +70,9 @@ fn is_visible(
     record: &AuditRecord,
 ) -> bool {
     let Some(room) = record.room else { return true };
-    let knows_room = access::is_public(state, room) || owner(state) == Some(reader);
-    (record.public_name.is_some() && knows_room) || moderates(state, now_ms, reader, room)
+    let was_public = record.public_name.is_some();
+    let may_know_room = access::is_public(state, room) || owner(state) == Some(reader);
+    (was_public && may_know_room) || moderates(state, now_ms, reader, room)
 }
 
 /// What the owner sees of a record about another user's private room.
@@ -87,6 +101,8 @@ impl FeatureHandler for ReadAuditLog {
         let now_ms = context.clock_ms();
         let reader = context.account();
 
+        // The query leaves out the private rooms that are not in this set. `None` leaves out
+        // nothing.
         let moderated = if context.chat_rank() < ChatRank::Owner {
             let rooms = state.memberships(reader);
             Some(rooms.filter(|room| moderates(state, now_ms, reader, *room)).collect())
@@ -106,7 +122,8 @@ impl FeatureHandler for ReadAuditLog {
     }
 }
 
-/// Responds with what was read. The reader may have lost a role in the meantime.
+/// Responds to a request once its records have been read from disk. The reader's permissions are
+/// checked again, because they may have lost a role in the meantime.
 pub(crate) fn finish_read(
     chat: &mut Chat,
     node: &mut Node,
@@ -123,21 +140,23 @@ pub(crate) fn finish_read(
         return chat.refuse(node, session, refusal(request_id, code, reason));
     }
 
-    let shown = |(key, id, record): (Key, Mid, AuditRecord)| {
+    let is_owner = owner(state) == Some(reader);
+    let entry_for_reader = |(key, id, record): (Key, Mid, AuditRecord)| {
+        // The filter by user also matches a record's target. Showing a redacted record for that
+        // reason would reveal its target.
+        let is_found_by_target = request.user.is_some() && request.user != record.actor;
+
         let record = if is_visible(state, now_ms, reader, &record) {
             record
-        } else {
-            // A filter by user must not reveal the target.
-            let is_selected = request.user.is_none() || request.user == record.actor;
-            if owner(state) != Some(reader) || !is_selected {
-                return None;
-            }
+        } else if is_owner && !is_found_by_target {
             redacted(record)
+        } else {
+            return None;
         };
         Some(audit_entry(state, id.to_string(), key.hlc.ms(), record))
     };
 
-    let entries = found.records.into_iter().filter_map(shown).collect();
+    let entries = found.records.into_iter().filter_map(entry_for_reader).collect();
     let page = AuditPageFields {
         request,
         entries,
