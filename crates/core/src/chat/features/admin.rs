@@ -1,4 +1,6 @@
-//! Features for the cluster's owner and administrators, and information about the cluster.
+//! The handlers of requests by the cluster's owner and administrators, such as suspending a user or
+//! changing a setting. This folder also builds the updates that tell clients about the cluster's
+//! servers, sites and health.
 
 pub mod account_list;
 pub mod administrators;

@@ -1,4 +1,8 @@
-//! Lists and searches all accounts, with their roles and how they log in.
+//! Handles [`ListAccounts`], with which the owner and administrators search all accounts.
+//!
+//! The response is one page of accounts in the order of their names, each with its role and how it
+//! logs in. The accounts come from the user directory, which is an index of each account's names
+//! and title. The *provider* is the single sign-on provider.
 
 pub use chatty_protocol::features::admin::account_list::{
     ACCOUNTS_PER_PAGE, AccountFilter, AccountInfo, AccountPage, ChatRole, ListAccounts, LoginMethod,
@@ -16,6 +20,8 @@ use crate::chat::state::ReplicatedState;
 use crate::chat::state::profiles::{ProfileField, searchable};
 use crate::types::id::AccountId;
 
+/// A user's highest role in the whole chat. External members are announced apart from the list, so
+/// here they count as members.
 fn chat_role(state: &ReplicatedState, account: AccountId) -> ChatRole {
     match ChatRank::of(state, account) {
         ChatRank::Owner => ChatRole::Owner,
@@ -25,6 +31,7 @@ fn chat_role(state: &ReplicatedState, account: AccountId) -> ChatRole {
     }
 }
 
+/// How a user logs in. A link to the provider takes precedence over a password.
 fn login_method(state: &ReplicatedState, account: AccountId) -> LoginMethod {
     if state.is_linked(account) {
         LoginMethod::Provider
@@ -66,7 +73,10 @@ impl FeatureHandler for ListAccounts {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if !context.pay_list(context.state().accounts() / SCANNED_PER_ENTRY) {
+        // A search may scan every account. If the server is over its limit for lists, `pay_list`
+        // refuses the request itself.
+        let cost_in_entries = context.state().accounts() / SCANNED_PER_ENTRY;
+        if !context.pay_list(cost_in_entries) {
             return Ok(());
         }
 
@@ -82,27 +92,31 @@ impl FeatureHandler for ListAccounts {
     }
 }
 
+/// Builds the page of accounts that match the request's query and filter.
 fn account_page(request: &ListAccounts, context: &RequestContext<'_>) -> AccountPage {
     let state = context.state();
     let query = searchable(request.query.trim().trim_start_matches('@'));
-    let is_selected = |account: AccountId| match request.filter {
+    let passes_filter = |account: AccountId| match request.filter {
         AccountFilter::Administrators => state.can_administer(account),
         AccountFilter::Suspended => active_term(state, context.clock_ms(), account).is_some(),
         _ => true,
     };
 
-    let after = request.after.as_ref().map(|cursor| (cursor.key.as_str(), cursor.account));
+    // The directory is sorted by each account's searchable text, so a position in it consists of
+    // that text and the account.
+    let after = request.after.as_ref().map(|position| (position.key.as_str(), position.account));
     let mut matches = state
         .directory(after)
-        .filter(|(text, account)| text.contains(&query) && is_selected(*account));
-    let found: Vec<_> = matches.by_ref().take(ACCOUNTS_PER_PAGE).collect();
+        .filter(|(text, account)| text.contains(&query) && passes_filter(*account));
+    let listed: Vec<_> = matches.by_ref().take(ACCOUNTS_PER_PAGE).collect();
     let has_more = matches.next().is_some();
-    let last = if has_more { found.last() } else { None };
+    let continue_after = if has_more { listed.last() } else { None };
 
     AccountPageFields {
         request: request.clone(),
-        accounts: found.iter().map(|(_, account)| account_info(context, *account)).collect(),
-        next: last.map(|(key, account)| DirectoryPosition::new((*key).to_owned(), *account)),
+        accounts: listed.iter().map(|(_, account)| account_info(context, *account)).collect(),
+        next: continue_after
+            .map(|(text, account)| DirectoryPosition::new((*text).to_owned(), *account)),
     }
     .build()
 }

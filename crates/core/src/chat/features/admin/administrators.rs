@@ -1,4 +1,8 @@
-//! Appointing administrators. `docs/use/administration.md` lists what they can do.
+//! Handles [`SetAdministrator`], with which the owner appoints and removes administrators.
+//!
+//! A user is an administrator if the owner has appointed them, or if they are in the
+//! administrators' group at the single sign-on provider. This request changes only the appointment.
+//! `docs/use/administration.md` lists what administrators can do.
 
 pub use chatty_protocol::features::admin::administrators::{AdministratorStatus, SetAdministrator};
 
@@ -18,8 +22,9 @@ pub(crate) fn administrator_status(
     state: &ReplicatedState,
     account: AccountId,
 ) -> Option<AdministratorStatus> {
-    let was_appointed = state.has(registers::administrator(account));
-    if !was_appointed && state.link(account).is_none() {
+    let was_ever_appointed = state.has(registers::administrator(account));
+    let was_ever_linked = state.link(account).is_some();
+    if !was_ever_appointed && !was_ever_linked {
         return None;
     }
     Some(AdministratorStatus::new(state.is_administrator(account)))
@@ -34,7 +39,7 @@ impl FeatureHandler for SetAdministrator {
     const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let Self { account, is_administrator, .. } = *self;
+        let Self { account, is_administrator: should_appoint, .. } = *self;
         let state = context.state();
         let Some(nick) = state.nick(account) else {
             return Err((
@@ -43,11 +48,13 @@ impl FeatureHandler for SetAdministrator {
             ));
         };
 
+        // This refuses a visitor, who has a nickname but no account.
         state.require_account(account)?;
-        let is_change = state.is_appointed_administrator(account) != is_administrator;
-        if is_administrator {
+
+        let is_appointed = state.is_appointed_administrator(account);
+        if should_appoint {
             require_can_administer(context, account)?;
-        } else if !is_change && state.is_provider_admin(account) {
+        } else if !is_appointed && state.is_provider_admin(account) {
             let reason = text!(
                 "administrator-by-group",
                 "{nick} is an administrator through single sign-on; remove them from the group at the provider",
@@ -57,17 +64,19 @@ impl FeatureHandler for SetAdministrator {
         }
 
         // A server that lags behind can't be sure that the write is redundant.
-        if is_change || !context.is_caught_up() {
-            context.change(registers::administrator(account), &is_administrator)?;
+        if is_appointed != should_appoint || !context.is_caught_up() {
+            context.change(registers::administrator(account), &should_appoint)?;
         }
         context.done();
         Ok(())
     }
 }
 
-/// Tells the user of their new role, in the chat and in each of their rooms.
+/// Runs when a change to a user's role in the chat is on this server's disk. It sends the user
+/// their new permissions, and closes the rooms that they could see only through a role they lost.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    context.changed_for_devices_of(context.subject());
-    context.changed_everywhere(context.subject());
-    context.review_open_rooms(context.subject());
+    let user = context.subject();
+    context.changed_for_devices_of(user);
+    context.changed_everywhere(user);
+    context.review_open_rooms(user);
 }

@@ -1,5 +1,14 @@
-//! Roles that the cluster's owner grants: ownership, the right to invite users to the cluster, and
-//! moderator of a room that has none left.
+//! Handles [`Appoint`], with which the cluster's owner gives a user a role.
+//!
+//! The request names a room and a rank. Roles in the whole cluster use the special room ID
+//! [`RoomId::cluster`]:
+//!
+//! | Room | Rank | Effect |
+//! |---|---|---|
+//! | the cluster | `Founder` | The user becomes the owner, in place of the requester. |
+//! | the cluster | `Op` | The user becomes an *inviter*, who can invite people without an account. |
+//! | the cluster | `Member` | The user is no longer an inviter. |
+//! | a room without an active moderator | `Op` | The user becomes its moderator. |
 
 pub use chatty_protocol::features::admin::appoint::Appoint;
 
@@ -50,9 +59,10 @@ impl FeatureHandler for Appoint {
 /// Changes a user's role in the whole cluster, where a founder is the owner and an op is an
 /// inviter.
 fn appoint_in_cluster(request: &Appoint, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    // This refuses a visitor, who has a nickname but no account.
     context.state().require_account(request.account)?;
     if request.rank != Rank::Founder {
-        return write_rank(request, context, request.rank);
+        return write_rank(request, context);
     }
 
     // A cluster never loses its owner: ownership can only be transferred.
@@ -63,6 +73,7 @@ fn appoint_in_cluster(request: &Appoint, context: &mut RequestContext<'_>) -> Re
     Ok(())
 }
 
+/// Makes a member the moderator of a room that has no active moderator.
 fn appoint_moderator(request: &Appoint, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
     if request.rank != Rank::Op {
         let reason = text!(
@@ -72,8 +83,8 @@ fn appoint_moderator(request: &Appoint, context: &mut RequestContext<'_>) -> Res
         return Err((ErrorReason::Invalid, reason));
     }
 
-    check_unmoderated(request, context)?;
-    write_rank(request, context, Rank::Op)
+    check_can_appoint_moderator(request, context)?;
+    write_rank(request, context)
 }
 
 /// Checks that a user can become an administrator or the owner.
@@ -94,9 +105,12 @@ pub(super) fn require_can_administer(
     Err((ErrorReason::Forbidden, reason))
 }
 
-/// Checks that the room has no active moderators. The appointee must already be a member, so
-/// this grants no new read access.
-fn check_unmoderated(request: &Appoint, context: &RequestContext<'_>) -> Result<(), Refusal> {
+/// Checks that the room has no active moderator, and that the appointee is a member of it. An
+/// appointment therefore lets nobody new read the room.
+fn check_can_appoint_moderator(
+    request: &Appoint,
+    context: &RequestContext<'_>,
+) -> Result<(), Refusal> {
     let state = context.state();
     let name = context.name_of(request.room)?;
     let is_active = |account| !is_removed(state, context.clock_ms(), account);
@@ -125,13 +139,12 @@ fn check_unmoderated(request: &Appoint, context: &RequestContext<'_>) -> Result<
     Ok(())
 }
 
-fn write_rank(
-    request: &Appoint,
-    context: &mut RequestContext<'_>,
-    rank: Rank,
-) -> Result<(), Refusal> {
-    if context.state().rank(request.room, request.account) == rank && context.is_caught_up() {
+/// Gives the user the requested rank, unless they are known to have it.
+fn write_rank(request: &Appoint, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    // A server that lags behind can't be sure that the write is redundant.
+    let has_rank = context.state().rank(request.room, request.account) == request.rank;
+    if has_rank && context.is_caught_up() {
         return Ok(());
     }
-    set_rank(context, request.room, request.account, rank)
+    set_rank(context, request.room, request.account, request.rank)
 }

@@ -1,5 +1,11 @@
-//! Lists all users and rooms of the cluster for its owner and administrators, without any message
-//! content.
+//! Handles [`GetCensus`], which lists the cluster's users or rooms for its owner and
+//! administrators. The lists contain no messages.
+//!
+//! A user's entry is a [`Resident`], and a room's entry is a [`Place`]. One request returns up to
+//! [`LIST_ENTRIES_MAX`] entries in the order of their IDs, split into several [`CensusPage`]s.
+//!
+//! The owner sees private rooms too. An administrator sees only the rooms whose details the room
+//! directory shows them.
 
 pub use chatty_protocol::features::admin::census::{
     CensusPage, GetCensus, Kind, LIST_ENTRIES_MAX, Place, Resident, Seen,
@@ -19,9 +25,10 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::translatable::Text;
 use crate::wire::session::Item;
 
-/// The size of an entry in bytes, excluding its strings.
+/// The bytes that an entry counts for when a list is split into pages, excluding its strings.
 const ENTRY_BYTES: usize = 64;
 
+/// When a user was last online, as far as this server knows.
 pub(super) fn last_seen(presence: &Presence, account: AccountId) -> Seen {
     if presence.is_attached(account) {
         Seen::Now
@@ -30,8 +37,9 @@ pub(super) fn last_seen(presence: &Presence, account: AccountId) -> Seen {
     }
 }
 
-/// Why a user can't use the chat, if they can't change that themselves.
-fn removal(context: &RequestContext<'_>, account: AccountId) -> Option<Text> {
+/// Why a user is locked out of the chat: they are suspended, or the sign-on provider has refused
+/// them. Returns `None` if neither is the case.
+fn lockout_reason(context: &RequestContext<'_>, account: AccountId) -> Option<Text> {
     suspension(context.state(), context.clock_ms(), account).or_else(|| {
         let is_refused = context.state().is_refused_by_provider(account);
         is_refused.then(|| text!("refused-by-provider", "refused by the sign-on provider"))
@@ -45,23 +53,26 @@ fn user_entry(context: &RequestContext<'_>, account: AccountId) -> Resident {
         nick: context.nick_of(account),
         kind: if state.has_registered(account) { Kind::Registered } else { Kind::Guest },
         seen: last_seen(context.presence(), account),
-        rooms: bounded(state.memberships(account).count()),
+        rooms: saturating_u32(state.memberships(account).count()),
         rank: cluster_role(state, account),
-        suspended: removal(context, account).map(String::from),
+        suspended: lockout_reason(context, account).map(String::from),
     }
 }
 
+/// A room's entry as `reader` may see it.
 fn room_entry(state: &ReplicatedState, room: RoomId, name: &str, reader: AccountId) -> Place {
     let is_moderator = |account: &AccountId| state.rank(room, *account) > Rank::Member;
-    let members = bounded(state.members(room).count());
-    let moderators = bounded(state.members(room).filter(is_moderator).count());
+    let members = saturating_u32(state.members(room).count());
+    let moderators = saturating_u32(state.members(room).filter(is_moderator).count());
 
-    // A generated name consists of the members' nicknames, so hide it from an outsider.
-    let reveals_members = generated_name(state, room)
-        .is_some_and(|generated| name.starts_with(&generated))
+    // A private group that was created without a name is named after its members. A reader from
+    // whom the group is hidden must not learn who they are, and gets the top 32 bits of its ID.
+    let is_named_after_members =
+        generated_name(state, room).is_some_and(|generated| name.starts_with(&generated));
+    let must_hide_name = is_named_after_members
         && directory_visibility(state, reader, room) == DirectoryVisibility::Nothing;
     let name =
-        if reveals_members { format!("group-{:08x}", room.bits() >> 96) } else { name.to_owned() };
+        if must_hide_name { format!("group-{:08x}", room.bits() >> 96) } else { name.to_owned() };
     Place { room, name, members, ops: moderators }
 }
 
@@ -77,7 +88,7 @@ impl ListEntry for Place {
     }
 }
 
-fn bounded(count: usize) -> u32 {
+fn saturating_u32(count: usize) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
 
@@ -91,12 +102,13 @@ impl FeatureHandler for GetCensus {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let entries = match self {
+        let cost_in_entries = match self {
             Self::People(_) => LIST_ENTRIES_MAX,
-            // This scans all rooms, and the members of those listed.
+            // Listing rooms scans all of them, so the cost is the number of rooms.
             Self::Rooms(_) => context.state().count(),
         };
-        if !context.pay_list(entries) {
+        // If the server is over its limit for lists, `pay_list` refuses the request itself.
+        if !context.pay_list(cost_in_entries) {
             return Ok(());
         }
 
@@ -109,20 +121,23 @@ impl FeatureHandler for GetCensus {
     }
 }
 
+/// Responds with the users whose IDs follow `after`.
 fn answer_users(context: &mut RequestContext<'_>, after: AccountId) {
     let accounts = context.state().accounts_after(after).take(LIST_ENTRIES_MAX);
     let users: Vec<Resident> = accounts.map(|account| user_entry(context, account)).collect();
 
-    // These items let the client translate the reasons in the list that follows.
-    let reasons = users.iter().filter_map(|user| removal(context, user.account));
+    // The list has the reasons for lockouts only in English. Each reason's text code is sent
+    // first, so that the client can translate it.
+    let reasons = users.iter().filter_map(|user| lockout_reason(context, user.account));
     let codes: Vec<Item> = reasons.filter_map(|text| context.text_code(&text)).collect();
     for code in codes {
         context.answer(code);
     }
 
-    context.answer_list(users, |users, _| page_item(users, Vec::new()));
+    context.answer_list(users, |users, _has_more| page_item(users, Vec::new()));
 }
 
+/// Responds with the rooms whose IDs follow `after`. Direct and group conversations are left out.
 fn answer_rooms(context: &mut RequestContext<'_>, after: RoomId) {
     let state = context.state();
     let reader = context.account();
@@ -137,7 +152,7 @@ fn answer_rooms(context: &mut RequestContext<'_>, after: RoomId) {
         .take(LIST_ENTRIES_MAX)
         .map(|(room, name)| room_entry(state, room, name, reader))
         .collect();
-    context.answer_list(rooms, |rooms, _| page_item(Vec::new(), rooms));
+    context.answer_list(rooms, |rooms, _has_more| page_item(Vec::new(), rooms));
 }
 
 fn page_item(users: Vec<Resident>, rooms: Vec<Place>) -> Item {

@@ -1,4 +1,7 @@
-//! The chat's name. The owner sets it, and front ends and invitations show it.
+//! Handles the requests that set and read the chat's name, which clients and invitations show.
+//!
+//! The owner and administrators can set the name. Users receive it in a [`ChatInfo`], which also
+//! says whether they own the chat and whether they can invite people.
 
 use chatty_protocol::features::admin::chat_name::ChatInfoFields;
 pub use chatty_protocol::features::admin::chat_name::{
@@ -18,22 +21,25 @@ use crate::types::strings::invisible::visible_label;
 use crate::types::translatable::Text;
 use crate::wire::session::ErrorReason;
 
+/// The chat's name, and what this user may do in the chat.
 pub(crate) fn chat_info(state: &ReplicatedState, user: AccountId) -> ChatInfo {
-    let role = cluster_role(state, user);
+    // The owner has the rank of the cluster's founder.
+    let is_owner = cluster_role(state, user) == Rank::Founder;
     ChatInfoFields {
         name: name(state),
-        is_owner: role == Rank::Founder,
+        is_owner,
         can_invite: ChatRank::of(state, user) >= ChatRank::Inviter,
     }
     .build()
 }
 
-/// The chat's name, if it has one.
+/// The chat's name, if it has one. Storing an empty name removes it.
 pub(crate) fn name(state: &ReplicatedState) -> Option<String> {
     state.get(registers::chat_name()).filter(|name| !name.is_empty()).map(str::to_owned)
 }
 
-/// The name as it is stored: on one line, with single spaces between its words.
+/// Converts a name to its stored form: one line, with single spaces between its words. Fails if
+/// the name has invisible characters or is too long.
 fn normalize(name: &str) -> Result<String, Text> {
     let Some(name) = visible_label(name) else {
         return Err(text!(

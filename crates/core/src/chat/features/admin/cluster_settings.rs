@@ -1,7 +1,15 @@
-//! Listing and changing the settings that apply to the whole cluster. Each is a register in which the last write wins.
+//! Handles the requests that list and change the settings of the whole cluster, and puts changed
+//! settings into effect.
 //!
-//! A change that shortens retention erases data. Unless the request is marked as confirmed, such a change is not
-//! written, and the response is a warning about what it would erase.
+//! A setting can have two values. The *stored* value is in a register, in which the last write
+//! wins, and applies to all servers. Without one, each server uses its *configured* value, which
+//! comes from its configuration file or is the default.
+//!
+//! A setting with a label appears on the administrators' settings page. One without a label is only
+//! for operators, who set it on the command line.
+//!
+//! A change that shortens retention erases data. Unless the request is marked as confirmed, such a
+//! change is not written, and the response is a warning about what it would erase.
 
 use chatty_protocol::features::admin::cluster_settings::SettingInfoFields;
 pub use chatty_protocol::features::admin::cluster_settings::{
@@ -17,7 +25,8 @@ use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::node::setting_table::{
-    ALL, AUDIT_DAYS, FILE_SIZE, GUESTS, REQUIRE_SECOND_FACTOR, Setting, SettingValues,
+    ALL as ALL_SETTINGS, AUDIT_DAYS, FILE_SIZE, GUESTS, REQUIRE_SECOND_FACTOR, Setting,
+    SettingValues,
 };
 use crate::node::settings::ClusterSettings;
 use crate::store::Query;
@@ -26,16 +35,19 @@ use crate::types::audit::AuditAction;
 use crate::types::setting_kind::Kind;
 use crate::wire::session::ErrorReason;
 
-/// Applies a committed setting, and informs the features and clients that depend on it.
+/// Runs when a setting's change is on this server's disk. It applies the setting, and informs the
+/// features and clients that depend on it.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.apply_settings();
 
+    // `about` is the part of a register's key that tells the settings apart.
     let is_changed =
         |setting| context.change.about == registers::cluster_setting(setting).key.about;
     if is_changed(GUESTS) || is_changed(FILE_SIZE) {
         context.changed_for_all_devices();
     }
 
+    // Each of these checks whether the changed setting is one of its own.
     super::offline::setting_changed(context);
     login::setting_changed(context);
     email::setting_changed(context);
@@ -44,18 +56,20 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
 /// Puts the stored settings into effect on this server, if they have changed.
 pub(crate) fn apply(chat: &mut Chat, node: &mut Node) {
     let mut stored = SettingValues::default();
-    for setting in ALL {
+    for setting in ALL_SETTINGS {
         stored.set(*setting, chat.state.cluster_setting(*setting));
     }
 
     if stored != node.settings.stored && !bug!(SettingsIgnored) {
         node.apply_settings(stored);
+        // Email pauses when the mail server refuses the account. The new settings may fix that.
         chat.emails.resume();
         chat.sessions.reset_rates(&node.config.limits);
     }
 }
 
-/// The query that counts what a new value would erase, if it shortens retention.
+/// Builds the disk query that counts the messages that a setting's new value would erase. Returns
+/// `None` if the value does not shorten their retention. A `value` of `None` resets the setting.
 pub(crate) fn erasure_query(
     chat: &Chat,
     node: &Node,
@@ -63,23 +77,27 @@ pub(crate) fn erasure_query(
     setting: Setting,
     value: Option<String>,
 ) -> Option<Query> {
-    let mut stored = node.settings.stored.clone();
-    stored.set(setting, value);
+    let mut proposed = node.settings.stored.clone();
+    proposed.set(setting, value);
+
+    // A retention limits both the age of a room's messages and their number.
     let old = node.default_retention();
-    let new = stored.retention(node.configured_retention());
+    let new = proposed.retention(node.configured_retention());
     if !is_shorter(new.age_ms, old.age_ms) && !is_shorter(new.messages, old.messages) {
         return None;
     }
 
     // Only rooms without a retention of their own follow the default.
-    let rooms = chat
-        .state
+    let state = &chat.state;
+    let excess_messages_by_room = state
         .sums()
-        .filter(|(room, _)| chat.state.retention(*room).is_none() && !chat.state.is_deleted(*room));
-    Some(Query::Expiring {
-        rooms: rooms.map(|(room, sum)| (room, excess(sum.messages, new.messages))).collect(),
-        before_ms: excess(now_ms, new.age_ms),
-    })
+        .filter(|(room, _)| state.retention(*room).is_none() && !state.is_deleted(*room))
+        .map(|(room, summary)| (room, excess(summary.messages, new.messages)))
+        .collect();
+
+    // Messages from before this time are too old. Without an age limit it is 0, so none are.
+    let before_ms = excess(now_ms, new.age_ms);
+    Some(Query::Expiring { rooms: excess_messages_by_room, before_ms })
 }
 
 /// Whether a new retention limit is stricter than the old one. A limit of 0 means unlimited.
@@ -99,16 +117,17 @@ impl FeatureHandler for ListClusterSettings {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let values = context.settings();
-        let settings = ALL.iter().filter_map(|setting| describe(*setting, values));
+        let settings = ALL_SETTINGS.iter().filter_map(|setting| setting_info(*setting, values));
         let list = ClusterSettingList::new(settings.collect());
         context.respond::<Self>(&list);
         Ok(())
     }
 }
 
-/// A setting's entry in the list. Returns `None` if it has no label, which means that only operators can see it.
-fn describe(setting: Setting, values: &ClusterSettings) -> Option<SettingInfo> {
+/// A setting's entry in the list. Returns `None` if the setting is only for operators.
+fn setting_info(setting: Setting, values: &ClusterSettings) -> Option<SettingInfo> {
     let label = setting.label?;
+    // The note names the listeners that refuse guests whatever this setting says.
     let description = match &values.guests_note {
         Some(note) if setting == GUESTS => format!("{} {note}", setting.description),
         _ => setting.description.to_owned(),
@@ -125,6 +144,8 @@ fn describe(setting: Setting, values: &ClusterSettings) -> Option<SettingInfo> {
     Some(fields.build())
 }
 
+/// Checks that the requester has the rank that the setting needs. An unknown key needs an
+/// administrator, and the handler then refuses it.
 fn authorize_setting(
     request: &SetClusterSetting,
     context: &mut RequestContext<'_>,
@@ -162,8 +183,8 @@ impl FeatureHandler for SetClusterSetting {
         };
 
         let value = match self.value.as_deref() {
-            Some(typed) => {
-                Some(setting.parse(typed).map_err(|_| invalid_value(setting, label, typed))?)
+            Some(input) => {
+                Some(setting.parse(input).map_err(|_| invalid_value(setting, label, input))?)
             }
             None => None,
         };
@@ -172,8 +193,11 @@ impl FeatureHandler for SetClusterSetting {
             require_own_second_factor(context)?;
         }
 
-        if !self.is_confirmed && warn_of_erasure(context, setting, value.as_deref()) {
-            return Ok(());
+        if !self.is_confirmed {
+            let has_warned = warn_of_erasure(context, setting, value.as_deref());
+            if has_warned {
+                return Ok(());
+            }
         }
 
         context.change(registers::cluster_setting(setting), &value.as_deref())?;
@@ -196,7 +220,8 @@ fn invalid_value(setting: Setting, label: &str, value: &str) -> Refusal {
     (ErrorReason::Invalid, reason)
 }
 
-/// Checks that the requester would meet the requirement of a second factor themselves, if they have a password.
+/// Checks that a requester who logs in with a password has a second factor, before they require
+/// one of everybody.
 fn require_own_second_factor(context: &RequestContext<'_>) -> Result<(), Refusal> {
     let state = context.state();
     let account = context.account();
@@ -207,8 +232,8 @@ fn require_own_second_factor(context: &RequestContext<'_>) -> Result<(), Refusal
     Ok(())
 }
 
-/// Responds with a warning if the new value shortens the retention of audit entries or of messages. Returns whether it
-/// does, in which case the value must not be written.
+/// Responds with a warning if the new value shortens the retention of audit entries or of messages.
+/// Returns `true` if it has taken over the response, in which case the value must not be written.
 fn warn_of_erasure(
     context: &mut RequestContext<'_>,
     setting: Setting,
@@ -217,6 +242,7 @@ fn warn_of_erasure(
     if setting == AUDIT_DAYS
         && let Some(warning) = super::audit::erasure_warning(context.settings(), value)
     {
+        // The text code lets the client translate the warning that follows.
         if let Some(code) = context.text_code(&warning) {
             context.answer(code);
         }
@@ -226,6 +252,7 @@ fn warn_of_erasure(
     }
 
     if let Some(query) = context.erasure_query(setting, value.map(str::to_owned)) {
+        // The warning is sent once the messages have been counted on disk.
         context.count_expiring(query);
         return true;
     }

@@ -1,7 +1,14 @@
-//! Inviting external members, and converting accounts between external and full members.
+//! Handles the requests about external members, and builds the updates that tell clients who they
+//! are.
 //!
-//! An external member is a user who sees only part of the chat. `state/external.rs` says what is
-//! hidden from them.
+//! An *external member* sees only the rooms that they were added to, and the people in those
+//! (`state/external.rs`). Their access can have an end date. Other users are *full members*.
+//! [`InviteExternal`] creates an invitation whose newcomers become external members, and
+//! [`SetExternal`] converts an account either way. An account's terms are an `Option<External>`,
+//! in which `None` means a full member.
+//!
+//! A chat can't have external members while the `guests` setting lets anyone join without an
+//! invitation: an external member could then return under a new account, and see everything.
 
 pub use chatty_protocol::features::admin::external::*;
 
@@ -23,10 +30,12 @@ use crate::text;
 use crate::types::audit::AuditAction;
 use crate::wire::session::ErrorReason;
 
-/// The update that tells a user whether they are external. It is `None` if they never were.
+/// The update that tells a user whether they are an external member. It is `None` if they never
+/// were.
 pub(crate) fn status(state: &ReplicatedState, account: AccountId) -> Option<ExternalStatus> {
     let external = state.external(account);
-    if external.is_none() && !state.has(registers::external(account)) {
+    let was_ever_converted = state.has(registers::external(account));
+    if external.is_none() && !was_ever_converted {
         return None;
     }
     Some(ExternalStatus::new(external))
@@ -39,14 +48,14 @@ pub(super) fn announce(context: &mut RequestContext<'_>, accounts: Vec<(AccountI
     }
 }
 
-/// Refuses a setting with which an external member could come back as a stranger, and see
-/// everything.
+/// Checks that a setting's new value doesn't let anyone join a chat that has external members.
 pub(crate) fn check_setting(
     state: &ReplicatedState,
     setting: Setting,
     value: Option<&str>,
 ) -> Result<(), Refusal> {
-    if setting != GUESTS || value != Some("yes") || !state.has_external_members() {
+    let lets_anyone_join = setting == GUESTS && value == Some("yes");
+    if !lets_anyone_join || !state.has_external_members() {
         return Ok(());
     }
     let reason = text!(
@@ -56,8 +65,9 @@ pub(crate) fn check_setting(
     Err((ErrorReason::Conflict, reason))
 }
 
-/// Checks that this chat can have external members.
-fn check_possible(context: &RequestContext<'_>) -> Result<(), Refusal> {
+/// Checks that this chat can have external members: all servers support them, and nobody can join
+/// without an invitation.
+fn check_chat_allows_external(context: &RequestContext<'_>) -> Result<(), Refusal> {
     context.require_feature(EXTERNAL)?;
     if !context.admits_strangers() {
         return Ok(());
@@ -70,36 +80,48 @@ fn check_possible(context: &RequestContext<'_>) -> Result<(), Refusal> {
     Err((ErrorReason::Conflict, reason))
 }
 
-/// Marks an invitation that is about to be written as one for external members. The mark comes
-/// first in the log, so no server has only the invitation.
-pub(crate) fn mark_invitation(context: &mut RequestContext<'_>, id: u128) -> Result<(), Refusal> {
-    context
-        .change_as(Author::without_session(context.account()), registers::admits_external(id), &())
-        .map(drop)
+/// Marks an invitation as one for external members. Call this before writing the invitation: the
+/// mark then comes first in the log, so no server has the invitation without it.
+pub(crate) fn mark_invitation(
+    context: &mut RequestContext<'_>,
+    invitation_id: u128,
+) -> Result<(), Refusal> {
+    let author = Author::without_session(context.account());
+    context.change_as(author, registers::admits_external(invitation_id), &())?;
+    Ok(())
 }
 
-/// Makes an account external because its user was a guest in an imported chat. It never overrides
-/// an administrator's decision.
+/// Makes an account an external member, because its user had only guest access in the chat from
+/// which they were imported.
+///
+/// The account stays as it is if it holds an imported identity that was a full member there, if it
+/// administers this chat, or if its membership has been set before.
 pub(crate) fn keep_guest_external(
     context: &mut RequestContext<'_>,
     account: AccountId,
 ) -> Result<(), Refusal> {
     let state = context.state();
-    let was_member = state.identities_of(account).any(|identity| !state.was_guest(identity));
-    if was_member || state.can_administer(account) || state.has(registers::external(account)) {
+    let was_full_member = state.identities_of(account).any(|identity| !state.was_guest(identity));
+    let is_already_set = state.has(registers::external(account));
+    if was_full_member || state.can_administer(account) || is_already_set {
         return Ok(());
     }
+
+    // The default terms have no end date.
     context.write_own_of(account, registers::external(account), &Some(External::default()))
 }
 
+/// The ordinary invitation with the same room, expiry and number of uses.
 const fn as_invite(request: &InviteExternal) -> Invite {
     Invite { room: Some(request.room), until_ms: request.until_ms, people: request.people }
 }
 
+/// Checks that the requester can invite people to the chat, and to the room.
 fn authorize_inviter(
     request: &InviteExternal,
     context: &mut RequestContext<'_>,
 ) -> Result<(), Refusal> {
+    // `require_rank` would refuse a plain member too, but with a less specific reason.
     if context.chat_rank() == ChatRank::Member {
         let reason = text!(
             "external-inviters-only",
@@ -121,12 +143,14 @@ impl FeatureHandler for InviteExternal {
     const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        check_possible(context)?;
-        invite::create(&as_invite(self), context, |context, id| {
+        check_chat_allows_external(context)?;
+
+        // The closure runs just before the invitation is written.
+        invite::create(&as_invite(self), context, |context, invitation_id| {
             let draft = Draft::new(AuditAction::ExternalInvitationCreated, context.account());
-            let detail = InvitationId::of(id).to_string();
+            let detail = InvitationId::of(invitation_id).to_string();
             context.audit(draft.room(self.room).until(self.until_ms).detail(&detail));
-            mark_invitation(context, id)
+            mark_invitation(context, invitation_id)
         })
     }
 
@@ -154,57 +178,69 @@ impl FeatureHandler for SetExternal {
             ));
         }
 
+        // This refuses a visitor, who has a nickname but no account.
         state.require_account(account)?;
-        // Skip a redundant write. For a full member, do so even on a server that lags behind,
-        // because the write would end their roles.
-        if state.external(account) == external && (external.is_none() || context.is_caught_up()) {
+
+        // Skip a redundant write. A server that lags behind normally writes anyway, but not for a
+        // full member, because every write to this register ends the user's roles.
+        let is_unchanged = state.external(account) == external;
+        let is_to_be_full_member = external.is_none();
+        if is_unchanged && (is_to_be_full_member || context.is_caught_up()) {
             context.done();
             return Ok(());
         }
 
-        let mut draft = Draft::new(AuditAction::MadeFullMember, context.account());
         if let Some(External { ends_ms, .. }) = external {
-            if account == context.account()
-                || !context.state().account_kind(account).can(Ability::LogIn)
-            {
-                return Err((
-                    ErrorReason::Forbidden,
-                    text!(
-                        "external-not-possible",
-                        "you can't make yourself or an app an external member"
-                    ),
-                ));
-            }
+            check_can_become_external(context, account)?;
+            check_chat_allows_external(context)?;
 
-            check_possible(context)?;
-            draft = Draft::new(AuditAction::MadeExternal, context.account())
-                .until(ends_ms.unwrap_or(0));
-        }
+            // For the audit log, an end of 0 means never.
+            let draft = Draft::new(AuditAction::MadeExternal, context.account());
+            context.audit(draft.until(ends_ms.unwrap_or(0)).target(account));
 
-        context.audit(draft.target(account));
-        if external.is_some() {
+            // An external member can't be a founder. The closure selects all of their rooms.
             transfer_to_heirs(context, account, |_| true)?;
+        } else {
+            let draft = Draft::new(AuditAction::MadeFullMember, context.account());
+            context.audit(draft.target(account));
         }
+
         context.change(registers::external(account), &external)?;
         context.done();
         Ok(())
     }
 }
 
-/// The update about a room's external members. It is `None` if the chat has never had any.
-pub(crate) fn members(state: &ReplicatedState, room: RoomId) -> Option<ExternalMembers> {
-    let mut accounts =
-        state.subjects(registers::EXTERNAL, RoomId::cluster()).map(AccountId::new).peekable();
-    accounts.peek()?;
-
-    let members: Vec<_> = accounts
-        .filter(|account| state.is_member(room, *account) && state.is_external(*account))
-        .collect();
-    let first = members.first().map(|account| (*account, state.nick(*account).unwrap_or_default()));
-    Some(ExternalMembers::new(room, u32::try_from(members.len()).unwrap_or(u32::MAX), first))
+/// Checks that an account belongs to a person other than the requester.
+fn check_can_become_external(
+    context: &RequestContext<'_>,
+    account: AccountId,
+) -> Result<(), Refusal> {
+    if account == context.account() || !context.state().account_kind(account).can(Ability::LogIn) {
+        let reason =
+            text!("external-not-possible", "you can't make yourself or an app an external member");
+        return Err((ErrorReason::Forbidden, reason));
+    }
+    Ok(())
 }
 
-/// The update about the `guests` setting. It is `None` if that was never set.
+/// The update that counts a room's external members, and names one of them. It is `None` if the
+/// chat has never had any.
+pub(crate) fn members(state: &ReplicatedState, room: RoomId) -> Option<ExternalMembers> {
+    // The candidates are external members now, or once were. Without any, there is no update.
+    let mut candidates = state.subjects(EXTERNAL, RoomId::cluster()).map(AccountId::new).peekable();
+    candidates.peek()?;
+
+    let members: Vec<_> = candidates
+        .filter(|account| state.is_member(room, *account) && state.is_external(*account))
+        .collect();
+    let count = u32::try_from(members.len()).unwrap_or(u32::MAX);
+    let first = members.first().map(|account| (*account, state.nick(*account).unwrap_or_default()));
+    Some(ExternalMembers::new(room, count, first))
+}
+
+/// The update that says whether joining needs an invitation. It is `None` if the `guests` setting
+/// was never set.
 pub(crate) fn guest_setting(state: &ReplicatedState) -> Option<GuestSetting> {
     if !state.was_ever_set(GUESTS) {
         return None;
@@ -213,14 +249,17 @@ pub(crate) fn guest_setting(state: &ReplicatedState) -> Option<GuestSetting> {
     Some(GuestSetting::new(requires_invitation))
 }
 
-/// Updates sessions and lists after a user has become an external or a full member.
+/// Runs when a user's conversion to an external or a full member is on this server's disk. It
+/// updates their sessions, and the profiles and member lists that clients see.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    let subject = context.subject();
-    context.review_sessions(subject);
+    let user = context.subject();
+    context.review_sessions(user);
     context.people_watchers().any_profile_changed();
-    for room in context.state().memberships(subject).collect::<Vec<_>>() {
+    for room in context.state().memberships(user).collect::<Vec<_>>() {
         context.members_changed(room);
     }
+
+    // The user may also have lost a role.
     super::administrators::changed(context);
-    crate::chat::features::moderation::reports::on_role_changed(context, subject);
+    crate::chat::features::moderation::reports::on_role_changed(context, user);
 }

@@ -1,8 +1,9 @@
-//! Releasing the name of a guest who does not return.
+//! Handles [`FreeName`], with which the owner releases the nickname of a guest who does not return,
+//! so that someone else can take it. A *guest* is a user who has an account but has not registered.
 //!
-//! This happens automatically thirty days after a guest's last visit
+//! Servers release such a name by themselves thirty days after the guest's last visit
 //! (`sessions/auth/guest_expiry.rs`). Earlier releases did not record visits, so older guests keep
-//! their names until the cluster's owner releases them.
+//! their names until the owner releases them.
 
 pub use chatty_protocol::features::admin::free_name::FreeName;
 
@@ -67,21 +68,20 @@ impl FeatureHandler for FreeName {
             return Err((ErrorReason::NotReady, reason));
         }
 
+        // A server that lags behind can't be sure that the write is redundant.
         if !state.is_freed(self.account) || !context.is_caught_up() {
-            // Stored in the guest's own room, as if they had given up the name. It overrides their
-            // claim to it.
-            let claim = RegisterKey::Nick(self.account);
-            context.audit(
-                Draft::new(AuditAction::NameReleased, context.account()).target(self.account),
-            );
-            context.store_for(
-                self.account,
-                registers::guest_usage(self.account),
-                &GuestUsage::Freed,
-                claim,
-            )?;
+            release_name(context, self.account)?;
         }
         context.done();
         Ok(())
     }
+}
+
+/// Writes the release on the guest's behalf, as if they had given up the name themselves.
+fn release_name(context: &mut RequestContext<'_>, guest: AccountId) -> Result<(), Refusal> {
+    context.audit(Draft::new(AuditAction::NameReleased, context.account()).target(guest));
+
+    // A release only counts if it is newer than the guest's request for the nickname.
+    let must_follow = RegisterKey::Nick(guest);
+    context.store_for(guest, registers::guest_usage(guest), &GuestUsage::Freed, must_follow)
 }

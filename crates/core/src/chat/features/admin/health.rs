@@ -1,4 +1,8 @@
-//! The cluster's health: the problems that a person must act on.
+//! Reports the cluster's health to clients.
+//!
+//! A *problem* is something that a person must act on, and a *warning* is something that can wait.
+//! Anyone can ask for both with [`GetHealth`], even without an account. The owner and
+//! administrators also receive the problems without asking, whenever those change.
 
 pub use chatty_protocol::features::admin::health::{GetHealth, HealthReport, HealthWarnings};
 
@@ -7,6 +11,7 @@ use crate::chat::access::Scope;
 use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 
+/// The problems of this server and of the servers that it is linked to.
 pub(crate) fn health_report(chat: &Chat) -> HealthReport {
     HealthReport::new(chat.problems.all())
 }
@@ -32,10 +37,14 @@ impl FeatureHandler for GetHealth {
 
 /// Schedules a report for the owner and administrators if the problems have changed.
 pub(crate) fn notify_administrators(chat: &mut Chat) {
-    if chat.problems.take_changed() {
-        for (account, _) in
-            chat.sessions.index.all().filter(|(account, _)| chat.state.can_administer(*account))
-        {
+    let have_problems_changed = chat.problems.take_changed();
+    if !have_problems_changed {
+        return;
+    }
+
+    for (account, _) in chat.sessions.index.all() {
+        if chat.state.can_administer(account) {
+            // This has the account's state sent again, which includes the health report.
             chat.sessions.subscriptions.account_state_changed(account);
         }
     }

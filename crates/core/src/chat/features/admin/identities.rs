@@ -1,5 +1,10 @@
-//! Listing imported identities and assigning them to accounts. `chat/state/imported.rs` derives what
-//! an assignment grants.
+//! Handles the requests with which the owner lists imported identities and assigns them to
+//! accounts.
+//!
+//! An *identity* stands for a user of another chat whose history was imported. It has an
+//! `AccountId` of its own, but nobody can log in to it. The account that it is assigned to is its
+//! *holder*, which gets the identity's messages and becomes a member of its rooms.
+//! `chat/state/imported.rs` derives all of that from the one register that names the holder.
 
 pub use chatty_protocol::features::admin::identities::{
     AssignIdentity, HELD_MAX, IdentityContact, IdentityDetails, IdentityList, IdentityProfile,
@@ -27,42 +32,46 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::to_bytes;
 use crate::wire::session::ErrorReason;
 
-/// The size of a list entry in bytes, excluding its strings.
+/// The bytes that an entry counts for when a list is split into chunks, excluding its strings and
+/// details.
 const ENTRY_BYTES: usize = 64;
 
+/// The update that tells a user which identities they hold. It is `None` if the cluster has never
+/// assigned an identity to anyone.
 pub(crate) fn own_identities(state: &ReplicatedState, account: AccountId) -> Option<OwnIdentities> {
-    state.features(ASSIGNMENT, RoomId::cluster()).next()?;
-    Some(OwnIdentities::new(state.identities_of(account).collect()))
+    let has_assignments = state.features(ASSIGNMENT, RoomId::cluster()).next().is_some();
+    has_assignments.then(|| OwnIdentities::new(state.identities_of(account).collect()))
 }
 
-/// Describes an identity, apart from its invitations.
+/// Builds an identity's entry in the list, apart from its invitations. Returns `None` if there is
+/// no such identity.
 pub(crate) fn imported_identity(
     state: &ReplicatedState,
     id: AccountId,
 ) -> Option<ImportedIdentity> {
     let holder = state.identity_holder(id).map(|holder| (holder, state.display_name(holder)));
-    let mut listed = ImportedIdentity::default();
-    listed.id = id;
-    listed.profile = state.identity(id)?;
-    listed.holder = holder;
-    listed.details.full_name = state.profile_field(id, ProfileField::Name);
-    listed.details.contact = state.identity_contact(id);
+    let mut entry = ImportedIdentity::default();
+    entry.id = id;
+    entry.profile = state.identity(id)?;
+    entry.holder = holder;
+    entry.details.full_name = state.profile_field(id, ProfileField::Name);
+    entry.details.contact = state.identity_contact(id);
 
     for room in state.identity_rooms(id) {
         match RoomRules::of(state, room).door {
-            Door::Open => listed.public_rooms += 1,
-            Door::Invited => listed.private_rooms += 1,
+            Door::Open => entry.public_rooms += 1,
+            Door::Invited => entry.private_rooms += 1,
         }
     }
-    Some(listed)
+    Some(entry)
 }
 
 impl ListEntry for ImportedIdentity {
     fn bytes(&self) -> usize {
         let IdentityProfile { name, source, source_id, .. } = &self.profile;
-        let holder = self.holder.as_ref().map_or(0, |(_, nick)| nick.len());
-        let details = to_bytes(&self.details).len();
-        ENTRY_BYTES + details + name.len() + source.len() + source_id.len() + holder
+        let holder_bytes = self.holder.as_ref().map_or(0, |(_, nick)| nick.len());
+        let details_bytes = to_bytes(&self.details).len();
+        ENTRY_BYTES + details_bytes + name.len() + source.len() + source_id.len() + holder_bytes
     }
 }
 
@@ -76,25 +85,33 @@ impl FeatureHandler for ListIdentities {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        // If the server is over its limit for lists, `pay_list` refuses the request itself.
         if !context.pay_list(LIST_ENTRIES_MAX) {
             return Ok(());
         }
 
         let state = context.state();
-        let all = state.identities_after(self.after);
-        let page = all.filter_map(|id| imported_identity(state, id)).take(LIST_ENTRIES_MAX);
-        let mut page: Vec<_> = page.collect();
+        let mut page: Vec<_> = state
+            .identities_after(self.after)
+            .filter_map(|id| imported_identity(state, id))
+            .take(LIST_ENTRIES_MAX)
+            .collect();
+
+        // Add each identity's valid personal invitations, with which its user can claim it.
         let validator = Validator::new(state, context.clock_ms());
         for identity in &mut page {
             identity.details.invitations = validator.pending_for(identity.id);
         }
 
+        // Someone who was a guest in the other chat is invited as an external member.
         let guests = page
             .iter()
-            .filter(|identity| state.has(registers::admits_external(identity.id.bits())));
-        let guests = guests.map(|identity| (identity.id, External::default())).collect();
+            .filter(|identity| state.was_guest(identity.id))
+            .map(|identity| (identity.id, External::default()))
+            .collect();
         external::announce(context, guests);
-        context.answer_list(page, |identities, _| IdentityList::new(identities).to_item());
+
+        context.answer_list(page, |identities, _has_more| IdentityList::new(identities).to_item());
         context.done();
         Ok(())
     }
@@ -117,12 +134,14 @@ impl FeatureHandler for AssignIdentity {
             ));
         }
 
+        // Skip a redundant write, unless this server lags behind and can't be sure.
         let is_unchanged = state.identity_holder(self.identity) == self.account;
         if is_unchanged && context.is_caught_up() {
             context.done();
             return Ok(());
         }
 
+        // Without an account, the request takes the identity from its holder.
         if let Some(account) = self.account {
             if state.nick(account).is_none() {
                 return Err((
@@ -131,6 +150,7 @@ impl FeatureHandler for AssignIdentity {
                 ));
             }
 
+            // This refuses a visitor, who has a nickname but no account.
             state.require_account(account)?;
             if !is_unchanged {
                 context.require_able(account, Ability::LogIn)?;
@@ -139,6 +159,8 @@ impl FeatureHandler for AssignIdentity {
         }
 
         context.change(registers::assignment(self.identity), &self.account)?;
+
+        // Once the linked servers have the change, the request runs again as a retry, and responds.
         context.rerun_when_settled();
         Ok(())
     }
@@ -159,32 +181,35 @@ pub(crate) fn check_held_limit(state: &ReplicatedState, account: AccountId) -> R
     Err((ErrorReason::Full, reason))
 }
 
-/// Shows an identity's rooms to its new holder, and closes the private ones for the previous one.
+/// Runs when an assignment is on this server's disk. It shows the identity's rooms to the new
+/// holder, and closes the private ones for the previous holder.
 pub(crate) fn assigned(context: &mut CommitContext<'_>) {
     let identity = context.subject();
     for room in context.state().identity_rooms(identity).collect::<Vec<_>>() {
         context.members_changed(room);
-        let reason = fixed_texts::CLOSED_IDENTITY_LOST;
-        context.evict_unauthorized(room, context.change.nick.clone(), reason);
+        let assigned_by = context.change.nick.clone();
+        context.evict_unauthorized(room, assigned_by, fixed_texts::CLOSED_IDENTITY_LOST);
     }
+
     if let Some(holder) = context.state().identity_holder(identity) {
         context.changed_everywhere(holder);
         context.people_watchers().profile_changed(holder);
     }
 
+    // The owner may have taken the identity from a previous holder, whose profile inherited from
+    // it. The change doesn't name that holder, so all watched profiles are checked.
     if owner(context.state()) == Some(context.event.actor) {
         context.people_watchers().any_profile_changed();
     }
 }
 
-/// Shows a room to the holders of the identities that an import has added to it.
+/// Runs when an import has added identities to a room. It shows the room to their holders.
 pub(crate) fn members_imported(context: &mut CommitContext<'_>) {
     let room = context.event.room;
     context.members_changed(room);
-    context
-        .state()
-        .members(room)
-        .collect::<Vec<_>>()
-        .into_iter()
-        .for_each(|who| context.changed_for(who));
+
+    let members: Vec<_> = context.state().members(room).collect();
+    for member in members {
+        context.changed_for(member);
+    }
 }

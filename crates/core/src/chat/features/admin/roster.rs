@@ -1,4 +1,5 @@
-//! The cluster's current servers, for commands that query each of them.
+//! Handles [`GetRoster`], which lists the cluster's current servers. Commands use it to find the
+//! servers and then query each of them. It needs no account.
 
 use chatty_protocol::features::admin::roster::ServerRosterFields;
 pub use chatty_protocol::features::admin::roster::{GetRoster, ServerRoster};
@@ -18,6 +19,9 @@ impl FeatureHandler for GetRoster {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let members = context.members();
+
+        // The version lets the client pick the newest of several servers' answers. It compares by
+        // era first: a recovery starts a new era of rosters.
         let version = context.roster_id().map(|id| (id.era.counter.into(), id.number));
         let roster = ServerRosterFields {
             sender: context.server_name().clone(),

@@ -1,4 +1,11 @@
-//! The cluster's sites and links, as one server sees them.
+//! Builds the updates that describe the cluster's sites and links, as this server sees them.
+//!
+//! A *site* is a group of servers in one location. The main site has no name, so it appears as
+//! `None`. A server at another site is *away* while its link to this server is down, and a site is
+//! away while all of its servers are.
+//!
+//! Clients receive a [`SitesUpdate`] after they attach, and whenever a server connects or
+//! disconnects. A [`NetworkStatus`] is sent with the server's status.
 
 use std::collections::BTreeSet;
 
@@ -6,26 +13,51 @@ pub use chatty_protocol::features::admin::sites::{LinkDetails, NetworkStatus, Si
 use chatty_protocol::features::admin::sites::{LinkDetailsFields, NetworkStatusFields};
 
 use crate::node::Node;
+use crate::types::id::ServerName;
 use crate::types::roster::Stage;
 
+/// Lists the servers at other sites, and the sites that are away. Returns `None` if the cluster has
+/// no sites.
 pub(crate) fn sites_update(node: &Node) -> Option<SitesUpdate> {
-    let members = Some(node.members()).filter(|members| members.has_sites())?;
-    let remote = members
+    let members = node.members();
+    if !members.has_sites() {
+        return None;
+    }
+
+    // A server in the stage `Full` is neither joining nor leaving the cluster.
+    let remote_servers: Vec<_> = members
         .stages()
-        .filter(|(server, stage)| *stage == Stage::Full && members.is_remote(&server.name));
-    let servers: Vec<_> = remote.map(|(server, _)| server.clone()).collect();
-    let sites: BTreeSet<_> = servers.iter().map(|server| members.site(&server.name)).collect();
-    let away = sites.into_iter().filter_map(|site| {
-        let mut there = servers.iter().filter(|server| members.site(&server.name) == site);
-        Some((
-            site.cloned(),
-            there.try_fold(0, |ms, server| Some(node.away_since_ms(&server.name)?.max(ms)))?,
-        ))
-    });
-    let away = away.collect();
-    Some(SitesUpdate::new(servers, away))
+        .filter(|(server, stage)| *stage == Stage::Full && members.is_remote(&server.name))
+        .map(|(server, _)| server.clone())
+        .collect();
+    let remote_sites: BTreeSet<_> =
+        remote_servers.iter().map(|server| members.site(&server.name)).collect();
+
+    let mut away_sites = Vec::new();
+    for site in remote_sites {
+        let names = remote_servers.iter().map(|server| &server.name);
+        let names_at_site = names.filter(|name| members.site(name) == site);
+        if let Some(since_ms) = all_away_since_ms(node, names_at_site) {
+            away_sites.push((site.cloned(), since_ms));
+        }
+    }
+    Some(SitesUpdate::new(remote_servers, away_sites))
 }
 
+/// When the last of these servers went away, in Unix milliseconds. Returns `None` if any of them is
+/// not away.
+fn all_away_since_ms<'a>(
+    node: &Node,
+    servers: impl Iterator<Item = &'a ServerName>,
+) -> Option<u64> {
+    let mut latest_ms: u64 = 0;
+    for server in servers {
+        latest_ms = latest_ms.max(node.away_since_ms(server)?);
+    }
+    Some(latest_ms)
+}
+
+/// Describes this server's site and clock, and its link to each server that it should be linked to.
 pub(crate) fn network_status(node: &Node) -> NetworkStatus {
     let members = node.members();
     let peers = members

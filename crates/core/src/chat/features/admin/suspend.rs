@@ -1,5 +1,11 @@
-//! Suspending an account. Its sessions end as each server receives the change, and it cannot
-//! attach. Its messages remain.
+//! Handles [`Suspend`], with which an administrator suspends an account or lifts its suspension.
+//!
+//! A suspended user's sessions end as each server receives the change, and they cannot attach
+//! again. Their messages remain. The user's register holds the suspension's [`Term`] and its
+//! reason. Lifting a suspension writes [`Term::Over`].
+//!
+//! A *visitor* is a user without an account, and gets a new ID with each connection. So a visitor's
+//! suspension also stores a *trace*, which has their nickname, to recognize them when they return.
 
 pub use chatty_protocol::features::admin::suspend::{Suspend, Term};
 
@@ -17,41 +23,44 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::translatable::Text;
 use crate::wire::session::{ErrorReason, TOPIC_BYTES_MAX};
 
-/// The maximum number of suspensions.
-const SUSPENDED_STORED_MAX: usize = 100_000;
+/// The maximum number of suspensions that are in effect at once.
+const SUSPENSIONS_MAX: usize = 100_000;
 
-/// The term of a user's current suspension.
+/// The stored term of a user's suspension. Returns `None` if they are not suspended now.
 pub(super) fn active_term(
     state: &ReplicatedState,
     now_ms: u64,
     account: AccountId,
 ) -> Option<Term> {
-    suspension(state, now_ms, account)?;
-    state.get(registers::suspension(account)).map(|(term, ..)| term)
+    let is_suspended = suspension(state, now_ms, account).is_some();
+    let (term, _reason, _trace) = state.get(registers::suspension(account))?;
+    is_suspended.then_some(term)
 }
 
-/// The suspension message for a new visitor (a user without an account) who was suspended in an
-/// earlier connection.
+/// The message that refuses a new visitor, if they are probably the same person as an earlier
+/// visitor who is still suspended.
 pub(crate) fn inherited(
     state: &ReplicatedState,
     now_ms: u64,
     visitor: AccountId,
     nick: &str,
 ) -> Option<Text> {
-    let earlier = state.restricted_predecessors(
+    let earlier_visitors = state.restricted_predecessors(
         registers::suspension,
-        |(.., trace)| trace.or_default(),
+        |(_term, _reason, trace)| trace.or_default(),
         visitor,
         nick,
     );
-    earlier.into_iter().find_map(|account| suspension(state, now_ms, account))
+    earlier_visitors.into_iter().find_map(|account| suspension(state, now_ms, account))
 }
 
-/// The visitors who are suspended, with their last names.
+/// The visitors who have a stored suspension, each with the nickname in its trace.
 pub(crate) fn visitors(state: &ReplicatedState) -> impl Iterator<Item = (AccountId, String)> {
     state.subjects(SUSPENDED, RoomId::cluster()).map(AccountId::new).filter_map(|account| {
-        let (.., trace) = state.get(registers::suspension(account))?;
-        Some((account, trace.or_default()?.nick))
+        let (_term, _reason, trace) = state.get(registers::suspension(account))?;
+        // Only a visitor's suspension has a trace.
+        let trace = trace.or_default()?;
+        Some((account, trace.nick))
     })
 }
 
@@ -72,18 +81,19 @@ impl FeatureHandler for Suspend {
 
         let is_suspended = suspension(context.state(), context.clock_ms(), self.account).is_some();
         if self.term == Term::Over && !is_suspended && context.is_caught_up() {
-            // A write would look like a suspension that has ended, and end the user's invitations.
+            // There is nothing to lift. Writing `Term::Over` would look like a suspension that has
+            // ended, which makes the user's invitations invalid.
             context.done();
             return Ok(());
         }
 
         let register = registers::suspension(self.account);
-        let full = text!(
+        let reason_if_full = text!(
             "limit-suspensions",
             "the limit of {max} suspended accounts has been reached",
-            max = SUSPENDED_STORED_MAX
+            max = SUSPENSIONS_MAX
         );
-        context.require_capacity(register, SUSPENDED_STORED_MAX, full)?;
+        context.require_capacity(register, SUSPENSIONS_MAX, reason_if_full)?;
 
         let trace = Trailing::of(context.visitor_trace(self.account));
         context.change(register, &(self.term, self.reason.as_str(), trace))?;
@@ -111,8 +121,11 @@ fn check_target(request: &Suspend, context: &RequestContext<'_>) -> Result<(), R
         return Err((ErrorReason::NoSuchPerson, reason));
     }
 
-    let ends_ms = context.state().external(account).and_then(|external| external.ends_ms);
-    if request.term == Term::Over && ends_ms.is_some_and(|ends_ms| ends_ms <= context.clock_ms()) {
+    // An external member whose access has ended counts as suspended. Only a new end date lifts
+    // that.
+    let access_ends_ms = context.state().external(account).and_then(|external| external.ends_ms);
+    let has_access_ended = access_ends_ms.is_some_and(|ends_ms| ends_ms <= context.clock_ms());
+    if request.term == Term::Over && has_access_ended {
         let reason = text!(
             "external-extend-first",
             "the end date of {nick} has passed; first change it under People, in the web app's administration",
@@ -123,11 +136,12 @@ fn check_target(request: &Suspend, context: &RequestContext<'_>) -> Result<(), R
     Ok(())
 }
 
-/// Ends the user's sessions.
+/// Runs when a suspension or its lifting is on this server's disk. It updates the user's profile
+/// for those who watch it, and ends the user's sessions if they are suspended now.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    let subject = context.subject();
-    context.people_watchers().profile_changed(subject);
-    context.review_sessions(subject);
+    let user = context.subject();
+    context.people_watchers().profile_changed(user);
+    context.review_sessions(user);
 }
 
 #[cfg(test)]
@@ -142,14 +156,18 @@ mod tests {
     fn owner_is_never_suspended() {
         let mut state = ReplicatedState::default();
         let ann = AccountId::new(1);
+        // Writes a register of the cluster, and returns whether Ann is suspended afterwards.
         let mut is_suspended_after = |feature, about, value: Vec<u8>| {
             let value = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: ann };
             state.write_for_tests(RegisterKey::Feature(feature, RoomId::cluster(), about), value);
             suspension(&state, 9, ann).is_some()
         };
-        let suspended = postcard::to_allocvec(&(Term::ForGood, "spam")).unwrap();
-        assert!(is_suspended_after(SUSPENDED, ann.bits(), suspended));
-        let owns = postcard::to_allocvec(&(5_u64, ann)).unwrap();
-        assert!(!is_suspended_after(OWNER, 1, owns));
+
+        let suspension_value = postcard::to_allocvec(&(Term::ForGood, "spam")).unwrap();
+        assert!(is_suspended_after(SUSPENDED, ann.bits(), suspension_value));
+
+        // A grant of ownership is encoded as its time and its account.
+        let grant_value = postcard::to_allocvec(&(5_u64, ann)).unwrap();
+        assert!(!is_suspended_after(OWNER, 1, grant_value));
     }
 }
