@@ -1,9 +1,18 @@
-//! Passes a user's commands and clicks (*interactions*) to an app, and the app's private replies
-//! back. None of them is stored: they go to all servers at once, and each passes them to its own
-//! sessions.
+//! Passes a user's commands and clicks (*interactions*) to an app, and the app's answers back.
 //!
-//! Links between servers buffer through short outages, so an interaction has a deadline, which the
-//! app's server checks.
+//! The user and the app may be connected to different servers. Nothing here is stored. Instead, a
+//! server broadcasts a [`Delivery`] for an account as an ephemeral event, and each server passes it
+//! to that account's sessions.
+//!
+//! 1. A user sends [`UseCommand`] or [`ClickButton`].
+//! 2. If the app has an open socket, it receives the interaction as a delivery. Otherwise the
+//!    user's server queues an [`AppRequest`], which is sent to the app's URL over HTTP.
+//! 3. The app sends [`AcknowledgeInteraction`]. It may also send [`ReplyPrivately`], whose text
+//!    only that user sees.
+//!
+//! An interaction must never run late or twice. So its [`Trigger`] has an ID, a deadline, and the
+//! name of the only server that may accept it. Links between servers buffer through short outages,
+//! so the app's server checks the deadline again.
 
 use serde::{Deserialize, Serialize};
 
@@ -24,10 +33,11 @@ use crate::types::time::Now;
 use crate::types::to_bytes;
 use crate::wire::frame::RawEphemeral;
 
-/// The number of the ephemeral event whose payload is a [`Delivery`] for its account.
+/// The number of the ephemeral event that carries a [`Delivery`]. The event's account is the
+/// recipient.
 pub(crate) const APP_EVENT: u16 = 30;
-/// The most requests to URLs that one tick can start.
-const REQUESTS_MAX: usize = 256;
+/// The maximum number of [`AppRequest`]s that can wait for the server to send them.
+const QUEUED_REQUESTS_MAX: usize = 256;
 
 /// A command or a click for an app that has a request URL and no socket.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -48,20 +58,27 @@ pub struct AppRequest {
 /// What one server sends to all servers for the sessions of an app or a user.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Delivery {
+    /// For an app: an interaction for its socket.
     ToApp(Interaction),
+    /// For a user: the app has acknowledged their interaction.
     Handled(InteractionHandled),
+    /// For a user: the app's private reply.
     Reply(PrivateReply),
-    /// An interaction went to the app's URL, and the response may arrive at any server.
-    Requested {
-        user: AccountId,
-        room: RoomId,
-    },
+    /// About an app: an interaction went to its URL. No session receives this. It only lets every
+    /// server accept the app's answer, which may arrive at any of them.
+    Requested { user: AccountId, room: RoomId },
+    /// For a user: a layout that the app shows them (`views.rs`).
     View(AppView),
+    /// For a user: the app's answer to a form that they submitted.
     Form(FormAnswered),
 }
 
 /// Sends a delivery to an account's sessions on all servers.
-pub(super) fn send(context: &mut RequestContext<'_>, account: AccountId, delivery: &Delivery) {
+pub(super) fn send_delivery(
+    context: &mut RequestContext<'_>,
+    account: AccountId,
+    delivery: &Delivery,
+) {
     let event = RawEphemeral {
         account,
         room: RoomId::cluster(),
@@ -73,21 +90,29 @@ pub(super) fn send(context: &mut RequestContext<'_>, account: AccountId, deliver
 
 /// Passes a [`Delivery`] to its account's sessions on this server.
 pub(crate) fn deliver(chat: &mut Chat, node: &mut Node, now: Now, event: &RawEphemeral) {
+    // Deliveries go to the same sessions as direct messages.
     let sessions: Vec<_> = chat.sessions.taking_direct(event.account).collect();
+
     match postcard::from_bytes(&event.what) {
         Ok(Delivery::ToApp(interaction))
             if node.clock.client_time_ms(now) <= interaction.deadline_ms =>
         {
-            chat.interactions.record(now.time, event.account, interaction.user, interaction.room);
+            chat.interactions.allow_answer(
+                now.time,
+                event.account,
+                interaction.user,
+                interaction.room,
+            );
             chat.send_update(node, sessions, &interaction);
         }
         Ok(Delivery::Requested { user, room }) => {
-            chat.interactions.record(now.time, event.account, user, room)
+            chat.interactions.allow_answer(now.time, event.account, user, room)
         }
         Ok(Delivery::Handled(handled)) => chat.send_update(node, sessions, &handled),
         Ok(Delivery::Reply(reply)) => chat.send_update(node, sessions, &reply),
         Ok(Delivery::View(view)) => chat.send_update(node, sessions, &view),
         Ok(Delivery::Form(answer)) => chat.send_update(node, sessions, &answer),
+        // The interaction is past its deadline, or the event can't be decoded.
         _ => {}
     }
 }
@@ -98,23 +123,27 @@ pub(super) fn require_can_post(
     app: AccountId,
     room: RoomId,
 ) -> Result<(), Refusal> {
+    // An external member can only use an app that they could write to.
     if context.state().is_external(context.account()) {
         context.state().check_direct(context.account(), app)?;
     }
-    // A direct conversation doesn't exist before its first message.
+
+    // The conversation with the app needs no check, and doesn't exist before its first message.
     if room == RoomId::direct(app, context.account()) {
         return Ok(());
     }
 
-    // `CannotWrite` tells a client to give up on a message, which this is not.
+    // `CannotWrite` tells a client to give up on a message. An interaction is not a message, so it
+    // gets another code.
     match context.authorize_conversation(room, Permission::Say) {
         Err((ErrorReason::CannotWrite, reason)) => Err((ErrorReason::Forbidden, reason)),
         result => result,
     }
 }
 
-/// Sends an interaction to an app: over its socket if that is open, or else to its request URL.
-pub(super) fn start(
+/// Sends an interaction to an app, and responds to the user. It goes over the app's socket if that
+/// is open, or else to its request URL.
+pub(super) fn start_interaction(
     context: &mut RequestContext<'_>,
     trigger: &Trigger,
     app: AccountId,
@@ -123,12 +152,16 @@ pub(super) fn start(
 ) -> Result<(), Refusal> {
     let state = context.state();
     let now_ms = context.clock_ms();
-    let (_, setup) = require(state, app)?;
+    let user = context.account();
+    let (_, setup) = require_app(state, app)?;
+
+    // An app can be paused, or limited to posting, because of its responsible user's account.
     check_active(state, now_ms, app, Scope::Bot).map_err(|_| not_connected(context, app))?;
     if state.can_only_post(app) {
         return Err((ErrorReason::Conflict, posting_only()));
     }
 
+    // Only the server that the trigger names can know whether the interaction has already run.
     if trigger.server != *context.server_name() || now_ms > trigger.deadline_ms {
         let reason = text!(
             "app-interrupted",
@@ -138,25 +171,23 @@ pub(super) fn start(
     }
 
     // The app has already received this interaction.
-    if context.interactions().is_used(context.account(), trigger.id) {
+    if context.interactions().is_trigger_used(user, trigger.id) {
         context.done();
         return Ok(());
     }
 
     let socket = context.app_socket(app);
     let deadline_ms = trigger.deadline_ms.min(now_ms + INTERACTION_MS);
-    let interaction =
-        Interaction::new(trigger.id, deadline_ms, socket.id, context.account(), room, input);
+    let interaction = Interaction::new(trigger.id, deadline_ms, socket.id, user, room, input);
     if socket.is_open {
-        send(context, app, &Delivery::ToApp(interaction));
+        send_delivery(context, app, &Delivery::ToApp(interaction));
     } else {
         let request = url_request(context, app, setup.url, interaction)?;
         context.queue_app_request(request);
-        send(context, app, &Delivery::Requested { user: context.account(), room });
+        send_delivery(context, app, &Delivery::Requested { user, room });
     }
 
-    let user = context.account();
-    context.interactions_mut().set_used(now_ms, user, trigger);
+    context.interactions_mut().mark_trigger_used(now_ms, user, trigger);
     context.done();
     Ok(())
 }
@@ -168,27 +199,28 @@ fn url_request(
     url: String,
     interaction: Interaction,
 ) -> Result<AppRequest, Refusal> {
-    // Opening an App Home is an event, and events only go to a socket.
+    // In Slack's API, opening an App Home is an event, and apps only get events over a socket.
     let can_send = !url.is_empty()
         && interaction.input != InteractionInput::HomeOpened
-        && context.queued_app_requests() < REQUESTS_MAX;
+        && context.queued_app_requests() < QUEUED_REQUESTS_MAX;
     if !can_send {
         return Err(not_connected(context, app));
     }
 
     let state = context.state();
     let newest_token = api_tokens::active(state, app).max_by_key(|token| token.created_ms);
-    let id = newest_token.ok_or_else(|| not_connected(context, app))?.id;
+    let token_id = newest_token.ok_or_else(|| not_connected(context, app))?.id;
     let key = context.token_key();
     Ok(AppRequest {
         url,
         private_hosts: state.cluster_setting(APPS_PRIVATE_HOSTS).unwrap_or_default(),
-        token: api_tokens::seal(key, BOT_TOKEN_PREFIX, app, id),
-        signing_secret: signing_secret(key, app, id),
+        token: api_tokens::seal(key, BOT_TOKEN_PREFIX, app, token_id),
+        signing_secret: signing_secret(key, app, token_id),
         interaction,
     })
 }
 
+/// The refusal for an interaction that can't reach its app.
 fn not_connected(context: &RequestContext<'_>, app: AccountId) -> Refusal {
     (
         ErrorReason::Conflict,
@@ -216,7 +248,7 @@ impl FeatureHandler for UseCommand {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (_, setup) = require(context.state(), self.app)?;
+        let (_, setup) = require_app(context.state(), self.app)?;
         if !setup.commands.contains(&self.command) {
             return Err((
                 ErrorReason::Unknown,
@@ -225,12 +257,12 @@ impl FeatureHandler for UseCommand {
         }
 
         let input = InteractionInput::Command(self.command.clone(), self.text.clone());
-        start(context, &self.trigger, self.app, self.room, input)
+        start_interaction(context, &self.trigger, self.app, self.room, input)
     }
 }
 
-/// Checks that an app can read a room. An app that was removed from a private room must not learn
-/// who is in it.
+/// Checks that an app can read the room in which it is used. An app that was removed from a private
+/// room must not learn from their clicks who is in it.
 pub(super) fn require_app_reads(
     context: &RequestContext<'_>,
     app: AccountId,
@@ -243,41 +275,46 @@ pub(super) fn require_app_reads(
     Err((ErrorReason::Forbidden, text!("app-not-in-room", "that app is no longer in this room")))
 }
 
-/// The refusal for a click on something that is no longer as the user saw it.
-pub(super) fn changed() -> Refusal {
+/// The refusal for a click whose message, reply or view is not as the user saw it.
+pub(super) fn source_changed() -> Refusal {
     (
         ErrorReason::Conflict,
         text!("button-changed", "that message has changed; read it again before you click"),
     )
 }
 
-/// Describes the rule that [`require_may_reply`] checks.
-pub(super) const MAY_REPLY: &str = "Can react there, or answers that user's command or click";
+/// The manual's description of the rule that [`require_may_reply`] checks.
+pub(super) const MAY_REPLY_RULE: &str = "Can react there, or answers that user's command or click";
 
+/// Checks that the requesting app can show something privately to a user in a room. It can if it
+/// answers their recent interaction there, if the room is its direct conversation with them, or if
+/// it has the permission to react there.
 pub(super) fn require_may_reply(
     context: &RequestContext<'_>,
     user: AccountId,
     room: RoomId,
 ) -> Result<(), Refusal> {
     let app = context.account();
-    let is_answer = context.interactions().has(context.now.time, app, user, room);
+    let is_answer = context.interactions().can_answer(context.now.time, app, user, room);
     if is_answer || bug!(AppRepliesAnywhere) || room == RoomId::direct(app, user) {
         return Ok(());
     }
     context.authorize(room, Permission::React)
 }
 
+/// The app that made a button, and the room in which the button appears.
 fn app_and_room(source: &ButtonSource) -> (AccountId, RoomId) {
     match source {
         ButtonSource::Message(message, _) => (message.account, message.room),
         ButtonSource::Private(reply) => (reply.app, reply.room),
+        // The enum is non-exhaustive. These placeholders name no app, so the request is refused.
         _ => (AccountId::default(), RoomId::cluster()),
     }
 }
 
-/// Signs a private reply for its user. No server stores the reply, so a click brings it back, and
-/// the seal proves that it is genuine.
-fn seal(key: &TokenKey, user: AccountId, reply: &PrivateReply) -> u128 {
+/// Computes a private reply's *seal*: a signature that ties the reply to its user. No server stores
+/// the reply, so a click brings it back, and the seal proves that it is genuine.
+fn reply_seal(key: &TokenKey, user: AccountId, reply: &PrivateReply) -> u128 {
     key.sign(
         "chatty 1 private replies",
         &to_bytes(&(user, reply.app, reply.room, reply.id, &reply.buttons)),
@@ -300,28 +337,40 @@ impl FeatureHandler for ClickButton {
         let index = usize::from(self.index);
         let input = match &self.source {
             ButtonSource::Message(message, seen_edit) => {
-                let Some(details) = annotations::find(context, *message)? else { return Ok(()) };
-                let edit = details.annotations.and_then(|state| state.edit).map(|edit| edit.mid);
-                let button = details.buttons.get(index).filter(|_| edit == *seen_edit);
+                let Some(details) = annotations::find(context, *message)? else {
+                    // The request runs again after a disk read.
+                    return Ok(());
+                };
                 require_app_reads(context, app, room)?;
-                button.map(|button| InteractionInput::Click((*message).into(), button.clone()))
+
+                // An edit that the user has not seen may have put another button at this index.
+                let latest_edit =
+                    details.annotations.and_then(|state| state.edit).map(|edit| edit.mid);
+                if latest_edit != *seen_edit {
+                    return Err(source_changed());
+                }
+
+                let button = details.buttons.get(index).ok_or_else(source_changed)?;
+                InteractionInput::Click((*message).into(), button.clone())
             }
-            ButtonSource::Private(reply)
-                if reply.seal == seal(context.token_key(), context.account(), reply) =>
-            {
-                let button = reply.buttons.get(index);
-                button.map(|button| InteractionInput::PrivateClick(reply.id, button.clone()))
+            ButtonSource::Private(reply) => {
+                if reply.seal != reply_seal(context.token_key(), context.account(), reply) {
+                    return Err(source_changed());
+                }
+
+                let button = reply.buttons.get(index).ok_or_else(source_changed)?;
+                InteractionInput::PrivateClick(reply.id, button.clone())
             }
-            _ => None,
+            _ => return Err(source_changed()),
         };
-        start(context, &self.trigger, app, room, input.ok_or_else(changed)?)
+        start_interaction(context, &self.trigger, app, room, input)
     }
 }
 
 impl FeatureHandler for ReplyPrivately {
     const ACCESS: Access<Self> = Access::new(
         Scopes::BOT,
-        Needs::Rule(MAY_REPLY, |request, context| {
+        Needs::Rule(MAY_REPLY_RULE, |request, context| {
             require_may_reply(context, request.user, request.room)
         }),
         Audit::None,
@@ -335,6 +384,9 @@ impl FeatureHandler for ReplyPrivately {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_buttons(&self.buttons)?;
         let app = context.account();
+
+        // The seal is computed from the reply, so it starts as a placeholder.
+        let no_seal = 0;
         let mut reply = PrivateReply::new(
             app,
             context.nick_of(app),
@@ -342,12 +394,13 @@ impl FeatureHandler for ReplyPrivately {
             self.id,
             self.text.clone(),
             self.buttons.clone(),
-            0,
+            no_seal,
         );
+        reply.seal = reply_seal(context.token_key(), self.user, &reply);
 
-        reply.seal = seal(context.token_key(), self.user, &reply);
+        // The app is not told if the user has blocked it.
         if !ignores(context.state(), self.user, app) {
-            send(context, self.user, &Delivery::Reply(reply));
+            send_delivery(context, self.user, &Delivery::Reply(reply));
         }
         context.done();
         Ok(())
@@ -359,7 +412,7 @@ impl FeatureHandler for AcknowledgeInteraction {
     const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        send(context, self.user, &Delivery::Handled(InteractionHandled::new(self.id)));
+        send_delivery(context, self.user, &Delivery::Handled(InteractionHandled::new(self.id)));
         context.done();
         Ok(())
     }

@@ -1,7 +1,15 @@
-//! Creating, changing, listing and removing apps.
+//! Handles the requests that create, change, list and remove apps.
 //!
 //! An app's *responsible user* is the administrator who created it. Only they can change the app or
-//! replace its tokens, but any administrator can remove it.
+//! replace its tokens, but any administrator can remove it. Every user can list the apps.
+//!
+//! An app's *setup* says how users reach it: its slash commands, its request URL, and its
+//! *surfaces*, which are its App Home page and its shortcuts.
+//!
+//! Each change is answered in two steps. `execute` writes it and calls `rerun_when_settled`. Once
+//! the linked servers have the change, the request runs again as a retry, and `execute_retry`
+//! responds. Both runs derive a new app's ID and tokens from the request's change ID, so they get
+//! the same.
 
 use super::*;
 use crate::chat::access::{Scope, check_active};
@@ -14,8 +22,11 @@ use crate::chat::registers::values::StoredApiToken;
 use crate::types::audit::AuditAction;
 use crate::wire::session::validate_nick;
 
-const RESPONSIBLE: &str = "Its responsible user, while they are an administrator";
+/// The manual's description of the rule that [`require_responsible`] checks.
+const RESPONSIBLE_RULE: &str = "Its responsible user, while they are an administrator";
 
+/// The text fields of a setup, each with its size limit. The numbers of commands and shortcuts are
+/// limited by [`check_setup`], in place of the general size limit for requests.
 fn setup_texts(setup: &AppSetup) -> Vec<TextField<'_>> {
     let commands = setup.commands.iter().map(|text| TextField {
         what: "command",
@@ -72,24 +83,25 @@ fn check_setup(setup: &AppSetup) -> Result<(), Refusal> {
     Ok(())
 }
 
+/// Checks that the requester is an app's responsible user, and still an administrator.
 fn require_responsible(app: AccountId, context: &RequestContext<'_>) -> Result<(), Refusal> {
     context.require_rank(ChatRank::Administrator)?;
-    let (user, _) = require(context.state(), app)?;
-    if user == context.account() {
+    let (responsible, _) = require_app(context.state(), app)?;
+    if responsible == context.account() {
         return Ok(());
     }
 
     let reason = text!(
         "app-responsible-only",
         "only {nick} can do that; to take the app over, remove it and create it again",
-        nick = context.nick_of(user)
+        nick = context.nick_of(responsible)
     );
     Err((ErrorReason::Forbidden, reason))
 }
 
-/// The base URL of the API for apps. Handlers also call this before they write, to refuse early if
-/// there is none.
-fn api_url(context: &RequestContext<'_>) -> Result<String, Refusal> {
+/// The base URL of the API for apps. Fails if no server has a web address.
+fn require_api_url(context: &RequestContext<'_>) -> Result<String, Refusal> {
+    // Apps use the same web addresses as webhooks.
     let (origins, _) = context.listeners().webhook_origins();
     let reason = text!(
         "app-needs-address",
@@ -98,25 +110,28 @@ fn api_url(context: &RequestContext<'_>) -> Result<String, Refusal> {
     origins.first().map(|origin| format!("{origin}/api/")).ok_or((ErrorReason::Forbidden, reason))
 }
 
-fn new_token(context: &RequestContext<'_>) -> Option<StoredApiToken> {
+/// The register value of a new token. It is an `Option` because `None` revokes a token.
+fn new_token_value(context: &RequestContext<'_>) -> Option<StoredApiToken> {
     Some(StoredApiToken { name: String::new(), created_ms: context.clock_ms(), login: None })
 }
 
-/// Responds with the token that this request has created.
+/// Responds with the credentials of the token that this request has created, unless that token has
+/// been revoked since.
 fn answer_credentials(context: &mut RequestContext<'_>, app: AccountId) -> Result<(), Refusal> {
     let key = context.token_key();
-    let id = api_tokens::new_id(context);
-    api_tokens::check(context.state(), app, id)
+    let token_id = api_tokens::new_id(context);
+    api_tokens::check(context.state(), app, token_id)
         .map_err(|(_, reason)| (ErrorReason::Conflict, reason))?;
 
-    let [bot_token, app_token] =
-        [BOT_TOKEN_PREFIX, APP_TOKEN_PREFIX].map(|prefix| api_tokens::seal(key, prefix, app, id));
+    // Slack's libraries expect two tokens. Here they differ only in their prefix.
+    let [bot_token, app_token] = [BOT_TOKEN_PREFIX, APP_TOKEN_PREFIX]
+        .map(|prefix| api_tokens::seal(key, prefix, app, token_id));
     let credentials = AppCredentials::new(
         app,
-        api_url(context)?,
+        require_api_url(context)?,
         bot_token,
         app_token,
-        signing_secret(key, app, id),
+        signing_secret(key, app, token_id),
     );
     context.answer(credentials.to_item());
     context.done();
@@ -125,9 +140,10 @@ fn answer_credentials(context: &mut RequestContext<'_>, app: AccountId) -> Resul
 
 /// The account that this request creates. A retry yields the same one on any server.
 fn new_account(context: &RequestContext<'_>) -> AccountId {
-    let random =
+    let id_bits =
         context.token_key().sign("chatty 1 app IDs", context.new_secret().reveal().as_bytes());
-    AccountId::of_app(context.mid.unwrap_or_default().unix_ms(), random)
+    let created_ms = context.mid.unwrap_or_default().unix_ms();
+    AccountId::of_app(created_ms, id_bits)
 }
 
 impl FeatureHandler for CreateApp {
@@ -149,10 +165,10 @@ impl FeatureHandler for CreateApp {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         validate_nick(&self.name).map_err(|error| (ErrorReason::Invalid, error))?;
         check_setup(&self.setup)?;
-        api_url(context)?;
+        require_api_url(context)?;
         context.require_feature(APP)?;
 
-        if all(context.state()).count() >= APPS_MAX {
+        if all_apps(context.state()).count() >= APPS_MAX {
             return Err((
                 ErrorReason::Full,
                 text!(
@@ -163,21 +179,21 @@ impl FeatureHandler for CreateApp {
             ));
         }
 
-        let user = context.account();
+        let responsible = context.account();
         let app = new_account(context);
         context.require_nick_free_for(app, &self.name)?;
-        context.audit(Draft::new(AuditAction::AppCreated, user).target(app));
+        context.audit(Draft::new(AuditAction::AppCreated, responsible).target(app));
 
-        // The name and the token are of no use until the last write, and a retry writes the same
-        // ones.
+        // The app only exists once its own register is written, which comes last. If a crash
+        // interrupts these writes, a retry writes the same name and token again.
         context.write_nick_of(app, &self.name)?;
         context.write_own_of(app, registers::registered_name(app), &self.name.as_str())?;
         context.write_own_of(
             app,
             registers::api_token(app, api_tokens::new_id(context)),
-            &new_token(context),
+            &new_token_value(context),
         )?;
-        context.change(registers::app(app), &(user, self.setup.clone()))?;
+        context.change(registers::app(app), &(responsible, self.setup.clone()))?;
 
         // The second run goes to `execute_retry`, which responds with the credentials.
         context.rerun_when_settled();
@@ -192,7 +208,7 @@ impl FeatureHandler for CreateApp {
 impl FeatureHandler for ChangeApp {
     const ACCESS: Access<Self> = Access::new(
         Scopes::FULL,
-        Needs::Rule(RESPONSIBLE, |request, context| require_responsible(request.app, context)),
+        Needs::Rule(RESPONSIBLE_RULE, |request, context| require_responsible(request.app, context)),
         Audit::One(&[AuditAction::AppChanged]),
     );
     const COST: u64 = cost::WRITE;
@@ -207,14 +223,14 @@ impl FeatureHandler for ChangeApp {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_setup(&self.setup)?;
-        let user = context.account();
-        context.audit(Draft::new(AuditAction::AppChanged, user).target(self.app));
+        let responsible = context.account();
+        context.audit(Draft::new(AuditAction::AppChanged, responsible).target(self.app));
 
         // A request without surfaces keeps the stored ones.
-        let (_, stored) = require(context.state(), self.app)?;
+        let (_, stored) = require_app(context.state(), self.app)?;
         let mut setup = self.setup.clone();
         setup.surfaces = setup.surfaces.or(stored.surfaces);
-        context.change(registers::app(self.app), &(user, setup))?;
+        context.change(registers::app(self.app), &(responsible, setup))?;
         context.rerun_when_settled();
         Ok(())
     }
@@ -223,31 +239,33 @@ impl FeatureHandler for ChangeApp {
 impl FeatureHandler for ReplaceAppTokens {
     const ACCESS: Access<Self> = Access::new(
         Scopes::FULL,
-        Needs::Rule(RESPONSIBLE, |request, context| require_responsible(request.app, context)),
+        Needs::Rule(RESPONSIBLE_RULE, |request, context| require_responsible(request.app, context)),
         Audit::One(&[AuditAction::AppTokensReplaced]),
     );
     const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let app = self.app;
-        let id = api_tokens::new_id(context);
-        api_url(context)?;
+        let token_id = api_tokens::new_id(context);
+        require_api_url(context)?;
         context.audit(Draft::new(AuditAction::AppTokensReplaced, context.account()).target(app));
 
+        // Revoke all other tokens.
         let old_tokens: Vec<_> =
-            api_tokens::active(context.state(), app).filter(|token| token.id != id).collect();
+            api_tokens::active(context.state(), app).filter(|token| token.id != token_id).collect();
         for old in old_tokens {
             context.write_own_of(app, registers::api_token(app, old.id), &None)?;
         }
 
-        // The app's connection ends with its token, and so can't record that itself.
+        // The app's socket closes when its token is revoked. Without a token the app can't record
+        // that, so it is done here.
         let mut socket = context.app_socket(app);
         if socket.is_open {
             socket.is_open = false;
             context.write_own_of(app, registers::app_socket(app), &socket)?;
         }
 
-        context.change(registers::api_token(app, id), &new_token(context))?;
+        context.change(registers::api_token(app, token_id), &new_token_value(context))?;
         context.rerun_when_settled();
         Ok(())
     }
@@ -266,7 +284,7 @@ impl FeatureHandler for RemoveApp {
     const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        require(context.state(), self.app)?;
+        require_app(context.state(), self.app)?;
         context.audit(
             Draft::new(AuditAction::AppRemoved, context.account())
                 .target(self.app)
@@ -288,13 +306,17 @@ impl FeatureHandler for ListApps {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let mut apps: Vec<_> =
-            all(context.state()).filter_map(|app| app_info(context, app)).collect();
+            all_apps(context.state()).filter_map(|app| app_info(context, app)).collect();
         apps.sort_by(|a, b| a.name.cmp(&b.name));
 
         let mut list = AppList::new(apps);
-        let surfaces =
-            |info: &AppInfo| Some((info.app, context.state().app(info.app)?.1.surfaces?));
-        list.surfaces = list.apps.iter().filter_map(surfaces).collect();
+        for info in &list.apps {
+            if let Some((_, setup)) = context.state().app(info.app)
+                && let Some(surfaces) = setup.surfaces
+            {
+                list.surfaces.push((info.app, surfaces));
+            }
+        }
         context.respond::<Self>(&list);
         Ok(())
     }
@@ -302,37 +324,40 @@ impl FeatureHandler for ListApps {
 
 /// Describes an app to the requester, unless it is hidden from them.
 fn app_info(context: &RequestContext<'_>, app: AccountId) -> Option<AppInfo> {
-    let (user, setup) = context.state().app(app)?;
+    let (responsible, setup) = context.state().app(app)?;
     if context.state().hides_user(context.account(), app) {
         return None;
     }
 
     let is_administrator = context.chat_rank() >= ChatRank::Administrator;
-    let details = is_administrator.then(|| details(context, app, user, &setup));
+    let details =
+        is_administrator.then(|| administrator_details(context, app, responsible, &setup));
     Some(AppInfo::new(app, context.nick_of(app), setup.commands, details))
 }
 
-/// What only administrators see of an app. `user` is its responsible user.
-fn details(
+/// What only administrators see of an app.
+fn administrator_details(
     context: &RequestContext<'_>,
     app: AccountId,
-    user: AccountId,
+    responsible: AccountId,
     setup: &AppSetup,
 ) -> AppDetails {
     let state = context.state();
     let mut details = AppDetails::default();
     let socket = context.app_socket(app);
-    details.responsible = context.nick_of(user);
-    details.is_own = user == context.account();
+    details.responsible = context.nick_of(responsible);
+    details.is_own = responsible == context.account();
 
-    // A URL may contain a secret.
+    // Only the responsible user sees the URL, because it may contain a secret.
     details.url = if details.is_own { setup.url.clone() } else { String::new() };
     details.is_paused = check_active(state, context.clock_ms(), app, Scope::Bot).is_err();
     details.is_connected = socket.is_open;
     details.missed = socket.missed;
 
-    let refusal = registers::app_refusal(app);
-    details.refusal = state.get(refusal).map(|text| (state.written_ms(refusal), text.to_owned()));
+    // When and why one of the app's requests was last refused. If the app is now limited to
+    // posting, that is shown instead.
+    let register = registers::app_refusal(app);
+    details.refusal = state.get(register).map(|text| (state.written_ms(register), text.to_owned()));
     if state.can_only_post(app) {
         details.refusal = Some((context.clock_ms(), posting_only().into()));
     }

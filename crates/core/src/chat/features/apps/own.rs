@@ -1,4 +1,12 @@
-//! An app's messages with buttons, and what it records about its connection.
+//! Handles the requests about an app's own messages and state. The Slack-compatible API sends them
+//! in the app's name.
+//!
+//! [`SendAsApp`] and [`EditAsApp`] are like a user's requests, but their messages can have buttons
+//! and a layout of blocks. [`SaveAppSocket`] stores the state of the connection over which the app
+//! receives events, so that it can resume on any server. [`NoteAppRefusal`] stores why the app's
+//! latest API call was refused, for administrators to see.
+//!
+//! The scope `PostingBot` is that of an app which may still post, but may no longer read.
 
 use std::sync::Arc;
 
@@ -15,9 +23,12 @@ use crate::types::event::TEXT_BYTES_MAX;
 use crate::types::message::{EditTrailer, Extras};
 use crate::wire::session::Level;
 
-/// How long the same refusal is not recorded again, and how long no other one is.
-const REFUSAL_PAUSES_MS: (u64, u64) = (600_000, 1000);
+/// For how long after a refusal is stored the same refusal is not stored again.
+const SAME_REFUSAL_PAUSE_MS: u64 = 600_000;
+/// For how long after a refusal is stored a different refusal is not stored.
+const OTHER_REFUSAL_PAUSE_MS: u64 = 1000;
 
+/// Checks that a message's buttons are within the limits for their number and their size.
 pub(super) fn check_buttons(buttons: &[Button]) -> Result<(), Refusal> {
     let reason =
         format!("a message can have {BUTTONS_MAX} buttons, of {BUTTONS_BYTES_MAX} bytes together");
@@ -30,6 +41,7 @@ impl FeatureHandler for SendAsApp {
         Needs::Permit(Permission::Say),
         Audit::None,
     );
+    // Costs are counted in messages, and this is one.
     const COST: u64 = 1;
 
     fn texts(&self) -> Vec<TextField<'_>> {
@@ -38,10 +50,14 @@ impl FeatureHandler for SendAsApp {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_buttons(&self.buttons)?;
+
+        // The extras are what a message has besides its text.
         let mut extras = Extras::new(self.reply, None).of_kind(Kind::Text);
         extras.is_thread_only = self.is_thread_only && self.reply.is_some();
         extras.buttons.clone_from(&self.buttons);
         extras.layout = self.layout.clone().map(Arc::new);
+
+        // This also responds to the app.
         context.send_message(self.to.clone(), self.text.clone(), Level::Replicated, extras);
         Ok(())
     }
@@ -63,6 +79,8 @@ impl FeatureHandler for EditAsApp {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_buttons(&self.buttons)?;
+
+        // The trailer is what an edit has besides its text. The layout is among its extensions.
         let trailer = EditTrailer {
             buttons: self.buttons.clone(),
             extensions: self.extensions.clone(),
@@ -82,6 +100,8 @@ impl FeatureHandler for SaveAppSocket {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let app = context.account();
+
+        // A new socket takes over. An older one that it has replaced must not overwrite its state.
         if self.takes_over || context.app_socket(app).id == self.socket.id {
             context.write_own_of(app, registers::app_socket(app), &self.socket)?;
         }
@@ -103,8 +123,10 @@ impl FeatureHandler for NoteAppRefusal {
         let state = context.state();
         let app = context.account();
         let register = registers::app_refusal(app);
-        let (same_ms, other_ms) = REFUSAL_PAUSES_MS;
-        let pause_ms = if state.get(register) == Some(&self.text) { same_ms } else { other_ms };
+
+        // An app that fails in a loop must not cause a write for each failure.
+        let is_same = state.get(register) == Some(&self.text);
+        let pause_ms = if is_same { SAME_REFUSAL_PAUSE_MS } else { OTHER_REFUSAL_PAUSE_MS };
         if context.clock_ms() >= state.written_ms(register) + pause_ms {
             context.write_own_of(app, registers::app_refusal(app), &self.text.as_str())?;
         }

@@ -1,9 +1,12 @@
-//! The rooms that an app creates. An app can't hold a role, so the administrator who is responsible
-//! for it becomes their founder.
+//! Handles the requests with which an app creates a room ([`CreateAppRoom`]), and then adds people
+//! or pins messages there ([`ChangeAppRoom`]).
 //!
-//! An app records that it has added itself to such a room, which nobody else can write. While that
-//! record stands, the app can add people and pin messages there, as far as its responsible user
-//! could.
+//! An app can't hold a role, so its *responsible user*, the administrator who created the app,
+//! becomes the room's founder. The app can manage the room only while that user could.
+//!
+//! Each user who is added to a room gets an `added` register, whose author is whoever added them.
+//! An app adds itself to a room only when it creates the room. So the app counts as the creator if
+//! it is the author of its own `added` register.
 
 use super::*;
 use crate::chat::access::{Permission, removal_of};
@@ -11,6 +14,7 @@ use crate::chat::author::Author;
 use crate::chat::features::moderation::admit::{check_admissible, not_addable};
 use crate::chat::features::room::policy::make_private;
 use crate::chat::features::timeline::pins::{Pin, Place};
+use crate::chat::features::user_ref::UserRef;
 use crate::chat::features::{FeatureHandler, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::types::message::MessageRef;
@@ -25,7 +29,9 @@ impl FeatureHandler for CreateAppRoom {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let app = context.account();
-        let (responsible, _) = require(context.state(), app)?;
+        let (responsible, _) = require_app(context.state(), app)?;
+
+        // This is the ID that the name leads to, whether or not such a room exists.
         let id_of_name = context.room_of(&self.name)?;
         if !context.is_free(id_of_name) {
             let name = &self.name;
@@ -38,13 +44,16 @@ impl FeatureHandler for CreateAppRoom {
         }
 
         context.require_changes_enabled()?;
-        // A private room must never merge with another of its name.
+
+        // Rooms that are created concurrently with the same ID merge. That must never happen to a
+        // private room, so its ID is not derived from its name.
         let room = if self.is_private { context.new_group_id() } else { id_of_name };
         context.create_room_for(responsible, room, &self.name)?;
         if self.is_private {
             make_private(context, room)?;
         }
 
+        // Add the responsible user, and then the app itself.
         context.change_as(
             Author::without_session(app),
             registers::added(room, responsible),
@@ -53,11 +62,15 @@ impl FeatureHandler for CreateAppRoom {
         context.write_join(room, responsible)?;
         context.change(registers::added(room, app), &())?;
         context.write_join(room, app)?;
+
+        // Once the linked servers have the room, the request runs again as a retry, and responds.
         context.rerun_when_settled();
         Ok(())
     }
 }
 
+/// Checks that the requesting app has created the room and can still post there, and that its
+/// responsible user can admit people to it.
 fn require_creator(
     request: &ChangeAppRoom,
     context: &mut RequestContext<'_>,
@@ -65,10 +78,11 @@ fn require_creator(
     let room = request.room;
     let app = context.account();
     context.authorize(room, Permission::Say)?;
+
     let state = context.state();
-    let (responsible, _) = require(state, app)?;
-    let is_creator =
-        state.author(registers::added(room, app)) == Some(app) && state.is_member(room, app);
+    let (responsible, _) = require_app(state, app)?;
+    let has_added_itself = state.author(registers::added(room, app)) == Some(app);
+    let is_creator = has_added_itself && state.is_member(room, app);
     if is_creator && context.check_access_of(responsible, room, Permission::LetIn).is_ok() {
         return Ok(());
     }
@@ -77,18 +91,20 @@ fn require_creator(
     Err((ErrorReason::Forbidden, reason.into()))
 }
 
-/// Checks that an app can add a user to a room, and returns the user's account.
-fn check_user(
+/// Checks that the requesting app can add a user to a room.
+fn check_can_add(
     context: &mut RequestContext<'_>,
     room: RoomId,
     user: AccountId,
-) -> Result<AccountId, Refusal> {
-    let user = context.resolve_user(&crate::chat::features::user_ref::UserRef::Account(user))?;
+) -> Result<(), Refusal> {
+    // This refuses an account that doesn't exist, or is hidden from the app.
+    context.resolve_user(&UserRef::Account(user))?;
     check_admissible(context, room, user)?;
     let state = context.state();
     let now_ms = context.clock_ms();
 
-    // Unlike a moderator, an app can't undo a kick or let an outsider in.
+    // Unlike a moderator, an app can't undo a kick or a ban. Nor can it add a visitor, who has no
+    // account, or an external member.
     let is_kept_out = removal_of(state, now_ms, user, room).is_some()
         || context.access().is_address_banned(now_ms, room, user)
         || state.is_visitor(user)
@@ -96,11 +112,16 @@ fn check_user(
     if is_kept_out || !context.can_add(user) {
         return Err(not_addable(context, user));
     }
-    Ok(user)
+    Ok(())
 }
 
-fn add(context: &mut RequestContext<'_>, room: RoomId, user: AccountId) -> Result<(), Refusal> {
-    let user = check_user(context, room, user)?;
+/// Makes a user a member of a room unless they are one, and responds.
+fn add_user(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+    user: AccountId,
+) -> Result<(), Refusal> {
+    check_can_add(context, room, user)?;
     if !context.state().is_member(room, user) {
         context.change(registers::added(room, user), &())?;
         context.write_join(room, user)?;
@@ -119,7 +140,9 @@ impl FeatureHandler for ChangeAppRoom {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = self.room;
-        let pin = |message: MessageRef, place| Pin {
+
+        // Pinning is left to the handler of a user's request. `Place::Up` pins, and `Down` unpins.
+        let pin_request = |message: MessageRef, place| Pin {
             room,
             author: message.author,
             line: message.mid,
@@ -127,14 +150,14 @@ impl FeatureHandler for ChangeAppRoom {
         };
 
         match self.change {
-            AppRoomChange::Add(user) => add(context, room, user),
+            AppRoomChange::Add(user) => add_user(context, room, user),
             AppRoomChange::CheckUser(user) => {
-                check_user(context, room, user)?;
+                check_can_add(context, room, user)?;
                 context.done();
                 Ok(())
             }
-            AppRoomChange::Pin(message) => pin(message, Place::Up).execute(context),
-            AppRoomChange::Unpin(message) => pin(message, Place::Down).execute(context),
+            AppRoomChange::Pin(message) => pin_request(message, Place::Up).execute(context),
+            AppRoomChange::Unpin(message) => pin_request(message, Place::Down).execute(context),
             _ => Err((ErrorReason::Invalid, "this server can't do that".into())),
         }
     }

@@ -1,13 +1,20 @@
-//! Handles the interactive parts of apps: controls, modals, shortcuts and App Homes.
+//! Handles the interactive parts of apps, which follow Slack's:
 //!
-//! A *view* is a layout that an app shows to one user. A server seals (signs) each view for its
-//! user, and trusts one that comes back with its seal. So any server can check what a user has
-//! entered, and none stores anything. A modal can't appear unasked, because a client only opens one
-//! for its own trigger.
+//! - A *layout* is a set of blocks. Some are *controls*, such as buttons, menus and text fields.
+//! - A *view* is a layout that an app shows to one user: as a private reply, in a dialog (a
+//!   *modal*), or on the app's own page (its *App Home*). A modal can be a form to submit.
+//! - A *shortcut* is a menu entry that runs an app, by itself or on a message.
+//!
+//! An app sends [`ShowView`], [`AnswerForm`] and [`SetAppStatus`]. A user sends [`UseControl`] and
+//! [`UseShortcut`], which reach the app in the same way as commands do (`interact.rs`).
+//!
+//! No server stores a view. Instead, a server *seals* (signs) each view for its user, and the
+//! client sends the view back with what the user has entered. Any server can then verify the seal,
+//! and check the input against the layout.
 
 use super::interact::{
-    Delivery, MAY_REPLY, changed, require_app_reads, require_can_post, require_may_reply, send,
-    start,
+    Delivery, MAY_REPLY_RULE, require_app_reads, require_can_post, require_may_reply,
+    send_delivery, source_changed, start_interaction,
 };
 use super::*;
 use crate::chat::access::Permission;
@@ -18,12 +25,15 @@ use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::types::layout::{ControlKind, Layout};
 use crate::types::to_bytes;
 
-fn seal(key: &TokenKey, user: AccountId, app: AccountId, content: &ViewContent) -> u128 {
+/// The signature that ties a view's content to its app and its user.
+fn view_seal(key: &TokenKey, user: AccountId, app: AccountId, content: &ViewContent) -> u128 {
     key.sign("chatty 1 views of apps", &to_bytes(&(user, app, content)))
 }
 
-fn require_size(value: &impl serde::Serialize, max: usize) -> Result<(), Refusal> {
-    if to_bytes(value).len() <= max {
+/// Checks that a value's encoding has at most `max_bytes`. The handlers that call this opt out of
+/// the general size limit for requests, with `has_bounded_list`.
+fn require_size(value: &impl serde::Serialize, max_bytes: usize) -> Result<(), Refusal> {
+    if to_bytes(value).len() <= max_bytes {
         return Ok(());
     }
     Err((
@@ -35,8 +45,10 @@ fn require_size(value: &impl serde::Serialize, max: usize) -> Result<(), Refusal
 impl FeatureHandler for ShowView {
     const ACCESS: Access<Self> = Access::new(
         Scopes::BOT,
-        Needs::Rule(MAY_REPLY, |request, context| match request.content.place {
-            // A form can stay open for longer than servers remember its trigger.
+        Needs::Rule(MAY_REPLY_RULE, |request, context| match request.content.place {
+            // A form can stay open for longer than servers remember the interaction that opened it.
+            // A modal still can't appear unasked: a client only opens one that its user has
+            // triggered.
             ViewPlace::Modal(_) => Ok(()),
             _ => require_may_reply(context, request.user, request.content.room),
         }),
@@ -51,27 +63,32 @@ impl FeatureHandler for ShowView {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         require_size(&self.content, VIEW_BYTES_MAX)?;
         let app = context.account();
-        let is_unasked = matches!(self.content.place, ViewPlace::Reply(_));
-        let is_blocked = is_unasked && ignores(context.state(), self.user, app);
+
+        // Blocking an app only hides its replies. Its other views appear at the user's own request.
+        let is_reply = matches!(self.content.place, ViewPlace::Reply(_));
+        let is_blocked = is_reply && ignores(context.state(), self.user, app);
         if !is_blocked {
-            let seal = seal(context.token_key(), self.user, app, &self.content);
+            let seal = view_seal(context.token_key(), self.user, app, &self.content);
             let view = AppView::new(app, context.nick_of(app), self.content.clone(), seal);
-            send(context, self.user, &Delivery::View(view));
+            send_delivery(context, self.user, &Delivery::View(view));
         }
         context.done();
         Ok(())
     }
 }
 
+/// The app that made a control, and the room in which the control appears.
 fn app_and_room(source: &ControlSource) -> (AccountId, RoomId) {
     match source {
         ControlSource::Message(message, _) => (message.account, message.room),
         ControlSource::View(view) => (view.app, view.content.room),
+        // The enum is non-exhaustive. These placeholders name no app, so the request is refused.
         _ => (AccountId::default(), RoomId::cluster()),
     }
 }
 
-/// Checks that the request's gesture and values are possible in this layout.
+/// Checks that a user could have done what the request says (its *gesture*), and could have entered
+/// its values, in this layout.
 fn check_input(
     request: &UseControl,
     origin: &ControlOrigin,
@@ -82,21 +99,24 @@ fn check_input(
         _ => None,
     };
 
-    let is_possible = match request.gesture {
+    let is_gesture_possible = match request.gesture {
+        // A control is *reported* if the app wants to hear of each use.
         Gesture::Control(index) => layout
             .controls()
             .nth(index.into())
             .is_some_and(|control| control.is_reported && control.kind != ControlKind::Unsupported),
         Gesture::Submit => {
+            let has_submit_button = modal.is_some_and(|modal| !modal.submit.is_empty());
             let mut controls = layout.controls().zip(&request.values);
-            modal.is_some_and(|modal| !modal.submit.is_empty())
-                && controls.all(|(control, values)| control.is_complete(values))
+            has_submit_button && controls.all(|(control, values)| control.is_complete(values))
         }
         Gesture::Close | Gesture::CloseAll => modal.is_some_and(|modal| modal.reports_closing),
         _ => false,
     };
 
-    if is_possible && layout.allows(&request.values) && request.below.len() < MODALS_MAX {
+    // Modals can be stacked. `below` lists those under the one that was used.
+    let is_stack_possible = request.below.len() < MODALS_MAX;
+    if is_gesture_possible && layout.allows(&request.values) && is_stack_possible {
         return Ok(());
     }
 
@@ -126,20 +146,33 @@ impl FeatureHandler for UseControl {
         let (app, room) = app_and_room(&self.source);
         let (origin, layout) = match &self.source {
             ControlSource::Message(message, seen_edit) => {
-                let Some(details) = annotations::find(context, *message)? else { return Ok(()) };
+                let Some(details) = annotations::find(context, *message)? else {
+                    // The request runs again after a disk read.
+                    return Ok(());
+                };
                 require_app_reads(context, app, room)?;
-                let edit = details.annotations.and_then(|state| state.edit).map(|edit| edit.mid);
-                let layout = details.extensions.layout().filter(|_| edit == *seen_edit);
-                (ControlOrigin::Message((*message).into()), layout.ok_or_else(changed)?)
+
+                // An edit that the user has not seen may have replaced the controls.
+                let latest_edit =
+                    details.annotations.and_then(|state| state.edit).map(|edit| edit.mid);
+                if latest_edit != *seen_edit {
+                    return Err(source_changed());
+                }
+
+                let layout = details.extensions.layout().ok_or_else(source_changed)?;
+                (ControlOrigin::Message((*message).into()), layout)
             }
-            ControlSource::View(view)
-                if view.seal
-                    == seal(context.token_key(), context.account(), app, &view.content) =>
-            {
+            ControlSource::View(view) => {
+                let expected_seal =
+                    view_seal(context.token_key(), context.account(), app, &view.content);
+                if view.seal != expected_seal {
+                    return Err(source_changed());
+                }
+
                 let ViewContent { place, version, layout, .. } = view.content.clone();
                 (ControlOrigin::View(place, version), layout)
             }
-            _ => return Err(changed()),
+            _ => return Err(source_changed()),
         };
         check_input(self, &origin, &layout)?;
 
@@ -150,12 +183,18 @@ impl FeatureHandler for UseControl {
             self.values.clone(),
             self.below.clone(),
         );
-        start(context, &self.trigger, app, room, InteractionInput::Control(Box::new(input)))
+        start_interaction(
+            context,
+            &self.trigger,
+            app,
+            room,
+            InteractionInput::Control(Box::new(input)),
+        )
     }
 }
 
 /// The room of a shortcut's message, or else the user's direct conversation with the app.
-fn room_of(request: &UseShortcut, user: AccountId) -> RoomId {
+fn shortcut_room(request: &UseShortcut, user: AccountId) -> RoomId {
     match request.message {
         Some(message) => message.room,
         None => RoomId::direct(request.app, user),
@@ -166,29 +205,34 @@ impl FeatureHandler for UseShortcut {
     const ACCESS: Access<Self> = Access::new(
         Scopes::ACCOUNT,
         Needs::Rule("Can write to the app, and post where its message is", |request, context| {
-            require_can_post(context, request.app, room_of(request, context.account()))
+            require_can_post(context, request.app, shortcut_room(request, context.account()))
         }),
         Audit::None,
     );
     const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
-        let id = |text| TextField { what: "name", text, max: LABEL_BYTES_MAX };
-        self.callback_id.as_deref().map(id).into_iter().collect()
+        let field = |text| TextField { what: "name", text, max: LABEL_BYTES_MAX };
+        self.callback_id.as_deref().map(field).into_iter().collect()
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let (_, setup) = require(context.state(), self.app)?;
+        let (_, setup) = require_app(context.state(), self.app)?;
+
+        // An app's *surfaces* are its App Home and its shortcuts.
         let surfaces = setup.surfaces.unwrap_or_default();
-        let is_listed = |id: &String| {
-            let is_for_message = self.message.is_some();
-            let mut all = surfaces.shortcuts.iter();
-            all.any(|listed| listed.callback_id == *id && listed.is_for_message == is_for_message)
+        let is_for_message = self.message.is_some();
+        let is_offered = |id: &String| {
+            surfaces.shortcuts.iter().any(|shortcut| {
+                shortcut.callback_id == *id && shortcut.is_for_message == is_for_message
+            })
         };
 
+        // The callback ID is the app's name for a shortcut. A request without one opens the App
+        // Home.
         let input = match &self.callback_id {
-            None if surfaces.has_home && self.message.is_none() => InteractionInput::HomeOpened,
-            Some(id) if is_listed(id) => {
+            None if surfaces.has_home && !is_for_message => InteractionInput::HomeOpened,
+            Some(id) if is_offered(id) => {
                 InteractionInput::Shortcut(id.clone(), self.message.map(Into::into))
             }
             _ => {
@@ -199,8 +243,9 @@ impl FeatureHandler for UseShortcut {
             }
         };
 
-        let room = room_of(self, context.account());
+        let room = shortcut_room(self, context.account());
         if let Some(message) = self.message {
+            // That check's own text assumes that the app was once in the room.
             if let Err((code, _)) = require_app_reads(context, self.app, room) {
                 let reason = text!(
                     "app-cannot-read",
@@ -208,12 +253,15 @@ impl FeatureHandler for UseShortcut {
                 );
                 return Err((code, reason));
             }
-            if annotations::find(context, message)?.is_none() {
+
+            // This refuses the request if the message doesn't exist.
+            let found = annotations::find(context, message)?;
+            if found.is_none() {
                 // The request runs again after a disk read.
                 return Ok(());
             }
         }
-        start(context, &self.trigger, self.app, room, input)
+        start_interaction(context, &self.trigger, self.app, room, input)
     }
 }
 
@@ -228,7 +276,7 @@ impl FeatureHandler for AnswerForm {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         require_size(&self.outcome, VIEW_BYTES_MAX)?;
         let answer = FormAnswered::new(context.account(), self.id, self.outcome.clone());
-        send(context, self.user, &Delivery::Form(answer));
+        send_delivery(context, self.user, &Delivery::Form(answer));
         context.done();
         Ok(())
     }
@@ -247,6 +295,7 @@ impl FeatureHandler for SetAppStatus {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        // An app's status is shown like a typing indicator with a text. This also responds.
         typing::announce(context, self.room, Some(self.text.clone()));
         Ok(())
     }
