@@ -1,4 +1,10 @@
-//! The requests about calls. `chat::calls` has their state.
+//! Handles the requests that watch, join, change, leave and decline voice and video calls.
+//!
+//! The handlers only check each request, and pass it on to `chat::calls`, which has the state of
+//! the calls. Audio and video travel over a separate *media connection*, of which a session has at
+//! most one. A request that opens one carries an *offer*, the client's WebRTC session description
+//! (SDP), and an *attempt*, the client's number for that connection. The answer to the offer
+//! follows later in a [`CallConnection`].
 
 pub use chatty_protocol::features::call::{
     Call, CallConnection, CallDeclined, CallList, CallParticipant, CallThrottled, DeclineCall,
@@ -14,10 +20,13 @@ use crate::types::call::{CallEnd, OFFER_BYTES_MAX, PARTICIPANTS_MAX};
 use crate::wire::frame::RawEphemeral;
 use crate::wire::session::ErrorReason;
 
+/// Declares an offer as a request's only text field, so that its length is checked.
 fn offer_text(offer: &str) -> Vec<TextField<'_>> {
     vec![TextField { what: "offer", text: offer, max: OFFER_BYTES_MAX }]
 }
 
+/// Checks that calls are turned on, and that this server has room for the session's media
+/// connection.
 fn check_available(context: &RequestContext<'_>) -> Result<(), Refusal> {
     if !calls::is_enabled(context.settings()) {
         return Err((
@@ -61,6 +70,7 @@ impl FeatureHandler for JoinCall {
         offer_text(&self.offer)
     }
 
+    // An offer has a size limit of its own, in place of the general one for requests.
     fn has_bounded_list(&self) -> bool {
         true
     }
@@ -76,7 +86,10 @@ impl FeatureHandler for JoinCall {
             ));
         }
 
-        if self.resumes_ms.is_some() && calls.is_on_other_device(self.room, account, self.device) {
+        // A device that reconnects must not take the call from another one that the user has joined
+        // with in the meantime.
+        let is_reconnecting = self.resumes_ms.is_some();
+        if is_reconnecting && calls.is_on_other_device(self.room, account, self.device) {
             let moved = CallConnection::new(self.attempt, Err(CallEnd::Moved));
             context.send_update(&moved);
         } else {
@@ -95,14 +108,18 @@ impl FeatureHandler for TestCall {
         offer_text(&self.offer)
     }
 
+    // An offer has a size limit of its own, in place of the general one for requests.
     fn has_bounded_list(&self) -> bool {
         true
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_available(context)?;
-        let RequestContext { now, id, .. } = *context;
-        context.calls_mut().connect(now.time, id, self.attempt, &self.offer, None);
+        let RequestContext { now, id: session, .. } = *context;
+
+        // A connection without a seat in any room's call only echoes the user's voice.
+        let seat = None;
+        context.calls_mut().connect(now.time, session, self.attempt, &self.offer, seat);
         context.done();
         Ok(())
     }
@@ -126,8 +143,8 @@ impl FeatureHandler for LeaveCall {
     const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let RequestContext { now, id, .. } = *context;
-        context.calls_mut().leave(now.time, id);
+        let RequestContext { now, id: session, .. } = *context;
+        context.calls_mut().leave(now.time, session);
         context.done();
         Ok(())
     }
@@ -144,6 +161,8 @@ impl FeatureHandler for DeclineCall {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = self.room;
         let account = context.account();
+
+        // Tell the other servers, and then the sessions on this one. Nothing is stored.
         context.broadcast(RawEphemeral { account, room, number: DECLINED_EVENT, what: Vec::new() });
         context.show_call_declined(room);
         context.done();
