@@ -6,7 +6,7 @@
 //! | Room | Rank | Effect |
 //! |---|---|---|
 //! | the cluster | `Founder` | The user becomes the owner, in place of the requester. |
-//! | the cluster | `Op` | The user becomes an *inviter*, who can invite people without an account. |
+//! | the cluster | `Op` | The user becomes an *inviter*, who can invite new users. |
 //! | the cluster | `Member` | The user is no longer an inviter. |
 //! | a room without an active moderator | `Op` | The user becomes its moderator. |
 
