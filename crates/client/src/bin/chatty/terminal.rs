@@ -1,11 +1,19 @@
-//! The full-screen terminal interface: it reads input and draws the view's snapshots.
+//! The full-screen terminal interface. This file starts it and runs its event loop.
 //!
-//! The view (`chatty_view`) holds the chat's state and is shared with the other front ends. This
-//! module holds only terminal-specific state: the composer's cursor, the scroll position, the
-//! selected message and the open panel. Everything else comes from the view on each frame.
+//! The *view* ([`ViewSession`]) holds the chat's state, and is shared with the other front ends.
+//! The terminal changes that state by sending the view an [`Action`], and reads it by taking a
+//! [`Snapshot`], which the code calls `screen`. [`TerminalApp`] holds only what is specific to the
+//! terminal, such as the scroll position and the selected message.
+//!
+//! The event loop waits for signals, input, file transfers and the view's updates, and then draws a
+//! *frame*. The modules in `input` handle the input, and `draw` lays out the frame.
+//!
+//! The *timeline* shows the *entries* of the active conversation, such as messages and joins. Below
+//! it is the *composer*, in which the user types. Its unsent text is the *draft*. The *Activity*
+//! pane lists the user's mentions, thread replies and saved messages.
 
 /// Builds a `#[non_exhaustive]` struct from a literal. Omitted fields come from `..base`, or from
-/// `Default`.
+/// `Default`. The tests of this module's children use it for the view's types.
 #[cfg(test)]
 macro_rules! fixture {
     ($name:ident { $($field:ident $(: $value:expr)?),* $(,)? }) => {
@@ -16,6 +24,7 @@ macro_rules! fixture {
         $(built.$field = fixture!(@value $field $($value)?);)*
         built
     }};
+    // These rules give a field's value, which may be in shorthand form.
     (@value $field:ident) => { $field };
     (@value $field:ident $value:expr) => { $value };
 }
@@ -73,35 +82,41 @@ use theme::{HyperlinkMode, Theme};
 use thread::ThreadView;
 use widgets::help::Help;
 
-/// The timeout of a request.
+/// How long to wait for the response to a request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long to wait for unacknowledged messages when quitting.
 const QUIT_TIMEOUT: Duration = Duration::from_secs(3);
 /// The minimum interval between frames for updates from the servers. Key presses are drawn
 /// immediately.
 const FRAME_INTERVAL: Duration = Duration::from_millis(25);
-/// How often the time-dependent parts are redrawn.
+/// How often the screen is redrawn when nothing happens, to keep the displayed times current.
 const TICK: Duration = Duration::from_secs(1);
 /// How many updates are handled before input is checked again.
 const UPDATES_PER_BATCH: usize = 256;
 /// The output buffer's size. A coloured frame usually fits and is written in one piece, which
 /// avoids tearing.
 const FRAME_BYTES: usize = 64 * 1024;
-/// Synchronized output: a terminal that supports it shows the enclosed frame at once.
+/// Starts synchronized output: a terminal that supports it shows the whole frame at once.
 const BEGIN_FRAME: &[u8] = b"\x1b[?2026h";
+/// Ends synchronized output.
 const END_FRAME: &[u8] = b"\x1b[?2026l";
-/// How many composer rows to lay out. As many as fit are drawn.
+/// The most rows that the composer shows. A low window shows fewer.
 const COMPOSER_ROWS: usize = 8;
 
-/// Runs the interface until the user quits.
+/// Runs the interface until the user quits or the session ends. It is an error if any of the user's
+/// messages are still unacknowledged then.
 pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
+    // The session may fail over to any server, and it receives the user's direct messages.
     let mut options = args.options(Answers::Anywhere, REQUEST_TIMEOUT)?;
     options.direct = Direct::Take;
 
-    // These would raise the count shown for Activity, but no screen here lists their items.
+    // These capabilities would raise the count shown for Activity, but the terminal has no list of
+    // their items.
     let excluded = [Capability::Plans, Capability::Reports];
     let mut view = ViewSession::start_with_all_except(cluster, options, &excluded).await?;
+    // Save traffic while the user is not looking at the window.
     view.rest_while_hidden();
+
     view.act(Action::SetUtcOffset(utc_offset_minutes()));
     let zone = LocalZone::system();
     let zone_name = zone.0.iana_name().unwrap_or_default().to_owned();
@@ -109,19 +124,21 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
 
     let mut signals = Signals::new()?;
     let tty = Tty::enter()?;
-    let keys = platform::tty::events();
+    let events = platform::tty::events();
     let theme = Theme::from_env(|name| std::env::var(name).ok());
-    let area = window();
-    let options = TerminalOptions { viewport: ratatui::Viewport::Fixed(area) };
-    let screen = CrosstermBackend::new(BufWriter::with_capacity(FRAME_BYTES, std::io::stdout()));
-    let terminal = Terminal::with_options(screen, options)?;
+    let area = window_area();
+    let terminal_options = TerminalOptions { viewport: ratatui::Viewport::Fixed(area) };
+    let backend = CrosstermBackend::new(BufWriter::with_capacity(FRAME_BYTES, std::io::stdout()));
+    let terminal = Terminal::with_options(backend, terminal_options)?;
 
-    // Ask the terminal for its background colour. The answer arrives among the key presses.
-    if !theme.names.is_empty() && theme.links == HyperlinkMode::Osc8 {
+    // Ask the terminal for its background colour. The answer arrives among the key presses. The
+    // query is the same kind of escape sequence as a hyperlink, which some terminals print as text.
+    let has_colours = !theme.names.is_empty();
+    if has_colours && theme.links == HyperlinkMode::Osc8 {
         write_raw(platform::background::QUERY)?;
     }
 
-    let mut session = TerminalApp {
+    let mut app = TerminalApp {
         view,
         tty,
         terminal,
@@ -134,21 +151,21 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
         editor: Editor::default(),
         completion: None,
         switcher: None,
-        picker: None,
+        emoji_picker: None,
         search: SearchPanel::default(),
         activity: ActivityPane::default(),
         thread: None,
         last_jump: None,
-        selects_jump_target: false,
+        should_select_jump_target: false,
         help: None,
         sidebars: Sidebars::Shown,
         focus: Focus::Composer,
         quit_prompt: QuitPrompt::No,
         scroll_position: None,
         cleared: None,
-        list_from: None,
-        reading: ReadReporter::default(),
-        seeks_unread: false,
+        list_scroll: None,
+        read_reporter: ReadReporter::default(),
+        is_seeking_unread: false,
         shown_unread: None,
         drawn: FrameLayout::default(),
         drawn_at: Instant::now(),
@@ -157,133 +174,165 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
         command_target: None,
     };
 
-    let ended = session.run(keys, &mut signals).await;
-    let TerminalApp { view, tty, .. } = session;
+    let outcome = app.run(events, &mut signals).await;
+
+    // Dropping `tty` leaves full-screen mode.
+    let TerminalApp { view, tty, .. } = app;
     drop(tty);
 
-    let (count, saved) = view.unacknowledged();
+    let (unacknowledged_count, saved_in_outbox) = view.unacknowledged();
     view.close().await;
-    match ended? {
-        Some(reason) => Err(Trouble::Say(reason)),
-        None if count > 0 => Err(Trouble::Say(unacknowledged(count, saved))),
+
+    // `Trouble::Say` ends the program with an error message.
+    match outcome? {
+        Some(end_reason) => Err(Trouble::Say(end_reason)),
+        None if unacknowledged_count > 0 => {
+            Err(Trouble::Say(unacknowledged(unacknowledged_count, saved_in_outbox)))
+        }
         None => Ok(()),
     }
 }
 
+/// The state of the running interface. More of its methods are in `input` and `thread`.
 struct TerminalApp {
     view: ViewSession,
+    /// Keeps the terminal in full-screen mode.
     tty: Tty,
     terminal: Terminal<CrosstermBackend<BufWriter<Stdout>>>,
+    /// The window's area, as of the last frame.
     area: Rect,
     theme: Theme,
+    /// The time zone for displayed times.
     zone: LocalZone,
+    /// Builds the escape sequences for notifications and the window's title.
     notifier: Notifier,
-    /// Filters the terminal's responses out of the input.
+    /// Separates the terminal's answer about its background colour from the key presses.
     response_filter: ResponseFilter,
+    /// Tracks whether the user is looking at the window.
     focus_tracker: FocusTracker,
+    /// The composer's text and cursor.
     editor: Editor,
-    /// The Tab completion in progress.
+    /// The latest Tab completion, which another Tab may continue.
     completion: Option<Completion>,
+    /// The quick switcher (Ctrl-K), while it is open.
     switcher: Option<Switcher>,
-    picker: Option<EmojiPicker>,
+    /// The picker for a reaction, while it is open.
+    emoji_picker: Option<EmojiPicker>,
     search: SearchPanel,
+    /// The Activity pane's filter and selection. The view knows whether the pane is open.
     activity: ActivityPane,
+    /// The open thread, which takes the place of the timeline.
     thread: Option<ThreadView>,
-    /// The serial number of the last jump to a message that was scrolled to.
+    /// The view asks the terminal to *jump* to an entry, for example when the user follows a link,
+    /// and numbers these requests. This is the number of the last one followed outside a thread.
     last_jump: Option<u64>,
-    /// Whether the message of the next jump gets selected.
-    selects_jump_target: bool,
+    /// Whether the entry of the next jump gets selected.
+    should_select_jump_target: bool,
+    /// The help, while it is open.
     help: Option<Help>,
     sidebars: Sidebars,
+    /// Whether the keys go to the composer or to a selected entry.
     focus: Focus,
     quit_prompt: QuitPrompt,
-    /// The scroll position. `None` follows the newest entry.
+    /// How far the timeline is scrolled back. With `None`, it follows the newest entry.
     scroll_position: Option<ScrollPosition>,
-    /// What `/clear` hides while the view follows the newest entry.
+    /// The entries that `/clear` hides for as long as the timeline follows the newest entry.
     cleared: Option<Cleared>,
-    /// How far the mouse wheel has scrolled the conversation list. The offset applies only while
-    /// the given conversation is active.
-    list_from: Option<(ConversationId, usize)>,
-    reading: ReadReporter,
+    /// Set once the user has scrolled the conversation list with the mouse wheel.
+    list_scroll: Option<ListScroll>,
+    /// Tells the view which entries the user has seen.
+    read_reporter: ReadReporter,
     /// Whether to scroll to the first unread entry once it is loaded.
-    seeks_unread: bool,
+    is_seeking_unread: bool,
     /// The first unread entry, once it has been on the screen.
     shown_unread: Option<EntryId>,
     /// Where things were placed in the last frame.
     drawn: FrameLayout,
+    /// When the last frame was drawn.
     drawn_at: Instant,
-    /// Set when the user quits. Their messages may still be acknowledged until then.
+    /// Set when the user asks to quit: how long to wait for their messages to be acknowledged.
     quit_deadline: Option<Instant>,
+    /// The running uploads and downloads.
     transfers: Transfers,
-    /// The message that was selected when the user started to type a command.
+    /// The message that was selected when the user started to type a command. `/save` acts on it.
     command_target: Option<EntryId>,
 }
 
-/// How soon to redraw.
+/// How far the conversation list is scrolled.
+#[derive(Clone, Copy)]
+struct ListScroll {
+    /// The conversation that was active when the user scrolled. `first_row` applies only while this
+    /// conversation is active.
+    conversation: ConversationId,
+    /// The index of the list's first visible row.
+    first_row: usize,
+}
+
+/// How soon to redraw. A later variant is more urgent, so `max` combines two values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum RedrawUrgency {
-    /// Only the time has changed.
+    /// One [`TICK`] after the last frame, because only the time has changed.
     Tick,
-    /// With the next batched frame.
+    /// One [`FRAME_INTERVAL`] after the last frame, so that several updates share a frame.
     Soon,
     /// Immediately, because the user is waiting.
     Now,
 }
 
 impl TerminalApp {
-    /// Runs the event loop. Returns the reason if the session ended without the user quitting.
+    /// Runs the event loop. Returns why the session ended, or `None` if the user or a signal quit.
     async fn run(
         &mut self,
-        mut keys: mpsc::Receiver<Event>,
+        mut events: mpsc::Receiver<Event>,
         signals: &mut Signals,
     ) -> Result<Option<String>, Trouble> {
-        let mut due = RedrawUrgency::Now;
+        let mut redraw = RedrawUrgency::Now;
         loop {
-            if due == RedrawUrgency::Now {
+            if redraw == RedrawUrgency::Now {
                 self.draw()?;
-                due = RedrawUrgency::Tick;
+                redraw = RedrawUrgency::Tick;
             }
 
-            let wait = if due == RedrawUrgency::Soon { FRAME_INTERVAL } else { TICK };
-            let mut wake_at = self.drawn_at + wait;
+            self.quit_if_ready();
+            let interval = if redraw == RedrawUrgency::Soon { FRAME_INTERVAL } else { TICK };
+            let mut wake_at = self.drawn_at + interval;
             if let Some(deadline) = self.quit_deadline {
-                if self.view.is_all_sent() || deadline <= Instant::now() {
-                    self.view.act(Action::Quit);
-                    self.quit_deadline = None;
-                } else {
-                    wake_at = wake_at.min(deadline);
-                }
+                wake_at = wake_at.min(deadline);
             }
 
             let transfers_due = self.transfers.due(&self.view);
             tokio::select! { biased;
                 signal = signals.next() => match signal {
                     SignalEvent::Quit => return Ok(None),
-                    SignalEvent::Suspend => due = self.suspend()?,
-                    SignalEvent::Resumed => due = self.resume()?,
+                    SignalEvent::Suspend => redraw = self.suspend()?,
+                    SignalEvent::Resumed => redraw = self.resume()?,
                 },
-                event = keys.recv() => {
+                event = events.recv() => {
                     let Some(event) = event else { return Ok(None) };
-                    due = due.max(self.handle_input(event)?);
-                    while let Ok(event) = keys.try_recv() {
-                        due = due.max(self.handle_input(event)?);
+                    redraw = redraw.max(self.handle_input(event)?);
+
+                    // Handle all waiting input before drawing.
+                    while let Ok(event) = events.try_recv() {
+                        redraw = redraw.max(self.handle_input(event)?);
                     }
                 }
                 () = transfers_due => {
                     self.transfers.advance(&mut self.view);
-                    due = due.max(RedrawUrgency::Soon);
+                    redraw = redraw.max(RedrawUrgency::Soon);
                 }
                 update = self.view.next() => {
                     for update in take_batch(update, || self.view.next_ready()) {
                         match update {
                             Update::Ended(reason) => return Ok(reason),
                             Update::Notification(mut notification) => {
+                                // Says so if the author is an external member.
                                 self.view.label_author(&mut notification);
                                 self.notify(&notification)?;
                             }
                             Update::Changed => {
+                                // Suggests `/register` to a guest, at most once.
                                 self.view.offer_password();
-                                due = due.max(RedrawUrgency::Soon);
+                                redraw = redraw.max(RedrawUrgency::Soon);
                             }
                             _ => {}
                         }
@@ -291,18 +340,29 @@ impl TerminalApp {
                 }
                 () = sleep_until(wake_at.into()) => {
                     self.view.tick();
-                    due = RedrawUrgency::Now;
+                    redraw = RedrawUrgency::Now;
                 }
             }
         }
     }
 
+    /// If the user has asked to quit, ends the session once their messages are acknowledged or the
+    /// deadline has passed. The view then reports [`Update::Ended`].
+    fn quit_if_ready(&mut self) {
+        let Some(deadline) = self.quit_deadline else { return };
+        if self.view.is_all_sent() || deadline <= Instant::now() {
+            self.view.act(Action::Quit);
+            self.quit_deadline = None;
+        }
+    }
+
+    /// Alerts the user to a message through the terminal, unless the notifier suppresses the alert.
     fn notify(&mut self, notification: &chatty_view::Notification) -> Result<(), Trouble> {
         let active = self.snapshot(0).active.map(|active| active.id);
         let title = notification_title(notification);
 
-        // Someone who has taken over a duty is paged for messages that left no mark in their
-        // sidebar.
+        // An urgent message in another conversation is also shown in the timeline. A user who has
+        // taken over a duty is paged for messages that their conversation list doesn't mark.
         if notification.is_urgent && active != Some(notification.conversation) {
             self.view.show_info(format!("{title}: {}", notification.text));
         }
@@ -315,102 +375,126 @@ impl TerminalApp {
             text: &notification.text,
         };
         match self.notifier.notify(Instant::now(), &alert) {
-            Some(text) => write_raw(&text),
+            Some(escape_sequence) => write_raw(&escape_sequence),
             None => Ok(()),
         }
     }
 
+    /// Stops the process, as Ctrl-Z does. Returns once the shell has continued it.
     fn suspend(&mut self) -> Result<RedrawUrgency, Trouble> {
         self.tty.suspend()?;
-        self.resumed()
+        self.redraw_after_resume()
     }
 
+    /// Returns to full-screen mode when a signal says that the process has been continued.
     fn resume(&mut self) -> Result<RedrawUrgency, Trouble> {
         self.tty.resume()?;
-        self.resumed()
+        self.redraw_after_resume()
     }
 
-    fn resumed(&mut self) -> Result<RedrawUrgency, Trouble> {
+    /// Prepares a full redraw, because the shell has used the terminal in the meantime.
+    fn redraw_after_resume(&mut self) -> Result<RedrawUrgency, Trouble> {
         self.notifier.on_resume();
-        // Mouse reporting is enabled again.
+        // Hidden sidebars go with disabled mouse reporting, which resuming has enabled again.
         self.sidebars = Sidebars::Shown;
         self.force_redraw()?;
         Ok(RedrawUrgency::Now)
     }
 
-    /// Forces a full redraw. `Terminal::clear` would query the cursor's position and fail if the
-    /// answer is late.
+    /// Makes the next frame redraw every cell, by resizing to the same size. `Terminal::clear`
+    /// would query the cursor's position and fail if the answer is late.
     fn force_redraw(&mut self) -> Result<(), Trouble> {
         Ok(self.terminal.resize(self.area)?)
     }
 
-    // Drawing.
-
-    fn snapshot(&self, entries: usize) -> Snapshot {
-        self.snapshot_at(entries, self.scroll_position.map(|position| position.line))
+    /// A snapshot with up to `entry_count` entries, which end at the scroll position. Callers that
+    /// need no entries pass 0.
+    fn snapshot(&self, entry_count: usize) -> Snapshot {
+        let bottom_entry = self.scroll_position.map(|position| position.line);
+        self.snapshot_at(entry_count, bottom_entry)
     }
 
+    /// Wraps the composer's text to the width that it has in this frame.
     fn composer_layout(&self, screen: &Snapshot) -> ComposerLayout {
         let width = draw::composer_width(self.area, screen, self.sidebars);
-        let (rows, (column, row)) = self.editor.view(width.into(), COMPOSER_ROWS);
-        let narrow = |at: usize| u16::try_from(at).unwrap_or(u16::MAX);
-        ComposerLayout { rows, cursor: (narrow(column), narrow(row)) }
+        let (rows, (cursor_column, cursor_row)) = self.editor.view(width.into(), COMPOSER_ROWS);
+        let to_u16 = |value: usize| u16::try_from(value).unwrap_or(u16::MAX);
+        ComposerLayout { rows, cursor: (to_u16(cursor_column), to_u16(cursor_row)) }
     }
 
-    fn draw(&mut self) -> Result<(), Trouble> {
-        let focus = self.focus_tracker.on_time(Instant::now());
-        self.set_focus(focus);
+    /// Brings the terminal's state up to date with the time, the view and the window's size.
+    /// Returns the snapshot to draw.
+    fn prepare_frame(&mut self) -> Result<Snapshot, Trouble> {
+        let focus_change = self.focus_tracker.on_time(Instant::now());
+        self.set_window_focus(focus_change);
 
-        // An update may have changed the draft.
+        // An update may have changed the draft, or opened or closed a thread.
         self.sync_draft();
         self.sync_thread();
-        let area = window();
+
+        let area = window_area();
         if self.area != area {
             self.area = area;
             self.terminal.resize(area)?;
         }
 
-        let mut screen = self.scrolled_snapshot(area.height.into());
-        if let Some(cleared) = self.cleared.filter(|_| self.scroll_position.is_none()) {
+        // Each entry takes at least one row, so no more entries than rows can be visible.
+        let mut screen = self.scroll_and_snapshot(area.height.into());
+        if let Some(cleared) = self.cleared
+            && self.scroll_position.is_none()
+        {
             cleared.hide(&mut screen);
         }
-        if let Some(title) = self.notifier.title(&screen.conversations) {
-            write_raw(&title)?;
-        }
 
+        if let Some(title_sequence) = self.notifier.title(&screen.conversations) {
+            write_raw(&title_sequence)?;
+        }
         if let Some(switcher) = &mut self.switcher {
             switcher.update_conversations(&screen.conversations);
             switcher.update_directory(&self.view.account().directory.rooms);
         }
+        Ok(screen)
+    }
 
+    /// Whether the first unread entry has been on the screen, or is read by now.
+    fn has_shown_unread(&self, screen: &Snapshot) -> bool {
+        let Some(active) = &screen.active else { return false };
+
+        // With Activity, the user can mark a conversation as read without seeing that entry.
+        let supports_activity = screen.activity.is_some();
+        let is_all_read = supports_activity && active.unread == 0;
+        is_all_read || (active.first_unread.is_some() && active.first_unread == self.shown_unread)
+    }
+
+    /// Draws a frame on the terminal, and tells the view which entries it shows.
+    fn draw(&mut self) -> Result<(), Trouble> {
+        let screen = self.prepare_frame()?;
+        let area = self.area;
+
+        // The emoji picker is drawn like the quick switcher, and in the same place.
         let switcher = self.switcher.as_ref().map(state::SwitcherView::of);
-        let switcher = switcher.or_else(|| self.picker.as_ref().map(EmojiPicker::view));
-        let emoji = input::emoji::completions(&self.editor);
+        let switcher_or_picker =
+            switcher.or_else(|| self.emoji_picker.as_ref().map(EmojiPicker::view));
+        let emoji_completions = input::emoji::completions(&self.editor);
 
-        let first_unread = screen.active.as_ref().and_then(|active| active.first_unread);
-        let is_all_read = screen.activity.is_some()
-            && screen.active.as_ref().is_some_and(|active| active.unread == 0);
-        let has_shown_unread =
-            is_all_read || (first_unread.is_some() && first_unread == self.shown_unread);
+        let active_id = screen.active.as_ref().map(|active| active.id);
+        let list_scroll = self.list_scroll.filter(|scroll| Some(scroll.conversation) == active_id);
+        let selected_activity_item = open_panel(&screen).map(|panel| self.activity.sync(panel));
 
-        let active = screen.active.as_ref().map(|active| active.id);
-        let list_from = self.list_from.filter(|(conv, _)| Some(*conv) == active);
-
-        let activity = open_panel(&screen).map(|panel| self.activity.sync(panel));
         let ui_state = UiState {
             composer: self.composer_layout(&screen),
-            emoji: &emoji,
-            switcher: switcher.as_ref(),
+            emoji: &emoji_completions,
+            switcher: switcher_or_picker.as_ref(),
             search: self.search.is_open.then_some(&self.search),
-            activity,
+            activity: selected_activity_item,
             focus: self.focus,
             quit_prompt: self.quit_prompt,
             rows_below: self.scroll_position.map_or(0, |position| position.rows_below),
-            has_shown_unread,
-            has_skipped_unread: self.reading.is_paused(),
+            has_shown_unread: self.has_shown_unread(&screen),
+            has_skipped_unread: self.read_reporter.is_paused(),
             zone: &self.zone,
             sidebars: self.sidebars,
-            list_from: list_from.map(|(_, from)| from),
+            list_from: list_scroll.map(|scroll| scroll.first_row),
             transfers: self.transfers.status(&self.view),
             help: self.help.as_ref(),
         };
@@ -424,6 +508,7 @@ impl TerminalApp {
             }
         })?;
         self.terminal.backend_mut().write_all(END_FRAME)?;
+        // The backend has two `flush` methods, so the trait is named.
         std::io::Write::flush(self.terminal.backend_mut())?;
 
         self.remember_frame(drawn);
@@ -436,6 +521,7 @@ impl TerminalApp {
         if let UnreadPosition::Here(entry) = drawn.unread {
             self.shown_unread = Some(entry);
         }
+        // Drawing corrects the help's scroll position if that is past the end.
         if let Some(help) = &mut self.help {
             help.at = drawn.help_at;
         }
@@ -447,21 +533,24 @@ impl TerminalApp {
     /// Reports the visible entries to the view, and prefetches older ones before the user reaches
     /// them.
     fn report_visible(&mut self, screen: &Snapshot) {
+        // Fetch the quoted messages and the authors' profiles that the snapshot lacks.
         self.view.load_details(screen, &[]);
-        for action in self.reading.report(&self.drawn, screen) {
+        for action in self.read_reporter.report(&self.drawn, screen) {
             self.view.act(action);
         }
-        let Some(active) = &screen.active else { return };
-        let first = active.entries.first().map(|entry| entry.id);
-        let is_first_visible = first.is_some() && first == self.drawn.highest;
 
-        // On a cleared screen, the older entries are already loaded.
-        if is_first_visible && active.history != HistoryState::Loaded {
+        let Some(active) = &screen.active else { return };
+        let oldest = active.entries.first().map(|entry| entry.id);
+        let is_oldest_visible = oldest.is_some() && oldest == self.drawn.highest;
+
+        // `Loaded` means that the view already has older entries, as it does after `/clear`.
+        if is_oldest_visible && active.history != HistoryState::Loaded {
             self.load_older();
         }
     }
 }
 
+/// The title of a notification, such as `ann in deck` or `Urgent: ann`.
 fn notification_title(notification: &chatty_view::Notification) -> String {
     let sender = match notification.conversation {
         ConversationId::Room(_) => format!("{} in {}", notification.author, notification.name),
@@ -480,7 +569,7 @@ fn notification_title(notification: &chatty_view::Notification) -> String {
 }
 
 /// The current window's area.
-fn window() -> Rect {
+fn window_area() -> Rect {
     let (columns, rows) = platform::tty::size();
     Rect::new(0, 0, columns, rows)
 }

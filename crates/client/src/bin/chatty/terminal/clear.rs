@@ -1,24 +1,29 @@
-//! `/clear`: hides the current messages until the user scrolls back. Nothing is deleted.
+//! Implements `/clear`, which hides a conversation's entries until the user scrolls back.
+//!
+//! Nothing is deleted. The terminal remembers the newest entry at the time of the command, and
+//! removes that entry and all older ones from each snapshot of the chat before drawing it.
 
 use chatty_view::{ConversationId, EntryId, HistoryState, Snapshot};
 
-/// The entry up to which a conversation is hidden.
+/// The entries that `/clear` has hidden.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cleared {
-    conv: ConversationId,
-    last: EntryId,
+    conversation: ConversationId,
+    /// The newest of the hidden entries.
+    last_hidden: EntryId,
 }
 
 impl Cleared {
-    /// Covers everything in the active conversation.
+    /// Marks everything up to the snapshot's last entry as hidden. Returns `None` if no
+    /// conversation is active, or if the snapshot has no entries.
     pub fn of(screen: &Snapshot) -> Option<Self> {
         let active = screen.active.as_ref()?;
-        Some(Self { conv: active.id, last: active.entries.last()?.id })
+        Some(Self { conversation: active.id, last_hidden: active.entries.last()?.id })
     }
 
     /// Whether the cleared conversation is the active one.
     pub fn is_active(&self, screen: &Snapshot) -> bool {
-        screen.active.as_ref().is_some_and(|active| active.id == self.conv)
+        screen.active.as_ref().is_some_and(|active| active.id == self.conversation)
     }
 
     /// Removes the hidden entries from a snapshot, leaving those that arrived since.
@@ -27,8 +32,9 @@ impl Cleared {
             return;
         }
         let Some(active) = &mut screen.active else { return };
-        if let Some(at) = active.entries.iter().position(|entry| entry.id == self.last) {
-            active.entries.drain(..=at);
+        if let Some(index) = active.entries.iter().position(|entry| entry.id == self.last_hidden) {
+            active.entries.drain(..=index);
+            // `Loaded` says that older entries exist and need no fetching.
             active.history = HistoryState::Loaded;
             active.has_unread_above = false;
         }
