@@ -1,11 +1,20 @@
-//! Draws the whole screen from a snapshot of the view. No state is kept between frames.
+//! Draws the whole screen. This file divides the window into areas, and the modules in `widgets`
+//! fill them. No state is kept between frames.
 //!
-//! The conversation list, the timeline and the member list are side by side. A narrow window drops
-//! the member list first, then the conversation list. Both remain available by keyboard.
+//! ```text
+//!  cluster status | header                          | member
+//!  Activity       | timeline, with the messages     | list
+//!  conversation   | status rows                     |
+//!  list           | composer, where the user types  |
+//!  key hints                                        |
+//! ```
 //!
-//! Drawing has two inputs. `screen` is the snapshot, which holds the chat's data, and `own` is the
-//! terminal's own state, such as the text being typed. This file divides the window into areas,
-//! and the modules in `widgets` fill them.
+//! The columns on the left and the right are the *sidebars*. A narrow window drops the member list
+//! first, then the conversation list. Both remain available by keyboard.
+//!
+//! Drawing has two inputs. `screen` is a snapshot of the chat's state, and `ui` is the terminal's
+//! own state, such as the text being typed. The [`Canvas`] collects where things were placed in
+//! `canvas.drawn`, which is the result.
 
 pub mod canvas;
 
@@ -19,93 +28,115 @@ use ratatui::layout::Rect;
 use self::canvas::Canvas;
 use super::state::{FrameLayout, Sidebars, UiState, UnreadPosition};
 use super::theme::Theme;
-use super::{
-    widgets::activity, widgets::conversation_list, widgets::footer, widgets::header, widgets::help,
-    widgets::member_list, widgets::search_results, widgets::status, widgets::timeline,
+use super::widgets::{
+    activity, conversation_list, footer, header, help, member_list, search_results, status,
+    timeline,
 };
 
 /// The minimum width at which the member list is shown.
 const MEMBERS_MIN_WIDTH: u16 = 90;
 /// The minimum width at which the conversation list is shown.
 const LIST_MIN_WIDTH: u16 = 60;
-/// The columns and rows of the smallest readable window.
-const MIN_SIZE: (u16, u16) = (20, 5);
+/// The width of the smallest readable window.
+const WINDOW_MIN_WIDTH: u16 = 20;
+/// The height of the smallest readable window.
+const WINDOW_MIN_HEIGHT: u16 = 5;
 /// The minimum height at which the row of key hints is shown.
 const HINTS_MIN_HEIGHT: u16 = 8;
 /// The minimum height at which the timeline has a spare row above and below it.
 const PADDING_MIN_HEIGHT: u16 = 12;
+/// The width of a vertical line between two areas.
+const SEPARATOR_WIDTH: u16 = 1;
+/// The width of the blank margin on each side of an area.
+const MARGIN: u16 = 1;
 
 /// Draws a frame and returns its layout.
 pub fn draw(
     area: Rect,
     buffer: &mut Buffer,
     screen: &Snapshot,
-    own: &UiState<'_>,
+    ui: &UiState<'_>,
     theme: &Theme,
 ) -> FrameLayout {
     let mut canvas = Canvas::new(buffer, theme);
-    if area.width < MIN_SIZE.0 || area.height < MIN_SIZE.1 {
+    if area.width < WINDOW_MIN_WIDTH || area.height < WINDOW_MIN_HEIGHT {
         canvas.text(area.x, area.y, area.width, "Window too small", theme.dim);
         return canvas.drawn;
     }
 
+    // The key hints take the last row, if the window is high enough.
     let hint_rows = u16::from(area.height >= HINTS_MIN_HEIGHT);
-    let columns = Columns::of(area, screen, own.sidebars);
-    draw_sidebars(&mut canvas, area, &columns, hint_rows, screen, own);
-    draw_middle(&mut canvas, columns.middle, hint_rows, columns.list_visibility(), screen, own);
+    let columns = Columns::of(area, screen, ui.sidebars);
+    draw_sidebars(&mut canvas, area, &columns, hint_rows, screen, ui);
+    draw_middle(&mut canvas, columns.middle, hint_rows, columns.list_visibility(), screen, ui);
+
     if hint_rows > 0 {
-        let width = area.width.saturating_sub(columns.members_width() + 2);
-        let row = Rect::new(area.x + 1, area.bottom() - 1, width, 1);
-        footer::draw_hints(&mut canvas, row, screen, own);
+        let width = area.width.saturating_sub(columns.right_sidebar_width() + 2 * MARGIN);
+        let row = Rect::new(area.x + MARGIN, area.bottom() - 1, width, 1);
+        footer::draw_hints(&mut canvas, row, screen, ui);
     }
 
-    if let Some(help) = own.help {
+    if let Some(help) = ui.help {
         help::draw(&mut canvas, area, help);
     }
     canvas.drawn
 }
 
-/// The width available for text in the composer. One more column is reserved for the cursor after a
-/// full row.
-pub fn composer_width(area: Rect, screen: &Snapshot, sides: Sidebars) -> u16 {
-    Columns::of(area, screen, sides).middle.width.saturating_sub(2).max(1)
+/// The width available for text in the composer.
+pub fn composer_width(area: Rect, screen: &Snapshot, sidebars: Sidebars) -> u16 {
+    // One column holds the bar in front of the text, and one the cursor after a full row.
+    let reserved_width = 2;
+    Columns::of(area, screen, sidebars).middle.width.saturating_sub(reserved_width).max(1)
 }
 
-/// The horizontal layout.
+/// How the window's width is divided between the sidebars and the middle.
 struct Columns {
     /// The width of the conversation list, or 0 if it is hidden.
-    list: u16,
+    list_width: u16,
     /// The width of the member list, or 0 if it is hidden.
-    members: u16,
-    /// The area between them, without its margins.
+    members_width: u16,
+    /// The area between the two lists, without its margins.
     middle: Rect,
 }
 
 impl Columns {
-    fn of(area: Rect, screen: &Snapshot, sides: Sidebars) -> Self {
+    fn of(area: Rect, screen: &Snapshot, sidebars: Sidebars) -> Self {
         let is_room =
             matches!(&screen.active, Some(active) if matches!(active.id, ConversationId::Room(_)));
-        let shows_list = sides == Sidebars::Shown && area.width >= LIST_MIN_WIDTH;
-        let shows_members = is_room && sides == Sidebars::Shown && area.width >= MEMBERS_MIN_WIDTH;
-        let list = if shows_list { (area.width / 4).clamp(16, 28) } else { 0 };
-        let members = if shows_members { (area.width / 9).clamp(12, 20) } else { 0 };
+        let wants_sidebars = sidebars == Sidebars::Shown;
+        let shows_list = wants_sidebars && area.width >= LIST_MIN_WIDTH;
+        let shows_members = wants_sidebars && is_room && area.width >= MEMBERS_MIN_WIDTH;
 
-        // The list's separator takes one column, and so does each of the middle's two margins.
-        let mut columns = Self { list, members, middle: area };
-        let left = if list > 0 { list + 1 } else { 0 };
-        columns.middle.x += left + 1;
-        columns.middle.width = area.width.saturating_sub(left + columns.members_width() + 2);
+        // Each list takes a fraction of the window, within limits.
+        let list_width = if shows_list { (area.width / 4).clamp(16, 28) } else { 0 };
+        let members_width = if shows_members { (area.width / 9).clamp(12, 20) } else { 0 };
+
+        // The middle gets what the sidebars and its own margins leave.
+        let mut columns = Self { list_width, members_width, middle: area };
+        let left = columns.left_sidebar_width();
+        let right = columns.right_sidebar_width();
+        columns.middle.x += left + MARGIN;
+        columns.middle.width = area.width.saturating_sub(left + right + 2 * MARGIN);
         columns
     }
 
-    /// The width from the member list's separator to the right edge.
-    fn members_width(&self) -> u16 {
-        if self.members > 0 { self.members + 3 } else { 0 }
+    /// The width of the conversation list with its separator, or 0 if it is hidden.
+    fn left_sidebar_width(&self) -> u16 {
+        if self.list_width > 0 { self.list_width + SEPARATOR_WIDTH } else { 0 }
+    }
+
+    /// The width of the member list with its separator and margins, or 0 if it is hidden.
+    fn right_sidebar_width(&self) -> u16 {
+        if self.members_width > 0 { SEPARATOR_WIDTH + self.members_width + 2 * MARGIN } else { 0 }
     }
 
     /// Whether the conversation list is visible. If not, the header summarizes it.
     fn list_visibility(&self) -> header::ListVisibility {
-        if self.list > 0 { header::ListVisibility::Visible } else { header::ListVisibility::Hidden }
+        if self.list_width > 0 {
+            header::ListVisibility::Visible
+        } else {
+            header::ListVisibility::Hidden
+        }
     }
 }
 
@@ -116,94 +147,104 @@ fn draw_sidebars(
     columns: &Columns,
     hint_rows: u16,
     screen: &Snapshot,
-    own: &UiState<'_>,
+    ui: &UiState<'_>,
 ) {
-    if columns.list > 0 {
-        let rows = area.height - hint_rows;
-        let width = columns.list;
-        header::draw_cluster(canvas, Rect::new(area.x + 1, area.y, width - 2, 1), screen);
+    if columns.list_width > 0 {
+        let height = area.height - hint_rows;
+        let width = columns.list_width;
+        let cluster_row = Rect::new(area.x + MARGIN, area.y, width - 2 * MARGIN, 1);
+        header::draw_cluster(canvas, cluster_row, screen);
 
-        let mut list = Rect::new(area.x, area.y + 1, width, rows - 1);
+        // If the servers support Activity, its label takes the first row of the list.
+        let mut list_area = Rect::new(area.x, area.y + 1, width, height - 1);
         if let Some(activity) = &screen.activity {
-            let row = Rect { height: 1, ..list };
-            conversation_list::draw_activity(canvas, row, activity.unread, own.activity.is_some());
-            list.y += 1;
-            list.height -= 1;
+            let row = Rect { height: 1, ..list_area };
+            let is_open = ui.activity.is_some();
+            conversation_list::draw_activity(canvas, row, activity.unread, is_open);
+            list_area.y += 1;
+            list_area.height -= 1;
         }
-        conversation_list::draw(canvas, list, &screen.conversations, own.list_from);
-        canvas.vertical_line(area.x + width, area.y, rows);
+        conversation_list::draw(canvas, list_area, &screen.conversations, ui.list_from);
+        canvas.vertical_line(area.x + width, area.y, height);
     }
 
-    if columns.members > 0
+    if columns.members_width > 0
         && let Some(active) = &screen.active
     {
-        let x = area.right() - columns.members_width();
-        canvas.vertical_line(x, area.y, area.height);
-        let people = Rect::new(x + 2, area.y, columns.members, area.height);
-        member_list::draw(canvas, people, &active.members, &screen.me, screen.clock_ms);
+        let separator_x = area.right() - columns.right_sidebar_width();
+        canvas.vertical_line(separator_x, area.y, area.height);
+
+        let members_x = separator_x + SEPARATOR_WIDTH + MARGIN;
+        let members_area = Rect::new(members_x, area.y, columns.members_width, area.height);
+        member_list::draw(canvas, members_area, &active.members, &screen.me, screen.clock_ms);
     }
 }
 
-/// Draws the header, the timeline and the composer, from top to bottom. The Activity pane or the
-/// search panel replaces all three while it is open.
+/// Draws the header, the timeline and the composer. The search panel or the Activity pane, which
+/// lists mentions, threads and saved messages, replaces all three while it is open.
 fn draw_middle(
     canvas: &mut Canvas<'_>,
     area: Rect,
     hint_rows: u16,
-    list: header::ListVisibility,
+    list_visibility: header::ListVisibility,
     screen: &Snapshot,
-    own: &UiState<'_>,
+    ui: &UiState<'_>,
 ) {
     let pane = Rect { height: area.height - hint_rows, ..area };
-    if let Some(selected) = own.activity {
-        return activity::draw(canvas, pane, screen, selected, own.zone);
+    if let Some(selected_item) = ui.activity {
+        return activity::draw(canvas, pane, screen, selected_item, ui.zone);
     }
-    if let Some(panel) = own.search {
-        return search_results::draw(canvas, pane, panel, screen, own.zone);
+    if let Some(panel) = ui.search {
+        return search_results::draw(canvas, pane, panel, screen, ui.zone);
     }
 
-    let header_end = draw_header(canvas, area, list, screen, own);
+    let header_end = draw_header(canvas, area, list_visibility, screen, ui);
 
     let active = screen.active.as_ref();
-    let composer_rows = footer::rows(&own.composer, area.height);
+    let composer_rows = footer::rows(&ui.composer, area.height);
     let composer_top = area.bottom() - hint_rows - composer_rows;
     let composer_area = Rect { y: composer_top, height: composer_rows, ..area };
-    footer::draw_composer(canvas, composer_area, active, &own.composer);
+    footer::draw_composer(canvas, composer_area, active, &ui.composer);
 
     if let Some(active) = active {
-        let timeline_end = draw_status_rows(canvas, area, composer_top, screen, active, own);
+        let timeline_end = draw_status_rows(canvas, area, composer_top, screen, active, ui);
         let padding = u16::from(area.height >= PADDING_MIN_HEIGHT);
         let timeline_top = header_end + padding;
         let height = timeline_end.saturating_sub(timeline_top);
         let timeline_area = Rect { y: timeline_top, height, ..area };
-        timeline::draw(canvas, timeline_area, active, screen.clock_ms, own);
+        timeline::draw(canvas, timeline_area, active, screen.clock_ms, ui);
 
-        if padding > 0 && canvas.drawn.unread == UnreadPosition::Above && !own.has_shown_unread {
+        // The spare row above the timeline points to unread entries that the user has not seen.
+        let has_unread_above = canvas.drawn.unread == UnreadPosition::Above;
+        if padding > 0 && has_unread_above && !ui.has_shown_unread {
             header::draw_unread_above(canvas, Rect { y: header_end, height: 1, ..area });
         }
     }
 
-    draw_switcher(canvas, area, composer_top, own);
+    draw_switcher(canvas, area, composer_top, ui);
 }
 
-/// Draws the conversation's title and any notices about the connection. Returns the first row below
-/// them.
+/// Draws the conversation's title and any notices about the connection or unreachable sites.
+/// Returns the first row below them.
 fn draw_header(
     canvas: &mut Canvas<'_>,
     area: Rect,
-    list: header::ListVisibility,
+    list_visibility: header::ListVisibility,
     screen: &Snapshot,
-    own: &UiState<'_>,
+    ui: &UiState<'_>,
 ) -> u16 {
     if let Some(active) = &screen.active {
-        header::draw_conversation(canvas, Rect { height: 1, ..area }, screen, active, list);
+        let title_row = Rect { height: 1, ..area };
+        header::draw_conversation(canvas, title_row, screen, active, list_visibility);
     } else if matches!(screen.connection, ConnectionState::Connecting { .. }) {
         canvas.text(area.x, area.y, area.width, "Connecting to a server", canvas.theme.dim);
     }
 
     let mut y = area.y + 1;
     let mut notices = header::connection_notice(screen, canvas.theme, area.width);
-    notices.extend(status::sites_note(screen, own, canvas.theme, area.width));
+    notices.extend(status::sites_note(screen, ui, canvas.theme, area.width));
+
+    // The notices take at most a quarter of the window.
     for notice in notices.iter().take(usize::from(area.height / 4)) {
         canvas.put(area.x, y, area.width, notice);
         y += 1;
@@ -211,22 +252,23 @@ fn draw_header(
     y
 }
 
-/// Draws the rows between the composer and the timeline, from the bottom up. Returns the row at
-/// which the timeline must end.
+/// Draws the rows between the composer and the timeline. From the bottom up, these are the banner
+/// that says what Enter does, a thread's options, and the status line. Each may be absent. Returns
+/// the first row below the timeline.
 fn draw_status_rows(
     canvas: &mut Canvas<'_>,
     area: Rect,
     composer_top: u16,
     screen: &Snapshot,
     active: &ActiveConversation,
-    own: &UiState<'_>,
+    ui: &UiState<'_>,
 ) -> u16 {
-    let mut status = status::status_line(active, own, canvas.theme, area.width);
+    let mut status = status::status_line(active, ui, canvas.theme, area.width);
     if status.is_none() && area.height >= PADDING_MIN_HEIGHT {
-        // The status line's row stays, as the padding below the timeline.
+        // An empty status line serves as the padding below the timeline.
         status = Some(Vec::new());
     }
-    let banner = status::banner(active, own.focus, canvas.theme, area.width);
+    let banner = status::banner(active, ui.focus, canvas.theme, area.width);
     let options = status::thread_options(screen, canvas.theme, area.width);
 
     let mut y = composer_top;
@@ -238,11 +280,13 @@ fn draw_status_rows(
 }
 
 /// Draws the quick switcher or the emoji picker over the area between the header and the composer.
-fn draw_switcher(canvas: &mut Canvas<'_>, area: Rect, bottom: u16, own: &UiState<'_>) {
-    if let Some(switcher) = own.switcher {
+fn draw_switcher(canvas: &mut Canvas<'_>, area: Rect, composer_top: u16, ui: &UiState<'_>) {
+    if let Some(switcher) = ui.switcher {
+        // The entries under the switcher must not be reported as seen.
         canvas.drawn.shown.clear();
+
         let y = area.y + 1;
-        let covered = Rect { y, height: bottom.saturating_sub(y), ..area };
+        let covered = Rect { y, height: composer_top.saturating_sub(y), ..area };
         conversation_list::draw_switcher(canvas, covered, switcher);
     }
 }

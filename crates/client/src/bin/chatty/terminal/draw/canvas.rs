@@ -1,16 +1,18 @@
-//! Writes text into cells and records the clickable areas.
+//! The [`Canvas`], through which all widgets write text into the frame and record clickable areas.
 //!
-//! ratatui measures a grapheme cluster as a whole and repositions the cursor after each wide one.
-//! It leaves three things to us:
+//! A frame is a ratatui [`Buffer`] of cells. Each cell holds one *cluster*: a grapheme cluster,
+//! such as a letter with its accents or a joined emoji. A wide cluster also covers the next cell.
+//! ratatui sends the terminal only those cells that differ from the previous frame. Three cases
+//! need care:
 //!
 //! - **A terminal that doesn't join emoji sequences** draws a family of four as four people, over
 //!   the neighbouring cells. So the cells that it could reach are redrawn in every frame.
 //! - **Right-to-left text** reorders whatever follows it on the row, such as numbers or the name in
 //!   the next column. A left-to-right mark after each text prevents that. ratatui drops zero-width
 //!   clusters, so the mark is appended to the last cell.
-//! - **Hyperlinks** (OSC 8) are emitted in one cell that spans the link's whole width. The cells
-//!   that it covers hold the same underlined characters, so that ratatui notices when something
-//!   else replaces them.
+//! - **A hyperlink** is an escape sequence (OSC 8) around its text. The link's first cell holds all
+//!   of that, and is declared to be as wide as the text. The cells that it covers still hold their
+//!   underlined characters, so that ratatui notices when something else replaces them.
 
 use std::fmt::Write as _;
 use std::num::NonZeroU16;
@@ -25,81 +27,84 @@ use crate::terminal::theme::{HyperlinkMode, Theme, stable_hash};
 use crate::terminal::wrap::{BREAK, StyledSpan, clusters, text_width, truncate};
 
 /// The longest URL that is emitted as a hyperlink. Some terminals accept no more.
-const LINK_MAX: usize = 2000;
+const LINK_BYTES_MAX: usize = 2000;
 /// The zero-width left-to-right mark.
 const LEFT_TO_RIGHT: char = '\u{200e}';
 
-/// The drawing surface.
+/// A frame that is being drawn.
 pub struct Canvas<'a> {
     buffer: &'a mut Buffer,
-    /// The styles.
+    /// The colours and styles to draw with.
     pub theme: &'a Theme,
-    /// The layout of what has been drawn.
+    /// Where things have been placed so far. Its `hits` are the clickable areas.
     pub drawn: FrameLayout,
 }
 
 impl<'a> Canvas<'a> {
-    /// Creates an empty canvas.
+    /// Creates a canvas that draws into `buffer`.
     pub fn new(buffer: &'a mut Buffer, theme: &'a Theme) -> Self {
         Self { buffer, theme, drawn: FrameLayout::default() }
     }
 
-    /// Writes spans side by side, as far as they fit. Returns their width.
-    pub fn put(&mut self, x: u16, y: u16, room: u16, spans: &[StyledSpan<'_>]) -> u16 {
-        let mut end = x.saturating_add(room).min(self.buffer.area.right());
-        let mut at = x;
-        let mut last = None;
-        let mut turns = false;
-        for piece in spans {
-            let from = at;
-            let mut shown = String::new();
-            for (cluster, width) in clusters(&piece.text) {
+    /// Writes spans side by side, as far as they fit in `width_max` columns. A span with a `hit`
+    /// becomes clickable. Returns the width that was written.
+    pub fn put(&mut self, x: u16, y: u16, width_max: u16, spans: &[StyledSpan<'_>]) -> u16 {
+        let mut end_x = x.saturating_add(width_max).min(self.buffer.area.right());
+        let mut next_x = x;
+        // The column of the cell that holds the end of the text.
+        let mut last_cell_x = None;
+        let mut has_right_to_left = false;
+
+        for span in spans {
+            let span_x = next_x;
+            let mut written = String::new();
+            for (cluster, width) in clusters(&span.text) {
+                // A line break is shown as a space.
                 let (cluster, width) = if cluster == BREAK { (" ", 1) } else { (cluster, width) };
-                if width > end.saturating_sub(at) {
-                    end = at;
+                if width > end_x.saturating_sub(next_x) {
+                    // End the row here, so that no narrower cluster of a later span fills the gap.
+                    end_x = next_x;
                     break;
                 }
 
-                self.cell(at, y, cluster, width, piece.style);
-                turns |= cluster.chars().any(is_right_to_left);
-                shown.push_str(cluster);
-                last = Some(at);
-                at += width;
+                self.write_cluster(next_x, y, cluster, width, span.style);
+                has_right_to_left |= cluster.chars().any(is_right_to_left);
+                written.push_str(cluster);
+                last_cell_x = Some(next_x);
+                next_x += width;
             }
 
-            if let Some(hit) = &piece.hit
-                && at > from
+            if let Some(target) = &span.hit
+                && next_x > span_x
             {
-                let area = Rect::new(from, y, at - from, 1);
-                if let ClickTarget::Link(link) = hit
-                    && self.emit_hyperlink(area, link, &shown)
-                {
-                    last = Some(from);
+                let area = Rect::new(span_x, y, next_x - span_x, 1);
+                if let ClickTarget::Link(link) = target {
+                    let is_hyperlink = self.emit_hyperlink(area, link, &written);
+                    if is_hyperlink {
+                        // The span's whole text is now in its first cell.
+                        last_cell_x = Some(span_x);
+                    }
                 }
-                self.drawn.hits.push((area, hit.clone()));
+                self.drawn.hits.push((area, target.clone()));
             }
         }
 
-        if turns
-            && let Some(last) = last
-            && let Some(cell) = self.buffer.cell_mut((last, y))
-        {
-            let closed = format!("{}{LEFT_TO_RIGHT}", cell.symbol());
-            cell.set_symbol(&closed);
+        if has_right_to_left && let Some(last_cell_x) = last_cell_x {
+            self.append_left_to_right_mark(last_cell_x, y);
         }
-        at.saturating_sub(x)
+        next_x.saturating_sub(x)
     }
 
     /// Writes a text, truncated if it doesn't fit. Returns its width.
-    pub fn text(&mut self, x: u16, y: u16, room: u16, text: &str, style: Style) -> u16 {
-        self.put(x, y, room, &[StyledSpan::new(truncate(text, room), style)])
+    pub fn text(&mut self, x: u16, y: u16, width_max: u16, text: &str, style: Style) -> u16 {
+        self.put(x, y, width_max, &[StyledSpan::new(truncate(text, width_max), style)])
     }
 
     /// Like [`Self::text`], but right-aligned.
-    pub fn text_right(&mut self, x: u16, y: u16, room: u16, text: &str, style: Style) -> u16 {
-        let text = truncate(text, room);
-        let free = room.saturating_sub(text_width(&text));
-        self.put(x.saturating_add(free), y, room - free, &[StyledSpan::new(text, style)])
+    pub fn text_right(&mut self, x: u16, y: u16, width_max: u16, text: &str, style: Style) -> u16 {
+        let text = truncate(text, width_max);
+        let indent = width_max.saturating_sub(text_width(&text));
+        self.put(x.saturating_add(indent), y, width_max - indent, &[StyledSpan::new(text, style)])
     }
 
     /// Draws a vertical separator.
@@ -122,47 +127,59 @@ impl<'a> Canvas<'a> {
                 cell.reset();
             }
         }
-        self.drawn.hits.retain(|(hit, _)| !hit.intersects(area));
+        self.drawn.hits.retain(|(target_area, _)| !target_area.intersects(area));
     }
 
-    fn cell(&mut self, x: u16, y: u16, cluster: &str, width: u16, style: Style) {
+    /// Writes one cluster, which is `width` columns wide, and prepares the cells to its right.
+    fn write_cluster(&mut self, x: u16, y: u16, cluster: &str, width: u16, style: Style) {
         let Some(cell) = self.buffer.cell_mut((x, y)) else { return };
         cell.set_symbol(cluster).set_style(style);
-        let end = x.saturating_add(width);
-        for below in x.saturating_add(1)..end {
-            if let Some(cell) = self.buffer.cell_mut((below, y)) {
+
+        let end_x = x.saturating_add(width);
+        for covered_x in x.saturating_add(1)..end_x {
+            if let Some(cell) = self.buffer.cell_mut((covered_x, y)) {
                 cell.reset();
-                if cluster.chars().nth(1).is_some() {
-                    // A terminal may show part of the cluster here. Differing from a blank gets the cell erased.
+
+                // A terminal may show one of several characters here, such as half of a flag. The
+                // option makes the cell differ from a blank, so it is erased when the cluster goes.
+                let has_several_characters = cluster.chars().nth(1).is_some();
+                if has_several_characters {
                     cell.set_diff_option(CellDiffOption::AlwaysUpdate);
                 }
             }
         }
 
-        let apart = cluster.chars().map(|c| c.width().unwrap_or_default()).sum::<usize>();
-        let apart = u16::try_from(apart).unwrap_or(u16::MAX);
-        for reached in end..x.saturating_add(apart) {
-            if let Some(cell) = self.buffer.cell_mut((reached, y)) {
+        // A terminal that doesn't join the characters draws them side by side, beyond `end_x`.
+        let unjoined_width: usize = cluster.chars().map(|c| c.width().unwrap_or_default()).sum();
+        let unjoined_end_x = x.saturating_add(u16::try_from(unjoined_width).unwrap_or(u16::MAX));
+        for overdrawn_x in end_x..unjoined_end_x {
+            if let Some(cell) = self.buffer.cell_mut((overdrawn_x, y)) {
                 cell.set_diff_option(CellDiffOption::AlwaysUpdate);
             }
         }
     }
 
-    /// Marks these cells as a hyperlink, if hyperlinks are enabled.
-    fn emit_hyperlink(&mut self, area: Rect, link: &str, shown: &str) -> bool {
-        if self.theme.links == HyperlinkMode::Plain || link.len() > LINK_MAX {
+    /// Ends right-to-left text at this cell, so that it doesn't reorder the rest of the row.
+    fn append_left_to_right_mark(&mut self, x: u16, y: u16) {
+        let Some(cell) = self.buffer.cell_mut((x, y)) else { return };
+        let marked = format!("{}{LEFT_TO_RIGHT}", cell.symbol());
+        cell.set_symbol(&marked);
+    }
+
+    /// Turns `text`, which has been written in `area`, into a hyperlink. Returns `false` if it
+    /// stays plain text, for example because hyperlinks are disabled or the URL is too long.
+    fn emit_hyperlink(&mut self, area: Rect, link: &str, text: &str) -> bool {
+        if self.theme.links == HyperlinkMode::Plain || link.len() > LINK_BYTES_MAX {
             return false;
         }
-        let (Some(width), Some(cell)) =
-            (NonZeroU16::new(area.width), self.buffer.cell_mut((area.x, area.y)))
-        else {
-            return false;
-        };
+        let Some(width) = NonZeroU16::new(area.width) else { return false };
+        let Some(cell) = self.buffer.cell_mut((area.x, area.y)) else { return false };
 
-        // The ID lets the terminal group the rows of one link.
-        let number = stable_hash(link);
-        let address = percent_encode(link);
-        cell.set_symbol(&format!("\x1b]8;id={number:x};{address}\x1b\\{shown}\x1b]8;;\x1b\\"));
+        // One sequence opens the link before the text, and one without a URL closes it. The ID lets
+        // the terminal group the rows of a wrapped link.
+        let id = stable_hash(link);
+        let url = percent_encode(link);
+        cell.set_symbol(&format!("\x1b]8;id={id:x};{url}\x1b\\{text}\x1b]8;;\x1b\\"));
         cell.set_diff_option(CellDiffOption::ForcedWidth(width));
         true
     }
@@ -170,16 +187,16 @@ impl<'a> Canvas<'a> {
 
 /// Percent-encodes a URL, so that nothing in it can terminate the surrounding escape sequence.
 fn percent_encode(link: &str) -> String {
-    let mut plain = String::with_capacity(link.len());
+    let mut encoded = String::with_capacity(link.len());
     for byte in link.bytes() {
         if byte.is_ascii_graphic() {
-            plain.push(char::from(byte));
+            encoded.push(char::from(byte));
         } else {
             // Writing to a string never fails.
-            let _ = write!(plain, "%{byte:02X}");
+            let _ = write!(encoded, "%{byte:02X}");
         }
     }
-    plain
+    encoded
 }
 
 /// Whether the character belongs to a right-to-left script, such as Hebrew or Arabic.
@@ -194,6 +211,7 @@ mod tests {
     use super::*;
     use ratatui::buffer::Cell;
 
+    /// A row of eight cells, into which this text has been written.
     fn written(theme: Theme, text: &str, hit: Option<ClickTarget>) -> Buffer {
         let mut buffer = Buffer::empty(Rect::new(0, 0, 8, 1));
         let span = StyledSpan { hit, ..StyledSpan::new(text, theme.link) };
@@ -214,10 +232,11 @@ mod tests {
     #[test]
     fn cells_covered_by_unjoined_emoji_are_redrawn() {
         let buffer = written(Theme::DARK, "a👍🏽b", None);
-        let again = buffer.content.iter().map(|cell| cell.diff_option != CellDiffOption::None);
+        let is_always_redrawn =
+            buffer.content.iter().map(|cell| cell.diff_option != CellDiffOption::None);
         assert_eq!(symbols(&buffer), ["a", "👍🏽", " ", "b", " ", " ", " ", " "]);
         assert_eq!(
-            again.collect::<Vec<_>>(),
+            is_always_redrawn.collect::<Vec<_>>(),
             [false, false, true, true, true, false, false, false]
         );
     }
@@ -235,9 +254,9 @@ mod tests {
     fn hyperlink_carries_full_url_on_each_row() {
         let link = Some(ClickTarget::Link("http://a/é\x1b".into()));
         let output = written(Theme::DARK, "a/é", link.clone());
-        let number = stable_hash("http://a/é\x1b");
-        let all = format!("\x1b]8;id={number:x};http://a/%C3%A9%1B\x1b\\a/é\x1b]8;;\x1b\\");
-        assert_eq!(symbols(&output), [all.as_str(), "/", "é", " ", " ", " ", " ", " "]);
+        let id = stable_hash("http://a/é\x1b");
+        let first_cell = format!("\x1b]8;id={id:x};http://a/%C3%A9%1B\x1b\\a/é\x1b]8;;\x1b\\");
+        assert_eq!(symbols(&output), [first_cell.as_str(), "/", "é", " ", " ", " ", " ", " "]);
         let plain = written(Theme { links: HyperlinkMode::Plain, ..Theme::DARK }, "a/é", link);
         assert_eq!(symbols(&plain), ["a", "/", "é", " ", " ", " ", " ", " "]);
     }
