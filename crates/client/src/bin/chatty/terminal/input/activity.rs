@@ -1,8 +1,11 @@
 //! Handles keys in the Activity pane, which lists the user's mentions, thread replies and saved
 //! messages.
 //!
-//! The view owns the list (an [`ActivityPanel`]) and decides whether it is open. This file tracks
-//! the selected item and turns keys into actions for the view. `widgets/activity.rs` draws it.
+//! The *view*, which holds the chat's state, owns the list of items and decides whether the pane is
+//! open. Its snapshots call that list the *panel* ([`ActivityPanel`]). The terminal adds only the
+//! selection, in [`ActivityPane`]. A key is first mapped to an [`ActivityKey`], which then moves
+//! the selection or becomes [`AttentionAction`]s for the view. `widgets/activity.rs` draws the
+//! pane.
 
 use chatty_view::{ActivityFilter, ActivityPanel, AttentionAction, RequestStatus, Snapshot};
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
@@ -10,7 +13,7 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use super::keys::latin_letter;
 
 /// The items skipped by PgUp and PgDn.
-const PAGE: usize = 5;
+const ITEMS_PER_PAGE: usize = 5;
 
 /// The filters and their names, from left to right.
 pub const FILTERS: [(ActivityFilter, &str); 5] = [
@@ -21,7 +24,7 @@ pub const FILTERS: [(ActivityFilter, &str); 5] = [
     (ActivityFilter::Saved, "Saved"),
 ];
 
-/// The view's panel, if it is open.
+/// The view's list of items, or `None` if the Activity pane is closed.
 pub fn open_panel(screen: &Snapshot) -> Option<&ActivityPanel> {
     screen.activity.as_ref()?.panel.as_ref()
 }
@@ -41,30 +44,35 @@ pub enum ActivityKey {
     NextFilter,
     /// Opens the selected item.
     Open,
-    /// Opens the item that was clicked.
+    /// Opens the item with this index, which was clicked.
     Click(usize),
     /// Marks the selected item as read, or removes it from the saved messages.
     Dismiss,
     /// Marks all items as read.
     MarkAllRead,
-    /// Nothing. Text is not typed into the hidden composer.
+    /// Does nothing. This keeps the key from reaching the message field, which the pane covers.
     Ignore,
 }
 
 impl ActivityKey {
     /// Maps a key while the pane is open. Returns `None` for a shortcut that applies everywhere.
     pub fn of(key: KeyEvent) -> Option<Self> {
+        // Letters count by their position on the keyboard, so that other layouts work too.
         let code = match key.code {
             KeyCode::Char(letter) => KeyCode::Char(latin_letter(letter)),
             code => code,
         };
-        Some(match (key.modifiers - KeyModifiers::SHIFT, code) {
+        let modifiers_without_shift = key.modifiers - KeyModifiers::SHIFT;
+
+        Some(match (modifiers_without_shift, code) {
             (KeyModifiers::CONTROL, KeyCode::Char('c' | 'd' | 'g')) => Self::Toggle,
             (KeyModifiers::CONTROL, KeyCode::Char('p')) => Self::Up(1),
             (KeyModifiers::CONTROL, KeyCode::Char('n')) => Self::Down(1),
             (KeyModifiers::CONTROL, KeyCode::Char('j' | 'm')) => Self::Open,
             (KeyModifiers::ALT, KeyCode::Char('0')) => Self::Toggle,
             (KeyModifiers::ALT, KeyCode::Char('r')) => Self::MarkAllRead,
+            // These go to another conversation, open the switcher, the search or the help, redraw
+            // the screen, or suspend the program.
             (KeyModifiers::ALT, KeyCode::Char('1'..='9' | 'a') | KeyCode::Up | KeyCode::Down)
             | (KeyModifiers::CONTROL, KeyCode::Char('k' | 'l' | 's' | 'z'))
             | (_, KeyCode::F(1)) => return None,
@@ -79,8 +87,8 @@ impl ActivityKey {
             KeyCode::Esc => Self::Toggle,
             KeyCode::Up => Self::Up(1),
             KeyCode::Down => Self::Down(1),
-            KeyCode::PageUp => Self::Up(PAGE),
-            KeyCode::PageDown => Self::Down(PAGE),
+            KeyCode::PageUp => Self::Up(ITEMS_PER_PAGE),
+            KeyCode::PageDown => Self::Down(ITEMS_PER_PAGE),
             KeyCode::Home => Self::Up(usize::MAX),
             KeyCode::End => Self::Down(usize::MAX),
             KeyCode::Left | KeyCode::BackTab => Self::PreviousFilter,
@@ -92,34 +100,42 @@ impl ActivityKey {
     }
 }
 
-/// The pane's filter and selection, which it keeps while an item is being read.
+/// The pane's filter and selection. They survive when the pane closes to show an item, so that the
+/// user can come back and go on from there.
 #[derive(Debug, Default)]
 pub struct ActivityPane {
     filter: ActivityFilter,
     /// The index of the selected item.
-    at: usize,
-    /// The selected item's ID, so that a new item doesn't move another one under the selection.
-    selected: Option<String>,
+    selected_index: usize,
+    /// The selected item's ID, by which the selection follows it when the list changes.
+    selected_id: Option<String>,
     /// Whether any items have appeared since the pane was opened. When the first items appear, the
     /// first unread one is selected.
     has_loaded: bool,
 }
 
 impl ActivityPane {
-    /// Follows the view's panel, and returns the index of the selected item.
+    /// Updates the selection after the view's list may have changed. Returns the index of the
+    /// selected item.
     pub fn sync(&mut self, panel: &ActivityPanel) -> usize {
         if self.filter != panel.filter {
             *self = Self { filter: panel.filter, ..Self::default() };
         }
 
-        let same = panel.items.iter().position(|item| Some(&item.id) == self.selected.as_ref());
-        let unread = panel.items.iter().position(|item| item.is_unread && !self.has_loaded);
+        let selected_id = self.selected_id.as_ref();
+        let current_index = panel.items.iter().position(|item| Some(&item.id) == selected_id);
+        let first_unread =
+            if self.has_loaded { None } else { panel.items.iter().position(|item| item.is_unread) };
         self.has_loaded |= !panel.items.is_empty();
-        self.select(unread.or(same).unwrap_or(self.at), panel);
-        self.at
+
+        // If the selected item is gone, the item that has taken its place is selected.
+        let index = first_unread.or(current_index).unwrap_or(self.selected_index);
+        self.select(index, panel);
+        self.selected_index
     }
 
-    /// Handles a key, and returns the actions for the view.
+    /// Handles a key, and returns the actions for the view. `panel` is `None` while the pane is
+    /// closed, and then the only key with an effect is the one that opens it.
     pub fn on_key(
         &mut self,
         key: ActivityKey,
@@ -133,37 +149,39 @@ impl ActivityPane {
             return Vec::new();
         };
 
-        let at = self.sync(panel);
+        let selected_index = self.sync(panel);
         match key {
             ActivityKey::Toggle => {
                 *self = Self::default();
                 vec![AttentionAction::CloseActivity]
             }
-            ActivityKey::Up(by) => {
-                self.select(at.saturating_sub(by), panel);
+            ActivityKey::Up(count) => {
+                self.select(selected_index.saturating_sub(count), panel);
                 Vec::new()
             }
-            ActivityKey::Down(by) => {
-                self.select(at.saturating_add(by), panel);
-                let wants_more = self.at + 1 >= panel.items.len()
-                    && panel.has_more
-                    && panel.status != RequestStatus::Pending;
+            ActivityKey::Down(count) => {
+                self.select(selected_index.saturating_add(count), panel);
+                let is_at_last_item = self.selected_index + 1 >= panel.items.len();
+                let is_loading = panel.status == RequestStatus::Pending;
+                let wants_more = is_at_last_item && panel.has_more && !is_loading;
                 if wants_more { vec![AttentionAction::LoadMoreActivity] } else { Vec::new() }
             }
+            // The filters wrap around, so this many steps to the right are one to the left.
             ActivityKey::PreviousFilter => vec![open_filter_after(panel.filter, FILTERS.len() - 1)],
             ActivityKey::NextFilter => vec![open_filter_after(panel.filter, 1)],
-            ActivityKey::Click(at) => {
-                self.select(at, panel);
+            ActivityKey::Click(index) => {
+                self.select(index, panel);
                 self.on_key(ActivityKey::Open, Some(panel))
             }
             ActivityKey::Open => {
-                let Some(item) = panel.items.get(at) else { return Vec::new() };
+                let Some(item) = panel.items.get(selected_index) else { return Vec::new() };
                 // The pane covers the conversation, so it must close for the item to be seen.
                 vec![AttentionAction::OpenItem(item.id.clone()), AttentionAction::CloseActivity]
             }
             ActivityKey::Dismiss => {
-                let Some(item) = panel.items.get(at) else { return Vec::new() };
-                self.select(at + 1, panel);
+                let Some(item) = panel.items.get(selected_index) else { return Vec::new() };
+                // Move on, so that the user can dismiss one item after another.
+                self.select(selected_index + 1, panel);
                 vec![AttentionAction::DismissItem(item.id.clone())]
             }
             ActivityKey::MarkAllRead if panel.filter != ActivityFilter::Saved => {
@@ -173,13 +191,13 @@ impl ActivityPane {
         }
     }
 
-    /// Selects the item at this index, or the last item. An empty list leaves the selection as it
-    /// is, because the list may still be loading.
-    fn select(&mut self, at: usize, panel: &ActivityPanel) {
-        let at = at.min(panel.items.len().saturating_sub(1));
-        if let Some(item) = panel.items.get(at) {
-            self.at = at;
-            self.selected = Some(item.id.clone());
+    /// Selects the item at this index, or the last item if the index is too large. An empty list
+    /// leaves the selection as it is, because the list may still be loading.
+    fn select(&mut self, index: usize, panel: &ActivityPanel) {
+        let index = index.min(panel.items.len().saturating_sub(1));
+        if let Some(item) = panel.items.get(index) {
+            self.selected_index = index;
+            self.selected_id = Some(item.id.clone());
         }
     }
 }
@@ -197,6 +215,7 @@ mod tests {
 
     use super::*;
 
+    /// A list with one item for each character of `ids`, which is that item's ID.
     fn panel(ids: &str) -> ActivityPanel {
         let items = ids.chars().map(|id| fixture!(ActivityItem { id: id.to_string() })).collect();
         let filter = ActivityFilter::Unread;

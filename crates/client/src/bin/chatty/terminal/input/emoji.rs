@@ -1,4 +1,10 @@
-//! Choosing emoji: the picker for reactions, and `:name:` in the composer.
+//! The two ways in which the user chooses an emoji by its name.
+//!
+//! - To react to a message, they open the [`EmojiPicker`]: a query above a list of matching emoji.
+//!   It looks and works like the quick switcher for conversations, and so uses the switcher's types
+//!   for its keys and for drawing.
+//! - In the text of a message, they type the name between colons. [`completions`] suggests emoji
+//!   for an unfinished `:tad`, and [`expand`] turns `:tada:` into 🎉.
 
 use chatty_view::commands::grammar::password_at;
 use chatty_view::emoji::{NamedEmoji, complete, lookup};
@@ -9,8 +15,8 @@ use super::switcher::SwitcherKey;
 use crate::terminal::state::{SwitcherMatch, SwitcherView};
 use crate::terminal::widgets::annotations::{reaction_label, reactor_names};
 
-/// What the picker offers before anything is typed.
-const COMMON: [&str; 8] =
+/// The names of the emoji that the picker offers before anything is typed.
+const COMMON_NAMES: [&str; 8] =
     ["+1", "heart", "smile", "tada", "eyes", "pray", "white_check_mark", "-1"];
 /// The shortest name that is completed, so that `:D` and `:p` are left alone.
 const NAME_MIN_LEN: usize = 2;
@@ -24,7 +30,15 @@ pub struct EmojiPicker {
     reactions: Vec<ReactionSummary>,
     query: Editor,
     /// The index of the selected row.
-    at: usize,
+    selected: usize,
+}
+
+/// A row of the picker.
+struct PickerRow {
+    /// The emoji that the row adds or removes as a reaction.
+    emoji: String,
+    /// The text that is shown.
+    label: String,
 }
 
 impl EmojiPicker {
@@ -34,70 +48,90 @@ impl EmojiPicker {
             entry: entry.id,
             reactions: entry.reactions.clone(),
             query: Editor::default(),
-            at: 0,
+            selected: 0,
         }
     }
 
-    /// Handles a key. A choice closes the picker and returns an action for the view.
-    pub fn on_key(picker: &mut Option<Self>, key: SwitcherKey) -> Option<Action> {
-        let open = picker.as_mut()?;
+    /// Handles a key. `open_picker` holds the picker, and is set to `None` when the picker closes.
+    /// If the user chooses an emoji, this closes the picker and returns the action to react with
+    /// it.
+    pub fn on_key(open_picker: &mut Option<Self>, key: SwitcherKey) -> Option<Action> {
+        let picker = open_picker.as_mut()?;
         match key {
-            SwitcherKey::Open | SwitcherKey::Close => *picker = None,
-            SwitcherKey::Up => open.at = open.at.saturating_sub(1),
-            SwitcherKey::Down => open.at = (open.at + 1).min(open.rows().len().saturating_sub(1)),
+            // `Open` is the request for the quick switcher. Here it only closes the picker.
+            SwitcherKey::Open | SwitcherKey::Close => *open_picker = None,
+            SwitcherKey::Up => picker.selected = picker.selected.saturating_sub(1),
+            SwitcherKey::Down => {
+                let last = picker.rows().len().saturating_sub(1);
+                picker.selected = (picker.selected + 1).min(last);
+            }
             SwitcherKey::Edit(key) => {
-                if open.query.key(key) == Edited::Text {
-                    open.at = 0;
+                let edited = picker.query.key(key);
+                if edited == Edited::Text {
+                    picker.selected = 0;
                 }
             }
             SwitcherKey::Paste(text) => {
-                open.query.insert(text.trim().lines().next().unwrap_or_default());
-                open.at = 0;
+                let first_line = text.trim().lines().next().unwrap_or_default();
+                picker.query.insert(first_line);
+                picker.selected = 0;
             }
-            SwitcherKey::Confirm | SwitcherKey::Click(_) => {
-                let at = if let SwitcherKey::Click(at) = key { at } else { open.at };
-                let (emoji, _) = open.rows().into_iter().nth(at)?;
-                let entry = picker.take()?.entry;
-                return Some(Action::ToggleReaction(entry, emoji));
+            SwitcherKey::Confirm => {
+                let index = picker.selected;
+                return Self::choose(open_picker, index);
             }
+            SwitcherKey::Click(index) => return Self::choose(open_picker, index),
         }
         None
     }
 
+    /// Closes the picker, and returns the action that toggles the reaction in the row at `index`.
+    /// If there is no such row, the picker stays open.
+    fn choose(open_picker: &mut Option<Self>, index: usize) -> Option<Action> {
+        let row = open_picker.as_ref()?.rows().into_iter().nth(index)?;
+        let picker = open_picker.take()?;
+        Some(Action::ToggleReaction(picker.entry, row.emoji))
+    }
+
     /// The picker, ready to draw.
     pub fn view(&self) -> SwitcherView {
-        let row = |(_, label)| SwitcherMatch { label, ..SwitcherMatch::default() };
+        let to_match =
+            |row: PickerRow| SwitcherMatch { label: row.label, ..SwitcherMatch::default() };
         SwitcherView {
             placeholder: "React: type an emoji's name",
             typed: self.query.text().to_owned(),
-            matches: self.rows().into_iter().map(row).collect(),
-            at: self.at,
+            matches: self.rows().into_iter().map(to_match).collect(),
+            at: self.selected,
         }
     }
 
-    /// The emoji that match the query, each with its label.
-    fn rows(&self) -> Vec<(String, String)> {
+    /// The rows that match the query.
+    fn rows(&self) -> Vec<PickerRow> {
+        // Names have underscores between their words.
         let typed = self.query.text().trim().replace(' ', "_");
         if typed.is_empty() {
             return self.rows_without_query();
         }
 
+        // `lookup` accepts a name or an emoji. If the query is not ASCII, it is taken to be the
+        // emoji itself, which the user has typed or pasted.
         match lookup(&typed) {
-            // The query is the emoji itself, not a name.
-            Some(emoji) if !typed.is_ascii() => vec![(emoji.to_owned(), emoji.to_owned())],
+            Some(emoji) if !typed.is_ascii() => {
+                vec![PickerRow { emoji: emoji.to_owned(), label: emoji.to_owned() }]
+            }
             _ => complete(&typed).iter().map(|found| named_row(found.emoji, found.name)).collect(),
         }
     }
 
     /// The message's reactions, followed by the common emoji that are not among them.
-    fn rows_without_query(&self) -> Vec<(String, String)> {
+    fn rows_without_query(&self) -> Vec<PickerRow> {
         let mut rows = Vec::new();
         for reaction in &self.reactions {
             let label = format!("{}  {}", reaction_label(reaction), reactor_names(reaction));
-            rows.push((reaction.emoji.clone(), label));
+            rows.push(PickerRow { emoji: reaction.emoji.clone(), label });
         }
 
-        for name in COMMON {
+        for name in COMMON_NAMES {
             if let Some(emoji) = lookup(name)
                 && self.reactions.iter().all(|reaction| reaction.emoji != emoji)
             {
@@ -108,9 +142,9 @@ impl EmojiPicker {
     }
 }
 
-/// A row of the picker: the emoji, and a label such as `🎉 :tada:`.
-fn named_row(emoji: &str, name: &str) -> (String, String) {
-    (emoji.to_owned(), format!("{emoji} :{name}:"))
+/// A row with a label such as `🎉 :tada:`.
+fn named_row(emoji: &str, name: &str) -> PickerRow {
+    PickerRow { emoji: emoji.to_owned(), label: format!("{emoji} :{name}:") }
 }
 
 /// The emoji that Tab offers for a `:name` before the cursor.
@@ -130,9 +164,13 @@ pub fn expand(editor: &mut Editor) {
     }
 }
 
-/// What follows the colon that starts the word before the cursor, except in code and passwords.
+/// The word before the cursor without its leading colon: `tad` for `:tad`, and `tada:` for
+/// `:tada:`. Returns `None` unless the word starts with exactly one colon. Also returns `None`
+/// within code, or if the text contains a password.
 fn typed_name(editor: &Editor) -> Option<&str> {
     let name = editor.word().strip_prefix(':').filter(|name| !name.starts_with(':'))?;
+
+    // After an odd number of backticks, the cursor is in inline code or a code block.
     let is_code = editor.before().matches('`').count() % 2 == 1;
     if is_code || password_at(editor.text()).is_some() {
         return None;
@@ -176,7 +214,9 @@ mod tests {
         let entry = fixture!(TimelineEntry { id: EntryId(7), reactions: vec![reaction] });
         let rows = EmojiPicker::new(&entry).view().matches;
         assert_eq!(rows[0].label, "👍 5  ann, bob and 3 more");
-        assert_eq!(rows.len(), COMMON.len(), "👍 is listed once");
+        assert_eq!(rows.len(), COMMON_NAMES.len(), "👍 is listed once");
+
+        // Returns the action for a query, and whether the picker stays open.
         let choose = |typed: &str| {
             let mut picker = Some(EmojiPicker::new(&entry));
             EmojiPicker::on_key(&mut picker, SwitcherKey::Paste(typed.to_owned()));

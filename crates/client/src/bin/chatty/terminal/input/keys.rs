@@ -1,7 +1,16 @@
-//! Key bindings, which translate keys and pastes into [`UiAction`]s.
+//! The key bindings, which translate keys and pastes into [`UiAction`]s for `dispatch.rs` to
+//! execute.
 //!
-//! Shortcuts and navigation keys are handled here. All other keys go to the composer, which is the field in which the
-//! user types a message. While the quick switcher or a similar panel is open, it gets every key except Ctrl-Z.
+//! [`on_key`] tries a key as a shortcut, then as a navigation key, and finally passes it to the
+//! *composer*, the field in which the user types. While the quick switcher or a similar panel is
+//! open, that panel gets every key except Ctrl-Z. [`KEYS`] describes the bindings for the help.
+//!
+//! The composer's text is in an [`Editor`], which this file changes directly. The *view*, which
+//! holds the chat's state, keeps a copy called the *draft*. So each change to the text also returns
+//! an [`Action::SetDraft`].
+//!
+//! Shortcuts go by a key's position, so that they also work on layouts without Latin letters. The
+//! mapping is at the end of the file.
 
 use chatty_view::{Action, ConversationId, ConversationSummary, EntryId};
 use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
@@ -34,7 +43,7 @@ pub enum UiAction {
     Redraw,
     /// Go to the background, until the shell's `fg`.
     Suspend,
-    /// Open a link.
+    /// Open this URL in the browser.
     Open(String),
     /// Select the entry that was clicked.
     SelectEntry(EntryId),
@@ -44,7 +53,7 @@ pub enum UiAction {
     Selection(SelectionAction),
     /// Open the search panel.
     Search,
-    /// A key for the Activity pane.
+    /// A key for the Activity pane, which lists mentions, threads and saved messages.
     Activity(ActivityKey),
     /// Mark the active conversation as read.
     MarkAsRead,
@@ -52,7 +61,7 @@ pub enum UiAction {
     ToggleFollowing,
     /// Switch whether the next reply in the open thread also goes to the conversation.
     ToggleAlsoSend,
-    /// Only the composer or the hint line has changed.
+    /// Only redraw, for example because the cursor has moved or the hint line has changed.
     Nothing,
 }
 
@@ -80,24 +89,25 @@ pub enum Scroll {
 pub struct KeyContext<'a> {
     /// The conversations, in list order.
     pub list: &'a [ConversationSummary],
-    /// What is open over the composer.
+    /// What is open. If several things are, this is the one that Esc closes first.
     pub open: Open,
 }
 
-/// What is open at the moment. Esc closes it.
+/// What is open at the moment, and so what Esc closes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Open {
     /// Nothing.
     Nothing,
     /// The quick switcher, the emoji picker or the search panel.
     Switcher,
-    /// An edit, which the composer holds.
+    /// The composer holds a sent message, which the user is editing.
     Edit,
-    /// A reply, which the composer holds.
+    /// The composer holds a reply to a message.
     Reply,
     /// A thread. Keys still go to the composer.
     Thread,
-    /// The timeline without sidebars. Keys still go to the composer.
+    /// The sidebars are hidden, so that the user can select text with the mouse (Alt-L). This is
+    /// unrelated to selecting a message. Keys still go to the composer.
     SelectionMode,
 }
 
@@ -107,7 +117,7 @@ pub enum QuitPrompt {
     /// The user was not asked.
     #[default]
     No,
-    /// The hint line shows the prompt, and any other key cancels it.
+    /// The hint line at the bottom of the screen shows the prompt, and any other key cancels it.
     Asked,
 }
 
@@ -120,11 +130,13 @@ pub struct KeyBinding {
     pub description: &'static str,
 }
 
+/// A row of [`KEYS`].
 const fn key(keys: &'static [&'static str], description: &'static str) -> KeyBinding {
     KeyBinding { keys, description }
 }
 
-/// The key bindings that the help lists. [`on_key`] doesn't read this table, so change both together.
+/// The key bindings that the help lists. [`on_key`] doesn't read this table, so change both
+/// together.
 pub const KEYS: &[KeyBinding] = &[
     key(&["Ctrl-K"], "go to any conversation, or join a room"),
     key(&["Alt-A"], "go to the next unread conversation, then back to where you were"),
@@ -177,9 +189,12 @@ pub fn on_key(
     }
 
     let key = with_latin_letter(key);
+
+    // Every key cancels the quit prompt. Only Ctrl-C can set it again.
     let was_prompted = std::mem::take(quit_prompt) == QuitPrompt::Asked;
 
-    // Ctrl-Z works in every state. Otherwise the `fg` that the user types next would end up in chatty.
+    // Ctrl-Z works in every state. Otherwise the `fg` that the user types next would end up in
+    // chatty.
     if is_ctrl(key, 'z') {
         return vec![UiAction::Suspend];
     }
@@ -187,6 +202,7 @@ pub fn on_key(
         return vec![UiAction::Switcher(SwitcherKey::of(key))];
     }
 
+    // Ctrl-M is the control character that Enter sends.
     let is_plain_enter = key.code == KeyCode::Enter
         && !key.modifiers.intersects(KeyModifiers::ALT.union(KeyModifiers::SHIFT));
     if is_plain_enter || is_ctrl(key, 'm') {
@@ -198,7 +214,7 @@ pub fn on_key(
 
     let action = shortcut(key, editor, context.list)
         .or_else(|| navigation(key, editor, context))
-        .or_else(|| edit(key, editor));
+        .or_else(|| pass_to_editor(key, editor));
     match action {
         Some(action) => vec![action],
         // The key still cancels the quit prompt, which changes the hint line.
@@ -212,7 +228,8 @@ fn is_ctrl(key: KeyEvent, letter: char) -> bool {
     key.modifiers.contains(KeyModifiers::CONTROL) && key.code == KeyCode::Char(letter)
 }
 
-/// Ctrl-C cancels an edit, or else clears the composer. With an empty composer, pressing it twice quits.
+/// Ctrl-C cancels an edit, or else clears the composer. With an empty composer, pressing it twice
+/// quits. `was_prompted` says whether the previous key was the first of those two.
 fn on_ctrl_c(
     editor: &mut Editor,
     open: Open,
@@ -222,6 +239,7 @@ fn on_ctrl_c(
     if open == Open::Edit {
         UiAction::Act(Action::CancelComposerMode)
     } else if !editor.text().is_empty() {
+        // This moves the text into the history, from where Ctrl-Up restores it.
         editor.finish();
         set_draft(editor)
     } else if was_prompted {
@@ -258,6 +276,7 @@ fn shortcut(key: KeyEvent, editor: &Editor, list: &[ConversationSummary]) -> Opt
         KeyCode::Char('o') if alt => UiAction::ToggleAlsoSend,
         KeyCode::Char('0') if alt => UiAction::Activity(ActivityKey::Toggle),
         KeyCode::Char(digit @ '1'..='9') if alt => {
+            // Alt-1 opens the first conversation of the list, and so on.
             let numbered = list.iter().zip('1'..='9').find(|(_, number)| *number == digit);
             open_conversation(numbered.map(|(conversation, _)| conversation.id))
         }
@@ -266,14 +285,15 @@ fn shortcut(key: KeyEvent, editor: &Editor, list: &[ConversationSummary]) -> Opt
     Some(action)
 }
 
-/// The action of an arrow, a paging key, Esc or Tab. Returns `None` for a key that is left to the composer.
+/// The action of an arrow, a paging key, Esc or Tab. Returns `None` for a key that is left to the
+/// composer.
 fn navigation(key: KeyEvent, editor: &Editor, context: KeyContext<'_>) -> Option<UiAction> {
     let control = key.modifiers.contains(KeyModifiers::CONTROL);
     let alt = key.modifiers.contains(KeyModifiers::ALT);
     let shift = key.modifiers.contains(KeyModifiers::SHIFT);
     let is_empty = editor.text().is_empty();
     let is_edit_or_reply = matches!(context.open, Open::Edit | Open::Reply);
-    // Without mouse reporting, terminals send arrow keys for the wheel.
+    // Selection mode disables mouse reporting, and terminals then send arrow keys for the wheel.
     let is_wheel = context.open == Open::SelectionMode && is_empty && !control;
 
     let action = match key.code {
@@ -301,7 +321,7 @@ fn navigation(key: KeyEvent, editor: &Editor, context: KeyContext<'_>) -> Option
 }
 
 /// Passes a key to the composer. Returns `None` if the composer ignores it.
-fn edit(key: KeyEvent, editor: &mut Editor) -> Option<UiAction> {
+fn pass_to_editor(key: KeyEvent, editor: &mut Editor) -> Option<UiAction> {
     match editor.key(key) {
         Edited::Text => {
             // A colon may complete an emoji's `:name:`.
@@ -315,7 +335,7 @@ fn edit(key: KeyEvent, editor: &mut Editor) -> Option<UiAction> {
     }
 }
 
-/// Sends a paste to the focused input.
+/// Sends pasted text to the open panel, or else inserts it in the composer.
 pub fn on_paste(text: String, editor: &mut Editor, context: KeyContext<'_>) -> Vec<UiAction> {
     if context.open == Open::Switcher {
         return vec![UiAction::Switcher(SwitcherKey::Paste(text))];
@@ -329,18 +349,20 @@ fn set_draft(editor: &Editor) -> UiAction {
     UiAction::Act(Action::SetDraft(editor.text().to_owned()))
 }
 
-/// Submits the composer's text.
+/// Empties the composer, and returns the actions that submit its text.
 fn submit(editor: &mut Editor) -> Vec<UiAction> {
     let draft = set_draft(editor);
     editor.finish();
     vec![draft, UiAction::Act(Action::Submit)]
 }
 
+/// The action that opens a conversation, or that does nothing if there is none.
 fn open_conversation(conversation: Option<ConversationId>) -> UiAction {
     conversation.map_or(UiAction::Nothing, |id| UiAction::Act(Action::Open(id)))
 }
 
-/// The conversation at this offset from the active one, or the first if none is active.
+/// The conversation at this offset from the active one, or the first if none is active. Returns
+/// `None` beyond either end of the list.
 fn neighbour(list: &[ConversationSummary], offset: isize) -> Option<ConversationId> {
     let index = match list.iter().position(|conversation| conversation.is_active) {
         Some(active) => active.checked_add_signed(offset)?,
@@ -393,7 +415,7 @@ mod tests {
 
     use super::*;
 
-    /// A key by its name in the help.
+    /// The event for a key's name as the help writes it, such as `Ctrl-K`.
     fn event(name: &str) -> KeyEvent {
         let mut modifiers = KeyModifiers::NONE;
         let mut name = name;
@@ -425,7 +447,7 @@ mod tests {
 
     /// Three rooms, of which the second is active.
     fn list() -> Vec<ConversationSummary> {
-        let entry = |nth: u128| {
+        let summary = |nth: u128| {
             fixture!(ConversationSummary {
                 id: ConversationId::Room(RoomId::new(nth)),
                 name: format!("room-{nth}"),
@@ -437,20 +459,21 @@ mod tests {
                 has_draft: false,
             })
         };
-        (1..=3).map(entry).collect()
+        (1..=3).map(summary).collect()
     }
 
     /// The actions of a sequence of keys, starting with this text in the composer.
     fn press(text: &str, names: &[&str]) -> Vec<UiAction> {
         let list = list();
-        let mut leaving = QuitPrompt::No;
+        let mut quit_prompt = QuitPrompt::No;
         let mut editor = Editor::default();
         editor.set(text);
         let context = KeyContext { list: &list, open: Open::Nothing };
-        let press = |name: &&str| on_key(event(name), &mut editor, context, &mut leaving);
+        let press = |name: &&str| on_key(event(name), &mut editor, context, &mut quit_prompt);
         names.iter().flat_map(press).collect()
     }
 
+    /// The action that opens this room of `list`.
     fn room(nth: u128) -> UiAction {
         UiAction::Act(Action::Open(ConversationId::Room(RoomId::new(nth))))
     }
@@ -492,8 +515,8 @@ mod tests {
     #[test]
     fn ctrl_c_clears_then_asks_then_leaves_and_ctrl_up_brings_the_text_back() {
         let draft = |text: &str| UiAction::Act(Action::SetDraft(text.to_owned()));
-        let left = [draft(""), UiAction::Nothing, UiAction::Act(Action::Quit)];
-        assert_eq!(press("half a", &["Ctrl-C", "Ctrl-C", "Ctrl-C"]), left);
+        let expected = [draft(""), UiAction::Nothing, UiAction::Act(Action::Quit)];
+        assert_eq!(press("half a", &["Ctrl-C", "Ctrl-C", "Ctrl-C"]), expected);
         assert_eq!(press("half a", &["Ctrl-C", "Ctrl-Up"]), [draft(""), draft("half a")]);
     }
 
@@ -542,8 +565,9 @@ mod tests {
             [draft("x"), UiAction::Suspend, draft("")]
         );
         let context = KeyContext { list: &[], open: Open::Switcher };
-        let in_jump = on_key(event("Ctrl-Z"), &mut Editor::default(), context, &mut QuitPrompt::No);
-        assert_eq!(in_jump, [UiAction::Suspend]);
+        let in_switcher =
+            on_key(event("Ctrl-Z"), &mut Editor::default(), context, &mut QuitPrompt::No);
+        assert_eq!(in_switcher, [UiAction::Suspend]);
     }
 
     #[test]
@@ -556,9 +580,9 @@ mod tests {
     #[test]
     fn open_switcher_receives_keys_and_paste() {
         let mut editor = Editor::default();
-        let mut leaving = QuitPrompt::No;
+        let mut quit_prompt = QuitPrompt::No;
         let context = KeyContext { list: &[], open: Open::Switcher };
-        let closed = on_key(event("Esc"), &mut editor, context, &mut leaving);
+        let closed = on_key(event("Esc"), &mut editor, context, &mut quit_prompt);
         assert_eq!(closed, [UiAction::Switcher(SwitcherKey::Close)]);
         let pasted = on_paste("tea".to_owned(), &mut editor, context);
         assert_eq!(pasted, [UiAction::Switcher(SwitcherKey::Paste("tea".to_owned()))]);
@@ -568,9 +592,10 @@ mod tests {
     #[test]
     fn esc_closes_what_is_open_then_scrolls_to_newest() {
         let mut editor = Editor::default();
-        let mut leaving = QuitPrompt::No;
-        let mut press =
-            |open| on_key(event("Esc"), &mut editor, KeyContext { list: &[], open }, &mut leaving);
+        let mut quit_prompt = QuitPrompt::No;
+        let mut press = |open| {
+            on_key(event("Esc"), &mut editor, KeyContext { list: &[], open }, &mut quit_prompt)
+        };
         assert_eq!(press(Open::Edit), [UiAction::Act(Action::CancelComposerMode)]);
         assert_eq!(press(Open::Reply), [UiAction::Act(Action::CancelComposerMode)]);
         assert_eq!(press(Open::Thread), [UiAction::Act(Action::CloseThread)]);
@@ -580,6 +605,7 @@ mod tests {
 
     #[test]
     fn keys_with_ctrl_work_on_a_keyboard_without_latin_letters() {
+        // The Russian, Greek and Hebrew letters on the C key.
         for name in ["Ctrl-с", "Ctrl-ψ", "Ctrl-ב"] {
             let cleared = [UiAction::Act(Action::SetDraft(String::new()))];
             assert_eq!(press("x", &[name]), cleared, "{name}");
@@ -590,12 +616,12 @@ mod tests {
     #[test]
     fn keys_of_the_desktop_and_released_keys_type_nothing() {
         let mut editor = Editor::default();
-        let mut leaving = QuitPrompt::No;
+        let mut quit_prompt = QuitPrompt::No;
         let context = KeyContext { list: &[], open: Open::Nothing };
         let desktop = KeyEvent::new(KeyCode::Char('v'), KeyModifiers::SUPER);
         let released = KeyEvent { kind: KeyEventKind::Release, ..event("v") };
         for key in [desktop, released] {
-            assert!(on_key(key, &mut editor, context, &mut leaving).is_empty());
+            assert!(on_key(key, &mut editor, context, &mut quit_prompt).is_empty());
         }
     }
 }

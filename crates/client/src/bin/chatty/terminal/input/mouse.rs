@@ -1,4 +1,8 @@
-//! Mouse clicks and the wheel.
+//! Translates mouse clicks and the wheel into [`UiAction`]s.
+//!
+//! Drawing a frame records each clickable area and its [`ClickTarget`] in the `hits` of a
+//! [`FrameLayout`]. A click is looked up there. If it hits no target but is in the composer, the
+//! field in which the user types, it moves the cursor.
 
 use chatty_view::{Action, ConversationId};
 use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
@@ -14,54 +18,62 @@ use crate::terminal::state::{ClickTarget, FrameLayout};
 /// The rows scrolled per wheel notch.
 const WHEEL_ROWS: usize = 3;
 
-/// Handles a mouse event, given the last frame's layout.
+/// Handles a mouse event. `drawn` is the last frame's layout, and `editor` holds the composer's
+/// text.
 pub fn on_mouse(event: MouseEvent, drawn: &FrameLayout, editor: &mut Editor) -> Vec<UiAction> {
-    let scroll = match event.kind {
-        MouseEventKind::ScrollUp => Some(Scroll::Up(WHEEL_ROWS)),
-        MouseEventKind::ScrollDown => Some(Scroll::Down(WHEEL_ROWS)),
-        MouseEventKind::Down(MouseButton::Left) => None,
-        _ => return Vec::new(),
-    };
-    if let Some(scroll) = scroll {
-        let is_in_list = within(&drawn.list, event).is_some();
-        return vec![if is_in_list {
-            UiAction::ScrollList(scroll)
-        } else {
-            UiAction::Scroll(scroll)
-        }];
-    }
-
-    // A link lies within its entry, so the smallest target wins.
-    let hits = drawn.hits.iter().filter(|(area, _)| within(area, event).is_some());
-    let hit = hits.min_by_key(|(area, _)| u32::from(area.width) * u32::from(area.height));
-    match hit.map(|(_, hit)| hit) {
-        Some(ClickTarget::Conversation(conv)) => go(*conv),
-        Some(ClickTarget::Activity) => vec![UiAction::Activity(ActivityKey::Toggle)],
-        Some(ClickTarget::SwitcherMatch(at)) => vec![UiAction::Switcher(SwitcherKey::Click(*at))],
-        Some(ClickTarget::Person(account)) => go(ConversationId::Person(*account)),
-        Some(ClickTarget::Link(link)) => vec![UiAction::Open(link.clone())],
-        Some(ClickTarget::Newest) => vec![UiAction::Scroll(Scroll::Newest)],
-        Some(ClickTarget::FirstUnread) => vec![UiAction::Scroll(Scroll::FirstUnread)],
-        Some(ClickTarget::Line(entry)) => vec![UiAction::SelectEntry(*entry)],
-        Some(ClickTarget::Act(action)) => vec![UiAction::Act(action.clone())],
-        Some(ClickTarget::Selection(action)) => vec![UiAction::Selection(action.clone())],
-        None => match within(&drawn.composer, event) {
-            Some((column, row)) => {
-                editor.click(column.into(), row.into());
-                vec![UiAction::Selection(SelectionAction::Leave(None))]
-            }
-            None => Vec::new(),
-        },
+    match event.kind {
+        MouseEventKind::ScrollUp => vec![on_wheel(Scroll::Up(WHEEL_ROWS), event, drawn)],
+        MouseEventKind::ScrollDown => vec![on_wheel(Scroll::Down(WHEEL_ROWS), event, drawn)],
+        MouseEventKind::Down(MouseButton::Left) => on_click(event, drawn, editor),
+        _ => Vec::new(),
     }
 }
 
-/// Opens a conversation and closes the quick switcher, if it is open.
-fn go(conv: ConversationId) -> Vec<UiAction> {
-    vec![UiAction::Switcher(SwitcherKey::Close), UiAction::Act(Action::Open(conv))]
+/// Scrolls the conversation list if the mouse is over it, and otherwise the timeline.
+fn on_wheel(scroll: Scroll, event: MouseEvent, drawn: &FrameLayout) -> UiAction {
+    let is_over_list = position_within(&drawn.list, event).is_some();
+    if is_over_list { UiAction::ScrollList(scroll) } else { UiAction::Scroll(scroll) }
 }
 
-/// The mouse position relative to the area, if it is inside.
-fn within(area: &Rect, event: MouseEvent) -> Option<(u16, u16)> {
+/// Handles a click with the left button.
+fn on_click(event: MouseEvent, drawn: &FrameLayout, editor: &mut Editor) -> Vec<UiAction> {
+    // Areas can overlap, as when a link lies within its message. The smallest area wins.
+    let clicked = drawn.hits.iter().filter(|(area, _)| position_within(area, event).is_some());
+    let smallest = clicked.min_by_key(|(area, _)| u32::from(area.width) * u32::from(area.height));
+    if let Some((_, target)) = smallest {
+        return actions_for(target);
+    }
+
+    let Some((column, row)) = position_within(&drawn.composer, event) else { return Vec::new() };
+    editor.click(column.into(), row.into());
+
+    // If a message is selected, give the focus back to the composer.
+    vec![UiAction::Selection(SelectionAction::Leave(None))]
+}
+
+/// The actions that a click on this target requests.
+fn actions_for(target: &ClickTarget) -> Vec<UiAction> {
+    match target {
+        ClickTarget::Conversation(conversation) => open_conversation(*conversation),
+        ClickTarget::Activity => vec![UiAction::Activity(ActivityKey::Toggle)],
+        ClickTarget::SwitcherMatch(index) => vec![UiAction::Switcher(SwitcherKey::Click(*index))],
+        ClickTarget::Person(account) => open_conversation(ConversationId::Person(*account)),
+        ClickTarget::Link(link) => vec![UiAction::Open(link.clone())],
+        ClickTarget::Newest => vec![UiAction::Scroll(Scroll::Newest)],
+        ClickTarget::FirstUnread => vec![UiAction::Scroll(Scroll::FirstUnread)],
+        ClickTarget::Line(entry) => vec![UiAction::SelectEntry(*entry)],
+        ClickTarget::Act(action) => vec![UiAction::Act(action.clone())],
+        ClickTarget::Selection(action) => vec![UiAction::Selection(action.clone())],
+    }
+}
+
+/// The actions that close the quick switcher or a similar panel, and open a conversation.
+fn open_conversation(conversation: ConversationId) -> Vec<UiAction> {
+    vec![UiAction::Switcher(SwitcherKey::Close), UiAction::Act(Action::Open(conversation))]
+}
+
+/// The mouse's column and row relative to the area, or `None` if it is outside.
+fn position_within(area: &Rect, event: MouseEvent) -> Option<(u16, u16)> {
     let column = event.column.checked_sub(area.x).filter(|column| *column < area.width)?;
     let row = event.row.checked_sub(area.y).filter(|row| *row < area.height)?;
     Some((column, row))
@@ -86,7 +98,7 @@ mod tests {
         MouseEvent { kind, column, row, modifiers: KeyModifiers::NONE }
     }
 
-    /// The actions for a click on a screen with one target of each kind.
+    /// The actions for a click on a screen with these targets and a composer.
     fn click(column: u16, row: u16, editor: &mut Editor) -> Vec<UiAction> {
         let link = "https://example.org/gale".to_owned();
         let hits = vec![
@@ -115,7 +127,7 @@ mod tests {
             [close(), UiAction::Act(Action::Open(ConversationId::Person(COOK)))]
         );
         assert_eq!(click(60, 3, editor), [UiAction::Switcher(SwitcherKey::Click(1))]);
-        assert!(click(10, 1, editor).is_empty(), "beside it");
+        assert!(click(10, 1, editor).is_empty(), "this column is just right of the conversation");
     }
 
     #[test]
@@ -132,18 +144,20 @@ mod tests {
         editor.set("anchor");
         editor.view(40, 2);
         assert_eq!(click(16, 6, &mut editor), [UiAction::Selection(SelectionAction::Leave(None))]);
+        // The second value is the cursor's column and row.
         assert_eq!(editor.view(40, 2).1, (2, 0));
     }
 
     #[test]
     fn the_wheel_scrolls_what_it_is_over_and_a_released_button_does_nothing() {
         let drawn = FrameLayout { list: rect(0, 1, 10, 9), ..FrameLayout::default() };
-        let on = |kind, column| on_mouse(event(kind, column, 1), &drawn, &mut Editor::default());
+        let actions =
+            |kind, column| on_mouse(event(kind, column, 1), &drawn, &mut Editor::default());
         let up = MouseEventKind::ScrollUp;
         let down = MouseEventKind::ScrollDown;
-        assert_eq!(on(up, 10), [UiAction::Scroll(Scroll::Up(WHEEL_ROWS))]);
-        assert_eq!(on(down, 10), [UiAction::Scroll(Scroll::Down(WHEEL_ROWS))]);
-        assert_eq!(on(down, 9), [UiAction::ScrollList(Scroll::Down(WHEEL_ROWS))]);
-        assert!(on(MouseEventKind::Up(MouseButton::Left), 0).is_empty());
+        assert_eq!(actions(up, 10), [UiAction::Scroll(Scroll::Up(WHEEL_ROWS))]);
+        assert_eq!(actions(down, 10), [UiAction::Scroll(Scroll::Down(WHEEL_ROWS))]);
+        assert_eq!(actions(down, 9), [UiAction::ScrollList(Scroll::Down(WHEEL_ROWS))]);
+        assert!(actions(MouseEventKind::Up(MouseButton::Left), 0).is_empty());
     }
 }

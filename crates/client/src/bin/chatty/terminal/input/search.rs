@@ -1,4 +1,9 @@
-//! The search panel's input: editing the query and choosing a result.
+//! Handles keys in the search panel, in which the user edits a query and chooses a result.
+//!
+//! The *view*, which holds the chat's state, runs the search. It reports the results, which it
+//! calls *hits*, in a [`SearchState`]. That is `None` until there is a search. This file keeps the
+//! query and the selection, and turns keys into [`Action`]s for the view. The keys are those of the
+//! quick switcher for conversations ([`SwitcherKey`]). `widgets/search_results.rs` draws the panel.
 
 use chatty_view::{Action, RequestStatus, SearchMatch, SearchState};
 use crossterm::event::KeyCode;
@@ -7,64 +12,71 @@ use super::editor::Editor;
 use super::switcher::SwitcherKey;
 
 /// The results skipped by PgUp and PgDn.
-const PAGE: usize = 5;
+const RESULTS_PER_PAGE: usize = 5;
 
-/// The search panel. It keeps its query and selection while a result is being read.
+/// The search panel. Its query and selection survive when it closes to show a result, so that the
+/// user can come back to them.
 #[derive(Debug, Default)]
 pub struct SearchPanel {
-    /// Whether it is on the screen and receives the keys.
+    /// Whether the panel is on the screen and receives the keys.
     pub is_open: bool,
     query: Editor,
-    at: usize,
+    /// The index of the selected result. It can be past the end if results have been deleted, which
+    /// [`Self::selected`] corrects.
+    selected_index: usize,
 }
 
 impl SearchPanel {
-    /// An open panel for a search that the view already has.
+    /// An open panel with this query. The caller asks the view to run the search.
     pub fn for_query(query: &str) -> Self {
         let mut panel = Self { is_open: true, ..Self::default() };
         panel.query.set(query);
         panel
     }
 
-    /// The query, which may differ from the one that was searched for.
+    /// The query as it is being edited. It may differ from the one that was searched for.
     pub const fn query(&self) -> &Editor {
         &self.query
     }
 
     /// The index of the selected result.
     pub fn selected(&self, hits: &[SearchMatch]) -> usize {
-        self.at.min(hits.len().saturating_sub(1))
+        self.selected_index.min(hits.len().saturating_sub(1))
     }
 
-    /// Whether Enter opens a result, as opposed to starting a search.
+    /// Whether there are results for the query as it is typed now. If so, Enter opens a result.
+    /// Otherwise it starts a search.
     pub fn has_results(&self, search: Option<&SearchState>) -> bool {
         search.is_some_and(|search| {
             !search.hits.is_empty() && search.query.trim() == self.query.text().trim()
         })
     }
 
-    /// Handles a key, and returns an action for the view.
+    /// Handles a key. Returns an action for the view, if the key needs one.
     pub fn on_key(&mut self, key: SwitcherKey, search: Option<&SearchState>) -> Option<Action> {
         match key {
+            // `Open` is the request for the quick switcher, which doesn't apply here.
             SwitcherKey::Open => {}
             SwitcherKey::Close => {
                 *self = Self::default();
                 return Some(Action::CloseSearch);
             }
-            SwitcherKey::Confirm if self.has_results(search) => return self.open(search?),
+            SwitcherKey::Confirm if self.has_results(search) => return self.open_selected(search?),
             SwitcherKey::Confirm => {
-                self.at = 0;
+                self.selected_index = 0;
                 return Some(Action::Search(self.query.text().trim().to_owned()));
             }
-            SwitcherKey::Click(at) => {
-                self.at = at;
-                return self.open(search?);
+            SwitcherKey::Click(index) => {
+                self.selected_index = index;
+                return self.open_selected(search?);
             }
-            SwitcherKey::Up => self.up(1, search?),
-            SwitcherKey::Down => return self.down(1, search?),
-            SwitcherKey::Edit(key) if key.code == KeyCode::PageUp => self.up(PAGE, search?),
+            SwitcherKey::Up => self.move_up(1, search?),
+            SwitcherKey::Down => return self.move_down(1, search?),
+            SwitcherKey::Edit(key) if key.code == KeyCode::PageUp => {
+                self.move_up(RESULTS_PER_PAGE, search?);
+            }
             SwitcherKey::Edit(key) if key.code == KeyCode::PageDown => {
-                return self.down(PAGE, search?);
+                return self.move_down(RESULTS_PER_PAGE, search?);
             }
             SwitcherKey::Edit(key) => {
                 self.query.key(key);
@@ -74,22 +86,28 @@ impl SearchPanel {
         None
     }
 
-    fn open(&mut self, search: &SearchState) -> Option<Action> {
+    /// Hides the panel, and returns the action that shows the selected result's message. Does
+    /// nothing if there are no results.
+    fn open_selected(&mut self, search: &SearchState) -> Option<Action> {
         let hit = search.hits.get(self.selected(&search.hits))?;
         self.is_open = false;
         Some(Action::OpenMessage(hit.link.clone()))
     }
 
-    fn up(&mut self, by: usize, search: &SearchState) {
-        self.at = self.selected(&search.hits).saturating_sub(by);
+    /// Moves the selection up by `count` results.
+    fn move_up(&mut self, count: usize, search: &SearchState) {
+        self.selected_index = self.selected(&search.hits).saturating_sub(count);
     }
 
-    /// Requests more results when the selection reaches the last one.
-    fn down(&mut self, by: usize, search: &SearchState) -> Option<Action> {
+    /// Moves the selection down by `count` results. On reaching the last one, returns the action
+    /// that loads more, if there are more and they are not being loaded yet.
+    fn move_down(&mut self, count: usize, search: &SearchState) -> Option<Action> {
         let last = search.hits.len().saturating_sub(1);
-        self.at = (self.at + by).min(last);
-        let wants_more = self.at == last && search.status != RequestStatus::Pending;
-        (wants_more && search.has_more).then_some(Action::SearchMore)
+        self.selected_index = (self.selected_index + count).min(last);
+
+        let is_loading = search.status == RequestStatus::Pending;
+        let wants_more = self.selected_index == last && search.has_more && !is_loading;
+        wants_more.then_some(Action::SearchMore)
     }
 }
 

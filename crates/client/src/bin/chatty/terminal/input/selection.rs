@@ -1,4 +1,13 @@
-//! The keys for a selected message.
+//! Maps keys to actions while a message in the timeline is selected.
+//!
+//! Normally the keys go to the *composer*, the field in which the user types. Once they select a
+//! message, single letters act on it: `r` replies, `e` edits, and so on. [`MESSAGE_KEYS`] lists
+//! these letters. The help and the hint line at the bottom of the screen are built from that table
+//! too. [`on_key`] turns a key into a [`SelectionAction`], which `message_actions.rs` executes.
+//!
+//! Many actions are simply passed to the *view*, which holds the chat's state. Those that concern
+//! what the user has read, saved, followed or acknowledged are [`AttentionAction`]s, which older
+//! servers don't support.
 
 use chatty_view::{
     Action, AttentionAction, DeliveryState, EntryKind, Snapshot, Thread, TimelineEntry,
@@ -15,23 +24,23 @@ pub enum SelectionAction {
     Previous,
     /// Select the message below.
     Next,
-    /// Keep it selected, and cancel any question.
+    /// Keep the message selected, and cancel the question whether to delete it.
     Stay,
-    /// Return to the composer, with an action for the view.
+    /// Return to the composer, and pass this action to the view if there is one.
     Leave(Option<Action>),
-    /// Ask whether to delete it.
+    /// Ask whether to delete the message.
     ConfirmDelete,
     /// Open the emoji picker.
     React,
     /// Go to the message with this link, and select it.
     Follow(String),
-    /// Copy its link.
+    /// Copy the message's link.
     CopyLink,
-    /// Save its file.
+    /// Download the message's file.
     Save,
 }
 
-/// The selected message and the screen around it.
+/// The selected message, and the snapshot of the view that it is part of.
 #[derive(Clone, Copy)]
 pub struct Selected<'a> {
     pub entry: &'a TimelineEntry,
@@ -39,51 +48,73 @@ pub struct Selected<'a> {
 }
 
 impl<'a> Selected<'a> {
+    /// The open thread, if there is one.
     fn thread(self) -> Option<&'a Thread> {
         self.screen.active.as_ref()?.thread.as_ref()
     }
 
-    /// The action, if it applies and the servers support it. It needs a message that they have stored.
-    fn attention(self, applies: bool, action: AttentionAction) -> Option<SelectionAction> {
+    /// Wraps an attention action for the view. Returns `None` if it is not available, because the
+    /// servers don't support it or have not stored the message.
+    fn attention(self, action: AttentionAction) -> Option<SelectionAction> {
+        // A message gets its link when a server stores it.
         let is_stored = self.entry.link.is_some() && !self.entry.is_placeholder;
-        let is_offered = applies && is_stored && self.screen.activity.is_some();
-        is_offered.then(|| leave(Action::Attention(action)))
+        let is_supported = self.screen.activity.is_some();
+        (is_stored && is_supported).then(|| leave(Action::Attention(action)))
     }
 
-    fn set_saved(self, is_saved: bool) -> Option<SelectionAction> {
-        let action = AttentionAction::SetSaved(self.entry.id, is_saved);
-        self.attention(self.entry.is_saved != is_saved, action)
+    /// The action that acknowledges the message, if it is waiting for that.
+    fn acknowledge_action(self) -> Option<SelectionAction> {
+        if !needs_acknowledgement(self.entry) {
+            return None;
+        }
+        self.attention(AttentionAction::Acknowledge(self.entry.id))
     }
 
-    fn set_following(self, is_following: bool) -> Option<SelectionAction> {
-        let action = AttentionAction::SetFollowing(is_following);
-        self.attention(self.thread()?.is_following != is_following, action)
+    /// The action that marks the conversation as unread from the message on. A thread has none.
+    fn mark_unread_action(self) -> Option<SelectionAction> {
+        if self.thread().is_some() {
+            return None;
+        }
+        self.attention(AttentionAction::MarkUnread(self.entry.id))
+    }
+
+    /// The action that saves the message for later or unsaves it, unless that changes nothing.
+    fn set_saved_action(self, is_saved: bool) -> Option<SelectionAction> {
+        if self.entry.is_saved == is_saved {
+            return None;
+        }
+        self.attention(AttentionAction::SetSaved(self.entry.id, is_saved))
+    }
+
+    /// The action that follows or unfollows the open thread, unless that changes nothing.
+    fn set_following_action(self, is_following: bool) -> Option<SelectionAction> {
+        let thread = self.thread()?;
+        if thread.is_following == is_following {
+            return None;
+        }
+        self.attention(AttentionAction::SetFollowing(is_following))
     }
 }
 
-/// A key for the selected message.
+/// A letter that acts on the selected message.
 pub struct MessageKey {
     pub key: char,
-    /// Its name in the hint line.
+    /// The action's name in the hint line.
     pub label: &'static str,
-    /// Its description in the help.
+    /// The action's description in the help.
     pub description: &'static str,
-    /// What it does, if it applies to this message.
+    /// Returns what the key does, or `None` if it doesn't apply to this message.
     pub action: fn(Selected<'_>) -> Option<SelectionAction>,
 }
 
-/// All keys for the selected message, in the order of the hint line. A key that toggles is listed twice.
+/// All keys for the selected message, in the order of the hint line. A key that toggles is listed
+/// twice, and at most one of its two actions applies at a time.
 pub const MESSAGE_KEYS: [MessageKey; 14] = [
     MessageKey {
         key: 'a',
         label: "acknowledge",
         description: "acknowledge the selected urgent message",
-        action: |selected| {
-            selected.attention(
-                needs_acknowledgement(selected.entry),
-                AttentionAction::Acknowledge(selected.entry.id),
-            )
-        },
+        action: |selected| selected.acknowledge_action(),
     },
     MessageKey {
         key: 'r',
@@ -124,44 +155,39 @@ pub const MESSAGE_KEYS: [MessageKey; 14] = [
         label: "thread",
         description: "open its thread",
         action: |Selected { entry, .. }| {
-            (entry.link.is_some() || entry.is_placeholder)
-                .then(|| leave(Action::OpenThread(entry.id)))
+            let can_have_thread = entry.link.is_some() || entry.is_placeholder;
+            can_have_thread.then(|| leave(Action::OpenThread(entry.id)))
         },
     },
     MessageKey {
         key: 'f',
         label: "follow",
         description: "in a thread, follow it",
-        action: |selected| selected.set_following(true),
+        action: |selected| selected.set_following_action(true),
     },
     MessageKey {
         key: 'f',
         label: "unfollow",
         description: "in a thread that you follow, unfollow it",
-        action: |selected| selected.set_following(false),
+        action: |selected| selected.set_following_action(false),
     },
     MessageKey {
         key: 'u',
         label: "unread",
         description: "mark the conversation as unread from it on",
-        action: |selected| {
-            selected.attention(
-                selected.thread().is_none(),
-                AttentionAction::MarkUnread(selected.entry.id),
-            )
-        },
+        action: |selected| selected.mark_unread_action(),
     },
     MessageKey {
         key: 'b',
         label: "later",
         description: "save it for later",
-        action: |selected| selected.set_saved(true),
+        action: |selected| selected.set_saved_action(true),
     },
     MessageKey {
         key: 'b',
         label: "unsave",
         description: "if it is saved, remove it from your saved messages",
-        action: |selected| selected.set_saved(false),
+        action: |selected| selected.set_saved_action(false),
     },
     MessageKey {
         key: 'p',
@@ -179,6 +205,7 @@ pub const MESSAGE_KEYS: [MessageKey; 14] = [
     },
 ];
 
+/// The action that returns to the composer and passes `action` to the view.
 const fn leave(action: Action) -> SelectionAction {
     SelectionAction::Leave(Some(action))
 }
@@ -186,9 +213,12 @@ const fn leave(action: Action) -> SelectionAction {
 /// Handles a key while a message is selected. Returns `None` if the key is for the composer.
 pub fn on_key(key: KeyEvent, selected: Selected<'_>, focus: Focus) -> Option<SelectionAction> {
     let entry = selected.entry;
-    if key.modifiers.intersects(!KeyModifiers::SHIFT) {
+    let has_modifier_besides_shift = key.modifiers.intersects(!KeyModifiers::SHIFT);
+    if has_modifier_besides_shift {
         return None;
     }
+
+    // Enter confirms a deletion, and any other key cancels it.
     if let Focus::ConfirmDelete(_) = focus {
         return Some(match key.code {
             KeyCode::Enter => leave(Action::DeleteMessage(entry.id)),
@@ -196,6 +226,7 @@ pub fn on_key(key: KeyEvent, selected: Selected<'_>, focus: Focus) -> Option<Sel
         });
     }
 
+    // A failed message or a command's output is only in this client, so no letter acts on it.
     let is_local = has_failed(entry) || matches!(entry.kind, EntryKind::Info | EntryKind::Error);
     let letter = match key.code {
         KeyCode::Up | KeyCode::BackTab => return Some(SelectionAction::Previous),
@@ -205,27 +236,34 @@ pub fn on_key(key: KeyEvent, selected: Selected<'_>, focus: Focus) -> Option<Sel
             return Some(leave(Action::Dismiss(entry.id)));
         }
         KeyCode::Enter | KeyCode::Esc | KeyCode::Tab => return Some(SelectionAction::Leave(None)),
+        // On any other entry, Delete does the same as `d`.
         KeyCode::Delete => 'd',
         KeyCode::Char(letter) if !is_local => latin_letter(letter),
         _ => return None,
     };
 
-    let mut bound = MESSAGE_KEYS.iter().filter(|bound| bound.key == letter).peekable();
-    bound.peek()?;
-    Some(bound.find_map(|bound| (bound.action)(selected)).unwrap_or(SelectionAction::Stay))
+    if !MESSAGE_KEYS.iter().any(|binding| binding.key == letter) {
+        return None;
+    }
+
+    // A bound letter that doesn't apply to this message is ignored, rather than typed.
+    let mut bindings = MESSAGE_KEYS.iter().filter(|binding| binding.key == letter);
+    let action = bindings.find_map(|binding| (binding.action)(selected));
+    Some(action.unwrap_or(SelectionAction::Stay))
 }
 
-/// Events have no actions, so the selection skips them.
+/// Whether an entry can be selected. Events such as joins have no actions, so they are skipped. The
+/// exception is the placeholder for a thread's missing first message, which opens that thread.
 pub fn is_selectable(entry: &TimelineEntry) -> bool {
     entry.kind != EntryKind::Event || entry.is_placeholder
 }
 
-/// Whether it is an urgent message that waits for the user.
+/// Whether the entry is an urgent message that the user has yet to acknowledge.
 pub fn needs_acknowledgement(entry: &TimelineEntry) -> bool {
     entry.urgency.as_ref().is_some_and(|urgency| urgency.needs_my_acknowledgement)
 }
 
-/// Whether it is a message that the user can resend or discard.
+/// Whether the entry is a message that failed to send, which the user can resend or discard.
 pub const fn has_failed(entry: &TimelineEntry) -> bool {
     matches!(entry.delivery, DeliveryState::Rejected(_) | DeliveryState::Unconfirmed(_))
 }
@@ -238,14 +276,16 @@ mod tests {
 
     const ID: EntryId = EntryId(2);
 
-    fn others() -> TimelineEntry {
+    /// A stored message from another user.
+    fn others_message() -> TimelineEntry {
         let link = Some("message/a".to_owned());
         fixture!(TimelineEntry { id: ID, link, can_reply: true, can_react: true })
     }
 
+    /// The user's own reply to another message.
     fn own_reply() -> TimelineEntry {
         let quote = Some(fixture!(Quote { link: "message/b".to_owned() }));
-        fixture!(TimelineEntry { can_edit: true, can_delete: true, quote, ..others() })
+        fixture!(TimelineEntry { can_edit: true, can_delete: true, quote, ..others_message() })
     }
 
     fn press(code: KeyCode, entry: &TimelineEntry) -> Option<SelectionAction> {
@@ -258,6 +298,7 @@ mod tests {
 
     #[test]
     fn attention_keys_depend_on_the_servers_the_message_and_the_thread() {
+        // The attention actions that the letters a, b, f and u request.
         let actions = |entry: &TimelineEntry, screen: &Snapshot| -> Vec<AttentionAction> {
             let act = |letter| match on_key(
                 KeyCode::Char(letter).into(),
@@ -274,10 +315,10 @@ mod tests {
         let active = Some(fixture!(ActiveConversation { thread }));
         let in_thread = fixture!(Snapshot { active, ..room.clone() });
         let urgency = Some(fixture!(Urgency { needs_my_acknowledgement: true }));
-        let urgent = fixture!(TimelineEntry { urgency, is_saved: true, ..others() });
+        let urgent = fixture!(TimelineEntry { urgency, is_saved: true, ..others_message() });
 
         use AttentionAction::{Acknowledge, MarkUnread, SetFollowing, SetSaved};
-        assert_eq!(actions(&others(), &room), [SetSaved(ID, true), MarkUnread(ID)]);
+        assert_eq!(actions(&others_message(), &room), [SetSaved(ID, true), MarkUnread(ID)]);
         let expected = [Acknowledge(ID), SetSaved(ID, false), SetFollowing(false)];
         assert_eq!(actions(&urgent, &in_thread), expected);
         assert_eq!(actions(&urgent, &Snapshot::default()), [], "the servers are too old");
@@ -287,6 +328,7 @@ mod tests {
     fn letters_act_on_the_message_if_they_apply() {
         for (letter, action, applies_to_others) in [
             ('r', leave(Action::StartReply(ID)), true),
+            // The Russian letter on the `r` key.
             ('к', leave(Action::StartReply(ID)), true),
             ('+', SelectionAction::React, true),
             ('e', leave(Action::StartEdit(ID)), false),
@@ -297,7 +339,7 @@ mod tests {
         ] {
             assert_eq!(press(KeyCode::Char(letter), &own_reply()), Some(action.clone()));
             let action = if applies_to_others { action } else { SelectionAction::Stay };
-            assert_eq!(press(KeyCode::Char(letter), &others()), Some(action), "{letter}");
+            assert_eq!(press(KeyCode::Char(letter), &others_message()), Some(action), "{letter}");
         }
     }
 
