@@ -1,20 +1,23 @@
-//! Invitations: links that admit a limited number of users to the cluster or a room for a limited
-//! time.
+//! Creating and using invitations: links that admit a limited number of users for a limited time.
 //!
-//! Disks hold only a keyed hash of the secret. Each server counts the uses that it sees, so during
-//! a partition each side may admit up to the full limit.
+//! An invitation leads to the cluster, or to one room in it. Its *terms* (`Invitation`) are the
+//! room, the expiry, the number of users and the *audience*. The audience is either existing
+//! accounts only, or also *newcomers*, who have no account yet. The link contains a secret. Disks
+//! hold only a keyed hash of the secret, which is the invitation's ID. Each server counts the uses
+//! that it sees, so during a partition each side may admit up to the full limit.
 //!
 //! A kicked user may still hold a multi-use link to the room. A link older than the kick therefore
-//! does not readmit them, and after a ban it admits no new account from their address. A link also
-//! stops working once its creator loses the permission to invite, so a removed user leaves no way
-//! in behind.
+//! does not readmit them, and a link older than a ban admits no new account from their address. A
+//! link also stops working once its creator loses the permission to invite, so a removed user can't
+//! return through a link that they made.
 //!
-//! - `validity.rs`: when an invitation is revoked or has ended
-//! - `list.rs`, `revoke.rs`: who can list and revoke which
+//! - `validity.rs`: whether an invitation was revoked, or its creator has lost that permission
+//! - `list.rs`, `revoke.rs`: listing and revoking invitations
 //! - `preview.rs`: what a link shows before it is used
-//! - `personal.rs`, `claim.rs`: invitations that carry an imported identity
-//! - `email.rs`: mailing them
-//! - `uses.rs`: counting their uses
+//! - `personal.rs`, `claim.rs`: *personal* invitations, which hand an imported identity to their
+//!   user
+//! - `email.rs`: sending invitations by email
+//! - `uses.rs`: counting the uses of each invitation
 
 pub(crate) mod uses;
 pub(crate) mod claim;
@@ -63,27 +66,31 @@ pub use preview::LinkPreview;
 pub use revoke::RevokeInvitations;
 pub(crate) use validity::{StoredInvitation, Validator};
 
-/// The maximum number of active invitations per account.
+/// The maximum number of active invitations per account. An invitation is active until it expires
+/// or is revoked.
 const ACTIVE_PER_ACCOUNT_MAX: usize = 1000;
-/// The maximum number of invitations per account, including recent ones that have ended.
+/// The maximum number of invitations per account, including recent ones that are no longer active.
 const STORED_PER_ACCOUNT_MAX: usize = 10_000;
-/// Once this many invitations exist, moderators cannot create more for their rooms. The cluster's
-/// owner still can.
+/// Once the cluster has this many invitations, a user who only moderates a room cannot create more.
+/// A user who can invite newcomers, such as the owner, still can.
 const ROOM_INVITATIONS_MAX: usize = 100_000;
 /// The context string for the keyed hash that is stored in place of the secret.
 const SECRET_HASH_CONTEXT: &str = "chatty 1 invitations";
 
 impl Invitation {
-    /// Finds an invitation by ID. If it is missing, the unreachable servers in `away` may know it.
+    /// Finds the terms of an invitation by its ID. If this server lacks the invitation, the refusal
+    /// names the `unreachable` servers, which may have it.
     pub(crate) fn find(
         state: &ReplicatedState,
         id: u128,
-        away: &[ServerName],
+        unreachable: &[ServerName],
     ) -> Result<Self, Refusal> {
-        StoredInvitation::find(state, id).map(|stored| stored.terms).ok_or_else(|| unknown(away))
+        let stored = StoredInvitation::find(state, id);
+        stored.map(|stored| stored.terms).ok_or_else(|| unknown_invitation(unreachable))
     }
 
-    /// Checks that the invitation has not expired, and that `uses` is still below its limit of users.
+    /// Checks that the invitation has not expired and is not used up. `uses` is the number of users
+    /// who have used it so far.
     pub(crate) fn check(&self, now_ms: u64, uses: usize) -> Result<(), Refusal> {
         let is_full = usize::try_from(self.people).is_ok_and(|uses_max| uses >= uses_max);
         let reason = if self.until_ms <= now_ms {
@@ -96,7 +103,7 @@ impl Invitation {
         Err((ErrorReason::BadLink, reason))
     }
 
-    /// Like `check`, for a user who has no account yet.
+    /// Like [`Self::check`], and also checks that the invitation's audience includes newcomers.
     pub(crate) fn check_newcomer(&self, now_ms: u64, uses: usize) -> Result<(), Refusal> {
         if self.lets_in == InvitationAudience::Accounts {
             let reason = text!(
@@ -110,39 +117,44 @@ impl Invitation {
     }
 }
 
+/// The error text for an invitation that has no uses left.
 fn used_up() -> Text {
     text!("invitation-used-up", "this invitation has been used up; ask for a new one")
 }
 
-/// The refusal for an invitation that this server lacks. The unreachable servers in `away` may know it.
-fn unknown(away: &[ServerName]) -> Refusal {
-    let reason = if away.is_empty() {
+/// The refusal for an invitation that this server lacks. It names the `unreachable` servers, which
+/// may have the invitation.
+fn unknown_invitation(unreachable: &[ServerName]) -> Refusal {
+    let reason = if unreachable.is_empty() {
         text!(
             "invitation-unknown",
             "this server has no record of that invitation; copy the whole link, or ask for a new one"
         )
     } else {
-        let away: Vec<&str> = away.iter().map(ServerName::as_str).collect();
+        let names: Vec<&str> = unreachable.iter().map(ServerName::as_str).collect();
         text!(
             "invitation-unreachable",
             "this server has no record of that invitation, and cannot reach {servers} to check: try again later",
-            servers = away.join(", ")
+            servers = names.join(", ")
         )
     };
     (ErrorReason::BadLink, reason)
 }
 
-/// The ID under which the invitation with this secret is stored.
+/// The ID of the invitation with this secret, whether or not that invitation exists. A malformed
+/// secret is refused.
 pub(crate) fn id(secret: &Secret, key: &TokenKey) -> Result<u128, Refusal> {
     match secret.bytes() {
         Some(bytes) if bytes.len() == SECRET_BYTES => Ok(key.sign(SECRET_HASH_CONTEXT, &bytes)),
-        _ => Err(unknown(&[])),
+        // No other server can know a malformed secret either, so the refusal names none.
+        _ => Err(unknown_invitation(&[])),
     }
 }
 
-/// Recovers an invitation's ID from `about`, the subkey of the `invitation_use` register that `account` wrote.
-pub(crate) const fn invitation_of_use(about: u128, account: AccountId) -> u128 {
-    about ^ account.bits()
+/// The ID of the invitation that `account` has used, given the subkey of the `invitation_use`
+/// register that records the use. That subkey is the XOR of the invitation's and the account's IDs.
+pub(crate) const fn invitation_of_use(subkey: u128, account: AccountId) -> u128 {
+    subkey ^ account.bits()
 }
 
 /// Checks that a new invitation's number of users and its expiry are in range.
@@ -166,7 +178,8 @@ fn check_terms(request: &Invite, now_ms: u64) -> Result<(), Refusal> {
     Err((ErrorReason::Invalid, reason))
 }
 
-/// Checks that the requester can invite users to the cluster, or to the room that the request names.
+/// Checks that the requester can invite users to the cluster, or to the room that the request
+/// names.
 pub(crate) fn authorize_invitation(
     request: &Invite,
     context: &mut RequestContext<'_>,
@@ -174,14 +187,16 @@ pub(crate) fn authorize_invitation(
     let Some(room) = request.room else { return context.require_rank(ChatRank::Inviter) };
     context.authorize(room, Permission::LetIn)?;
 
-    // A user without a role in the room has the permission through their role in the chat, which is administration.
+    // A user who doesn't moderate the room has the permission only as an administrator or the
+    // owner. Their current login must allow them to act as one.
     if has_room_role(context.state(), room, context.account(), Rank::Op) {
         return Ok(());
     }
     context.require_rank(ChatRank::Administrator)
 }
 
-/// How many invitations count towards the limits. Those are the active ones, and recent ones that have ended.
+/// How many invitations count towards the limits: the active ones, and all that were created in the
+/// last `capacity::RECENT_MS`.
 #[derive(Default)]
 struct InvitationCounts {
     /// The invitations of all accounts.
@@ -193,7 +208,7 @@ struct InvitationCounts {
 }
 
 impl InvitationCounts {
-    fn of(state: &ReplicatedState, now_ms: u64, requester: AccountId) -> Self {
+    fn count(state: &ReplicatedState, now_ms: u64, requester: AccountId) -> Self {
         let mut counts = Self::default();
         for stored in StoredInvitation::all(state) {
             let is_active = stored.terms.until_ms > now_ms && !stored.is_revoked(state);
@@ -217,7 +232,7 @@ fn check_capacity(
     context: &RequestContext<'_>,
     audience: InvitationAudience,
 ) -> Result<(), Refusal> {
-    let counts = InvitationCounts::of(context.state(), context.clock_ms(), context.account());
+    let counts = InvitationCounts::count(context.state(), context.clock_ms(), context.account());
     let reason = if counts.own_active >= ACTIVE_PER_ACCOUNT_MAX {
         text!(
             "limit-active-invitations",
@@ -255,15 +270,17 @@ impl FeatureHandler for Invite {
         create(self, context, |_, _| Ok(()))
     }
 
+    /// Responds with the same links again. `new_secret` derives the secret from the request's ID,
+    /// so a retry gets the secret of the first attempt.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let id = id(&context.new_secret(), context.token_key())?;
-        answer_with_links(context, StoredInvitation::find(context.state(), id));
+        let invitation_id = id(&context.new_secret(), context.token_key())?;
+        answer_with_links(context, StoredInvitation::find(context.state(), invitation_id));
         Ok(())
     }
 }
 
-/// Creates an invitation and responds with its links. `prepare` is called with the invitation's ID first, so that the
-/// caller can write registers that must precede it.
+/// Creates an invitation and responds with its links. `prepare` is called with the invitation's ID
+/// first, so that the caller can write registers that must precede the invitation.
 pub(crate) fn create(
     request: &Invite,
     context: &mut RequestContext<'_>,
@@ -277,7 +294,8 @@ pub(crate) fn create(
         InvitationAudience::Accounts
     };
 
-    // Checking the limits scans all invitations.
+    // Checking the limits scans all invitations. If the server is too busy for that, `pay_scan` has
+    // already refused the request.
     if !list::pay_scan(context) {
         return Ok(());
     }
@@ -285,13 +303,17 @@ pub(crate) fn create(
 
     let Invite { room, until_ms, people } = *request;
     let terms = Invitation { room, until_ms, people, lets_in: audience };
-    let id = id(&context.new_secret(), context.token_key())?;
-    prepare(context, id)?;
-    context.change(registers::invitation(id), &(terms, Trailing::of(context.login())))?;
+    let invitation_id = id(&context.new_secret(), context.token_key())?;
+    prepare(context, invitation_id)?;
 
-    // The register is not on disk yet. It will be newer than everything that is.
+    // The creator's login is stored too, because the invitation ends with that login.
+    let creator_login = Trailing::of(context.login());
+    context.change(registers::invitation(invitation_id), &(terms, creator_login))?;
+
+    // The state doesn't have the invitation until it is on disk, so describe it from the request.
+    // `Key::MAX` stands for its event, which will be newer than everything in the state.
     let stored = StoredInvitation {
-        id,
+        id: invitation_id,
         terms,
         creator: context.account(),
         created: Key::MAX,
@@ -302,19 +324,22 @@ pub(crate) fn create(
     Ok(())
 }
 
-/// Whether an invitation's newcomers become external members.
+/// Whether an invitation's newcomers become external members, who see only their own rooms.
 pub(crate) fn admits_external(state: &ReplicatedState, id: u128) -> bool {
-    // For a personal invitation, the mark can also be on the imported identity that it carries.
+    // The register that says so is stored under the invitation's ID. For a personal invitation, it
+    // can also be under the ID of the imported identity.
     let invitee = StoredInvitation::find(state, id).and_then(|stored| stored.invitee);
     invitee.is_some_and(|invitee| state.has(registers::admits_external(invitee.identity.bits())))
         || state.has(registers::admits_external(id))
 }
 
-/// Responds with the links of the invitation that this request created, and with its details if `stored` is known.
+/// Responds with the links of the invitation that this request created. The response also has the
+/// invitation's details, unless `stored` is `None`.
 fn answer_with_links(context: &mut RequestContext<'_>, stored: Option<StoredInvitation>) {
     let validator = Validator::new(context.state(), context.clock_ms());
     let info = stored.map(|stored| invitation_info(context, &validator, &stored));
 
+    // Within one request, `new_secret` always returns the same secret.
     let secret = context.new_secret();
     let links = context.links(LinkPurpose::Join, &secret);
     let local_link =
@@ -325,13 +350,12 @@ fn answer_with_links(context: &mut RequestContext<'_>, stored: Option<StoredInvi
     context.done();
 }
 
-/// Whether a user was never admitted to the room. If so, the link with which they joined the
-/// cluster still admits them once.
+/// Whether a user has never been a member of the room, and was never admitted to it.
 fn was_never_admitted(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
     state.membership(room, account).is_none() && !was_admitted(state, room, account)
 }
 
-/// When an invitation was created.
+/// The key of the event that created an invitation, or `None` if this server lacks it.
 fn created_at(state: &ReplicatedState, id: u128) -> Option<Key> {
     state.winner(&registers::invitation(id).raw())
 }
@@ -355,7 +379,8 @@ fn check_not_banned(context: &RequestContext<'_>, id: u128, room: RoomId) -> Res
         return Err((ErrorReason::Banned, reason));
     }
 
-    // A ban of the address applies only to links that already existed at the time.
+    // A ban also keeps out other accounts from the banned user's IP address for a while. That
+    // applies only to links that existed when the ban began, and not to a user who was admitted.
     let created_ms = created_at(context.state(), id).map_or(0, |created| created.hlc.ms());
     let predates_address_ban =
         context.address_banned_since(room).is_some_and(|since_ms| since_ms >= created_ms);
@@ -385,44 +410,47 @@ impl FeatureHandler for UseInvitation {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if let Some(link) = claim::PersonalLink::find(context, &self.secret) {
-            return link.offer(context);
+            // The user must confirm with `ClaimIdentity` that this account gets the identity.
+            return link.respond_with_offer(context);
         }
 
-        let id = id(&self.secret, context.token_key())?;
+        let invitation_id = id(&self.secret, context.token_key())?;
         let account = context.account();
-        let invitation = Invitation::find(context.state(), id, &context.unreachable())?;
-        let is_first_use = !context.invitations().has_used(id, account);
+        let terms = Invitation::find(context.state(), invitation_id, &context.unreachable())?;
+        let is_first_use = !context.invitations().has_used(invitation_id, account);
         if is_first_use {
-            invitation.check(context.clock_ms(), context.invitations().uses(id))?;
+            terms.check(context.clock_ms(), context.invitations().uses(invitation_id))?;
         }
-        let room_name = invitation.room.map(|room| context.name_of(room)).transpose()?;
+        let room_name = terms.room.map(|room| context.name_of(room)).transpose()?;
 
-        // Using a link again grants nothing, unless it has only admitted the user to the cluster so far.
+        // A link grants each user access only once. But a newcomer's use is recorded when they
+        // enter the cluster, so their second use must still admit them to the room.
         let grants_access = is_first_use
-            || invitation
-                .room
-                .is_some_and(|room| was_never_admitted(context.state(), room, account));
+            || terms.room.is_some_and(|room| was_never_admitted(context.state(), room, account));
         if grants_access {
-            Validator::new(context.state(), context.clock_ms())
-                .check(id, InvitationAudience::Accounts)?;
+            let validator = Validator::new(context.state(), context.clock_ms());
+            validator.check_for_accounts(invitation_id)?;
         }
 
-        if let Some(room) = invitation.room {
-            check_not_banned(context, id, room)?;
-            if grants_access && !was_kicked_since(context.state(), id, room, account) {
+        if let Some(room) = terms.room {
+            check_not_banned(context, invitation_id, room)?;
+            if grants_access && !was_kicked_since(context.state(), invitation_id, room, account) {
                 admit_user(context, room, account)?;
             } else {
-                // Authorizing by ID keeps a kicked user from learning the room's new name.
+                // The user must be able to join without the link. This check goes by the room's ID,
+                // so that its refusal doesn't tell a kicked user the new name of a renamed room.
                 context.authorize(room, Permission::Join)?;
             }
         }
 
-        // The use is written after the admission, because the server may crash in between.
+        // The use is written after the admission, so that a crash in between doesn't spend the link
+        // without admitting the user.
         if is_first_use {
-            context.change(registers::invitation_use(id, account), &())?;
-            context.record_invitation_use(id);
+            context.change(registers::invitation_use(invitation_id, account), &())?;
+            context.record_invitation_use(invitation_id);
         }
 
+        // The response joins and opens the room, if the invitation has one.
         match room_name {
             Some(name) => context.open(name),
             None => context.done(),
@@ -436,9 +464,11 @@ impl FeatureHandler for UseInvitation {
     }
 }
 
-/// Counts a committed use of an invitation on this server, which later checks of its limit rely on.
+/// Counts a use of an invitation towards its limit. Every server calls this once the event that
+/// records the use is on its disk.
 pub(super) fn used(context: &mut CommitContext<'_>) {
     if !bug!(UsesCountedApart) {
-        context.record_invitation_use(invitation_of_use(context.change.about, context.event.actor));
+        let invitation_id = invitation_of_use(context.change.about, context.event.actor);
+        context.record_invitation_use(invitation_id);
     }
 }

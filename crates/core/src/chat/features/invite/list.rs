@@ -1,5 +1,8 @@
-//! Listing active invitations. Users see their own and those to the rooms that they moderate. The
-//! owner sees all.
+//! Lists the active invitations that a user can *manage*, which means see and revoke.
+//!
+//! Users manage their own invitations, and those to the rooms that they moderate. Administrators
+//! also manage other users' invitations, except those of the owner and of other administrators. The
+//! owner manages all. Personal invitations are not listed here. `revoke.rs` uses the same rules.
 
 use std::cell::Cell;
 use std::cmp::Reverse;
@@ -16,11 +19,10 @@ use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestConte
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::lists::ListEntry;
 use crate::chat::registers::INVITATION;
-use crate::chat::registers::values::InvitationAudience;
 use crate::types::event::Rank;
 use crate::types::id::RoomId;
 
-/// Bytes of a list entry, without its names.
+/// The size of an encoded list entry in bytes, without the names of its creator and its room.
 const ENTRY_BYTES: usize = 64;
 
 impl ListEntry for InvitationInfo {
@@ -29,7 +31,8 @@ impl ListEntry for InvitationInfo {
     }
 }
 
-/// Describes an invitation to the requesting user.
+/// Describes an invitation to the requester. The room's name is left out if the room is hidden from
+/// them.
 pub(super) fn invitation_info(
     context: &RequestContext<'_>,
     validator: &Validator<'_>,
@@ -50,44 +53,48 @@ pub(super) fn invitation_info(
     .build()
 }
 
-/// Whether the requesting user can list and revoke an invitation.
+/// Whether the requester can list and revoke an invitation.
 pub(super) fn can_manage(context: &RequestContext<'_>, stored: &StoredInvitation) -> bool {
-    let state = context.state();
-    let user = context.account();
+    let requester = context.account();
     let rank = context.chat_rank();
-    let moderates = |room| {
-        context.authorize(room, Permission::LetIn).is_ok()
-            && (rank >= ChatRank::Administrator
-                || access::has_room_role(state, room, user, Rank::Op))
+    if stored.creator == requester || rank == ChatRank::Owner {
+        return true;
+    }
+
+    let is_administrator = rank >= ChatRank::Administrator;
+    let is_responsible = match stored.terms.room {
+        Some(room) => {
+            let is_moderator = access::has_room_role(context.state(), room, requester, Rank::Op);
+            let can_admit = context.authorize(room, Permission::LetIn).is_ok();
+            can_admit && (is_administrator || is_moderator)
+        }
+        None => is_administrator,
     };
 
-    let room = stored.terms.room;
-    let is_responsible = match room {
-        Some(room) => moderates(room),
-        None => rank >= ChatRank::Administrator,
-    };
-    stored.creator == user
-        || rank == ChatRank::Owner
-        || (is_responsible && context.require_authority_over(stored.creator, room).is_ok())
+    // An administrator has no authority over the owner or another administrator, except in a room
+    // that they moderate.
+    is_responsible && context.require_authority_over(stored.creator, stored.terms.room).is_ok()
 }
 
-/// Charges for a pass over all invitations. If this returns false, the request was refused as busy.
+/// Charges a scan of all invitations to the server's rate limit for lists. If this returns `false`,
+/// the request has already been refused as busy, and its handler must not respond.
 pub(super) fn pay_scan(context: &mut RequestContext<'_>) -> bool {
     let entries = context.state().features(INVITATION, RoomId::cluster()).count();
     context.pay_list(entries)
 }
 
-/// The invitations that still admit somebody and that the requesting user can manage.
-pub(super) fn active(
+/// The invitations in the requester's list: those that can still be used and that they can manage.
+pub(super) fn listed_invitations(
     context: &RequestContext<'_>,
     validator: &Validator<'_>,
 ) -> Vec<StoredInvitation> {
-    let is_active = |stored: &StoredInvitation| {
-        stored.terms.check(validator.now_ms, context.invitations().uses(stored.id)).is_ok()
+    let is_listed = |stored: &StoredInvitation| {
+        let uses = context.invitations().uses(stored.id);
+        stored.terms.check(validator.now_ms, uses).is_ok()
             && can_manage(context, stored)
-            && validator.check(stored.id, InvitationAudience::Accounts).is_ok()
+            && validator.check_for_accounts(stored.id).is_ok()
     };
-    StoredInvitation::all(validator.state).filter(is_active).collect()
+    StoredInvitation::all(validator.state).filter(is_listed).collect()
 }
 
 impl FeatureHandler for ListInvitations {
@@ -104,15 +111,16 @@ impl FeatureHandler for ListInvitations {
         }
 
         let validator = Validator::new(context.state(), context.clock_ms());
-        let mut active = active(context, &validator);
-        active.sort_by_key(|stored| Reverse(stored.created));
+        let mut listed = listed_invitations(context, &validator);
+        listed.sort_by_key(|stored| Reverse(stored.created));
         let describe = |stored| invitation_info(context, &validator, stored);
-        let list = active.iter().take(LISTED_MAX).map(describe).collect();
+        let newest = listed.iter().take(LISTED_MAX).map(describe).collect();
 
-        // The list may be split into several items, and `take` returns true only for the first.
-        let is_first = Cell::new(true);
-        context.answer_list(list, |invitations, _| {
-            InvitationList::new(invitations, is_first.take()).to_item()
+        // A long list is sent in several chunks, and the client must know which one starts it.
+        let is_first_chunk = Cell::new(true);
+        context.answer_list(newest, |chunk, _has_more| {
+            let is_first = is_first_chunk.replace(false);
+            InvitationList::new(chunk, is_first).to_item()
         });
         context.done();
         Ok(())

@@ -1,7 +1,11 @@
-//! Personal invitations: links from the owner that each carry an imported identity.
+//! Creates personal invitations: links from the owner, each for one imported identity. The user who
+//! holds such a link can take over the identity (see `claim.rs`).
 //!
-//! Such a link admits one newcomer, expires and is revoked like any invitation. It also ends when the identity's
-//! assignment changes, or the cluster's owner. Its secret is derived from the token key, so the owner can get it again.
+//! A personal invitation admits one new user, and expires and is revoked like any invitation. It
+//! also ends when its identity is assigned or unassigned, or when the cluster gets another owner.
+//!
+//! Its register holds an `Invitee`, which names the identity. The link's secret is derived from the
+//! `Invitee` and the cluster's token key, so the owner can get the same link again.
 
 use chatty_protocol::features::invite::personal::PersonalInvitationFields;
 pub use chatty_protocol::features::invite::personal::{
@@ -9,9 +13,9 @@ pub use chatty_protocol::features::invite::personal::{
 };
 
 use super::validity::{StoredInvitation, Validator};
-use super::{InvitationId, Invite, id};
+use super::{InvitationId, Invite};
 use crate::chat::features::admin::external::mark_invitation;
-use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost};
+use crate::chat::features::{FeatureHandler, FeatureUpdate, Refusal, RequestContext, cost, invite};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::Trailing;
@@ -31,11 +35,14 @@ const PER_IDENTITY_MAX: usize = 100;
 const SECRET_CONTEXT: &str = "chatty 1 personal invitations";
 
 impl Invitee {
+    /// The secret in the invitation's link.
     pub(super) fn secret(&self, key: &TokenKey) -> Secret {
-        Secret::of(&key.sign(SECRET_CONTEXT, &to_bytes(&(self.identity, self.nonce))).to_be_bytes())
+        let seed = to_bytes(&(self.identity, self.nonce));
+        Secret::of(&key.sign(SECRET_CONTEXT, &seed).to_be_bytes())
     }
 
-    /// Whether the identity is still as it was when the invitation was created.
+    /// Whether the identity can still be claimed, and has been neither assigned nor unassigned
+    /// since the invitation was created.
     pub(super) fn is_unchanged(&self, state: &ReplicatedState) -> bool {
         state.is_identity_claimable(self.identity)
             && state.last_assignment(self.identity) == self.assignment
@@ -43,23 +50,28 @@ impl Invitee {
 }
 
 impl Validator<'_> {
-    pub(super) fn valid_for(&self, identity: AccountId) -> impl Iterator<Item = StoredInvitation> {
+    /// The personal invitations with which an identity can still be claimed.
+    pub(super) fn valid_invitations_for(
+        &self,
+        identity: AccountId,
+    ) -> impl Iterator<Item = StoredInvitation> {
         let ids = self.state.invitations_for(identity);
         ids.filter_map(|id| StoredInvitation::find(self.state, id)).filter(|stored| {
-            stored.terms.until_ms > self.now_ms
-                && self.check(stored.id, InvitationAudience::Accounts).is_ok()
+            stored.terms.until_ms > self.now_ms && self.check_for_accounts(stored.id).is_ok()
         })
     }
 
-    /// The IDs and expiry times of an identity's valid invitations.
+    /// The ID and the expiry, in Unix milliseconds, of each valid invitation for an identity.
     pub(crate) fn pending_for(&self, identity: AccountId) -> Vec<(InvitationId, u64)> {
-        self.valid_for(identity)
+        self.valid_invitations_for(identity)
             .map(|invitation| (InvitationId::of(invitation.id), invitation.terms.until_ms))
             .collect()
     }
 }
 
-/// Writes an invitation, and returns whether it did. A retry doesn't replace one that has ended since.
+/// Writes a personal invitation for an identity. Returns `false`, and writes nothing, if the
+/// identity has too many invitations or an earlier run of this request has already written one. So
+/// a retry doesn't replace an invitation that has ended since.
 fn create_invitation(
     request: &InviteIdentities,
     context: &mut RequestContext<'_>,
@@ -72,12 +84,16 @@ fn create_invitation(
         nonce: context.change_id().unwrap_or_default(),
         round: state.invitations_for(identity).count(),
     };
-    let id = id(&invitee.secret(context.token_key()), context.token_key())?;
+
+    // The nonce is the request's ID, so every run of one request derives the same invitation ID.
+    let secret = invitee.secret(context.token_key());
+    let id = invite::id(&secret, context.token_key())?;
     if invitee.round >= PER_IDENTITY_MAX || StoredInvitation::find(state, id).is_some() {
         return Ok(false);
     }
 
-    if state.has(registers::admits_external(identity.bits())) {
+    // A guest of the imported chat becomes an external member, so mark their invitation for that.
+    if state.was_guest(identity) {
         mark_invitation(context, id)?;
     }
 
@@ -104,7 +120,8 @@ impl FeatureHandler for InviteIdentities {
         true
     }
 
-    /// Writes the missing invitations, and responds in a second run when the linked servers have them.
+    /// Responds with a valid invitation for each claimable identity. If some have to be written
+    /// first, the request runs again once the linked servers have them, and responds then.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if !self.has_bounded_list() {
             let reason = text!(
@@ -115,34 +132,30 @@ impl FeatureHandler for InviteIdentities {
             return Err((ErrorReason::Invalid, reason));
         }
 
-        super::check_terms(
-            &Invite { room: None, until_ms: self.until_ms, people: 1 },
-            context.clock_ms(),
-        )?;
+        let as_ordinary_invitation = Invite { room: None, until_ms: self.until_ms, people: 1 };
+        super::check_terms(&as_ordinary_invitation, context.clock_ms())?;
 
         let state = context.state();
-        let mut invitations = Vec::new();
-        let mut missing = Vec::new();
         let validator = Validator::new(state, context.clock_ms());
-        for identity in self
-            .identities
-            .iter()
-            .copied()
-            .filter(|identity| state.is_identity_claimable(*identity))
-        {
-            match validator.valid_for(identity).next() {
+        let mut invitations = Vec::new();
+        let mut uninvited_identities = Vec::new();
+        for &identity in &self.identities {
+            if !state.is_identity_claimable(identity) {
+                continue;
+            }
+            match validator.valid_invitations_for(identity).next() {
                 Some(StoredInvitation { invitee: Some(invitee), terms, .. }) => {
                     let secret = invitee.secret(context.token_key());
                     let expires_ms = terms.until_ms;
-                    invitations
-                        .push(PersonalInvitationFields { identity, secret, expires_ms }.build());
+                    let fields = PersonalInvitationFields { identity, secret, expires_ms };
+                    invitations.push(fields.build());
                 }
-                _ => missing.push(identity),
+                _ => uninvited_identities.push(identity),
             }
         }
 
         let mut has_written = false;
-        for identity in missing {
+        for identity in uninvited_identities {
             has_written |= create_invitation(self, context, identity)?;
         }
 

@@ -1,15 +1,23 @@
-//! Revoking invitations. A revocation is permanent, and people who have already joined stay.
+//! Revokes one invitation, or all in the requester's list (see `list.rs`). A revocation is
+//! permanent, and people who have already joined stay.
+//!
+//! A single invitation is revoked by a register of its own. Revoking all writes *cutoffs* instead.
+//! A cutoff revokes every earlier invitation in its *scope*, which is the whole cluster, one room
+//! or one creator. It therefore also covers invitations that this server has not received yet.
+//!
+//! No scope fits the invitations that a user manages only as an administrator: a cutoff for the
+//! cluster or the room would also revoke the owner's. Those invitations are revoked one by one.
 
 use std::collections::BTreeSet;
 
 pub use chatty_protocol::features::invite::revoke::RevokeInvitations;
 
-use super::list::{InvitationId, active, can_manage, pay_scan};
+use super::list::{InvitationId, can_manage, listed_invitations, pay_scan};
+use super::unknown_invitation;
 use super::validity::{StoredInvitation, Validator, cutoff_register};
-use super::{id, unknown};
 use crate::chat::access::Permission;
 use crate::chat::features::admin::audit::Draft;
-use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
+use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost, invite};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
 use crate::chat::registers;
 use crate::chat::registers::{INVITATION, PERSONAL_INVITATION};
@@ -35,6 +43,7 @@ impl FeatureHandler for RevokeInvitations {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        // If the server is too busy to scan the invitations, `pay_scan` refuses the request itself.
         if !pay_scan(context) {
             return Ok(());
         }
@@ -44,9 +53,9 @@ impl FeatureHandler for RevokeInvitations {
             Self::Link(secret) => revoke_link(context, secret)?,
             Self::All => {
                 context.audit(Draft::new(AuditAction::AllInvitationsRevoked, context.account()));
-                revoke_administered(context)?;
-                for scope in scopes(context) {
-                    cut_off(context, scope)?;
+                revoke_as_administrator(context)?;
+                for scope in cutoff_scopes(context) {
+                    write_cutoff(context, scope)?;
                 }
             }
             _ => {
@@ -60,7 +69,8 @@ impl FeatureHandler for RevokeInvitations {
         Ok(())
     }
 
-    /// Finishes the writes of a server that died half-way. A cutoff is not moved: that would revoke newer links.
+    /// Completes the writes of a server that crashed half-way. A cutoff that was written is not
+    /// written again, because that would revoke links that were created since.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if *self != Self::All {
             return self.execute(context);
@@ -69,13 +79,16 @@ impl FeatureHandler for RevokeInvitations {
             return Ok(());
         }
 
-        if !context.has_written(&cutoff_register(context.account().bits())) {
-            revoke_administered(context)?;
+        // The cutoff for the requester's own invitations is written after the single revocations.
+        // If it exists, those are complete.
+        let own_cutoff = cutoff_register(context.account().bits());
+        if !context.has_written(&own_cutoff) {
+            revoke_as_administrator(context)?;
         }
 
-        for scope in scopes(context) {
+        for scope in cutoff_scopes(context) {
             if !context.has_written(&cutoff_register(scope)) {
-                cut_off(context, scope)?;
+                write_cutoff(context, scope)?;
             }
         }
         context.done();
@@ -83,37 +96,40 @@ impl FeatureHandler for RevokeInvitations {
     }
 }
 
-/// An invitation that the user cannot manage gets the same answer as one that does not exist.
-fn revoke_by_id(context: &mut RequestContext<'_>, id: InvitationId) -> Result<(), Refusal> {
+/// Revokes the invitation with this short ID, which lists show. An invitation that the requester
+/// cannot manage gets the same answer as one that does not exist.
+fn revoke_by_id(context: &mut RequestContext<'_>, short_id: InvitationId) -> Result<(), Refusal> {
+    // A short ID is only the start of the full ID, so several invitations could match.
     let state = context.state();
-    let kinds = [INVITATION, PERSONAL_INVITATION];
-    let meant: Vec<StoredInvitation> = kinds
+    let matching: Vec<StoredInvitation> = [INVITATION, PERSONAL_INVITATION]
         .into_iter()
-        .flat_map(|kind| state.features(kind, RoomId::cluster()))
-        .filter(|(hash, ..)| InvitationId::of(*hash) == id)
-        .filter_map(|(hash, ..)| StoredInvitation::find(state, hash))
+        .flat_map(|kind| state.subjects(kind, RoomId::cluster()))
+        .filter(|full_id| InvitationId::of(*full_id) == short_id)
+        .filter_map(|full_id| StoredInvitation::find(state, full_id))
         .filter(|stored| can_manage(context, stored))
         .collect();
 
-    if meant.is_empty() {
-        let away = context.unreachable();
-        if !away.is_empty() {
-            return Err(unknown(&away));
+    if matching.is_empty() {
+        let unreachable = context.unreachable();
+        if !unreachable.is_empty() {
+            return Err(unknown_invitation(&unreachable));
         }
 
         let reason = text!(
             "no-such-invitation",
             "There is no invitation {id} that you can revoke. Check the list.",
-            id = id.to_string()
+            id = short_id.to_string()
         );
         return Err((ErrorReason::Unknown, reason));
     }
-    meant.iter().try_for_each(|stored| revoke(context, stored))
+    matching.iter().try_for_each(|stored| revoke(context, stored))
 }
 
+/// Revokes the invitation whose link has this secret.
 fn revoke_link(context: &mut RequestContext<'_>, secret: &Secret) -> Result<(), Refusal> {
-    let stored = StoredInvitation::find(context.state(), id(secret, context.token_key())?);
-    let stored = stored.ok_or_else(|| unknown(&context.unreachable()))?;
+    let id = invite::id(secret, context.token_key())?;
+    let stored = StoredInvitation::find(context.state(), id)
+        .ok_or_else(|| unknown_invitation(&context.unreachable()))?;
     if !can_manage(context, &stored) {
         let reason = text!(
             "revoke-not-allowed",
@@ -124,6 +140,7 @@ fn revoke_link(context: &mut RequestContext<'_>, secret: &Secret) -> Result<(), 
     revoke(context, &stored)
 }
 
+/// Revokes one invitation, unless it is revoked already.
 fn revoke(context: &mut RequestContext<'_>, stored: &StoredInvitation) -> Result<(), Refusal> {
     if stored.is_revoked(context.state()) {
         return Ok(());
@@ -131,36 +148,45 @@ fn revoke(context: &mut RequestContext<'_>, stored: &StoredInvitation) -> Result
     context.change(registers::invitation_revocation(stored.id), &())
 }
 
-/// Whether an invitation is in the user's list only because they are an administrator.
-fn is_administered(context: &RequestContext<'_>, stored: &StoredInvitation) -> bool {
+/// Whether an invitation from the requester's list is there only because they are an administrator.
+/// That is so if they are not its creator, the owner, or a moderator of its room.
+fn is_managed_only_as_administrator(
+    context: &RequestContext<'_>,
+    stored: &StoredInvitation,
+) -> bool {
     let state = context.state();
-    let user = context.account();
-    stored.creator != user
+    let requester = context.account();
+    stored.creator != requester
         && context.chat_rank() < ChatRank::Owner
-        && stored.terms.room.is_none_or(|room| state.rank(room, user) < Rank::Op)
+        && stored.terms.room.is_none_or(|room| state.rank(room, requester) < Rank::Op)
 }
 
-/// Revokes those one by one, because a cutoff would also cover the owner's.
-fn revoke_administered(context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-    let mut listed = active(context, &Validator::new(context.state(), context.clock_ms()));
-    listed.retain(|stored| is_administered(context, stored));
-    listed.iter().try_for_each(|stored| revoke(context, stored))
+/// Revokes, one by one, the invitations that the requester manages only as an administrator.
+fn revoke_as_administrator(context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    let validator = Validator::new(context.state(), context.clock_ms());
+    let mut invitations = listed_invitations(context, &validator);
+    invitations.retain(|stored| is_managed_only_as_administrator(context, stored));
+    invitations.iter().try_for_each(|stored| revoke(context, stored))
 }
 
-/// The cutoffs that together cover the user's list.
-fn scopes(context: &RequestContext<'_>) -> BTreeSet<u128> {
-    let user = context.account();
+/// The scopes of the cutoffs that revoke the requester's list, apart from what they manage only as
+/// an administrator. A scope is the ID of the cluster, of a room or of a creator, as a number.
+fn cutoff_scopes(context: &RequestContext<'_>) -> BTreeSet<u128> {
+    let requester = context.account();
     if context.chat_rank() == ChatRank::Owner {
         return [RoomId::cluster().bits()].into();
     }
 
-    let listed = active(context, &Validator::new(context.state(), context.clock_ms()));
-    let of_others =
-        listed.iter().filter(|stored| stored.creator != user && !is_administered(context, stored));
-    let rooms = of_others.filter_map(|stored| stored.terms.room).map(RoomId::bits);
-    rooms.chain([user.bits()]).collect()
+    // The requester's own scope covers their invitations. Other users' need their room's scope.
+    let validator = Validator::new(context.state(), context.clock_ms());
+    let listed = listed_invitations(context, &validator);
+    let managed_as_moderator = listed.iter().filter(|stored| {
+        stored.creator != requester && !is_managed_only_as_administrator(context, stored)
+    });
+    let room_scopes = managed_as_moderator.filter_map(|stored| stored.terms.room).map(RoomId::bits);
+    room_scopes.chain([requester.bits()]).collect()
 }
 
-fn cut_off(context: &mut RequestContext<'_>, scope: u128) -> Result<(), Refusal> {
+fn write_cutoff(context: &mut RequestContext<'_>, scope: u128) -> Result<(), Refusal> {
     context.change(registers::invitation_cutoff(scope), &())
 }

@@ -1,7 +1,11 @@
-//! Whether an invitation was revoked, or has ended because its creator lost the permission to invite.
+//! Decides whether an invitation was revoked, or has ended because its creator lost the permission
+//! to invite. The expiry and the number of uses are checked separately, by `Invitation::check`.
 //!
-//! [`StoredInvitation`] reads an invitation's register and detects revocations. [`Validator`] also checks the creator,
-//! who must have had the permission without interruption, so that an invitation that has ended never revives.
+//! [`StoredInvitation`] reads an invitation's register and detects revocations. [`Validator`] also
+//! checks the creator, who must have had the permission without interruption. For example, a
+//! moderator's links end when they lose the role, and don't work again if they get it back.
+//!
+//! A *personal* invitation is one that hands an imported identity to its user: see `personal.rs`.
 
 use super::used_up;
 use crate::bugs::bug;
@@ -20,17 +24,20 @@ use crate::types::time::Key;
 use crate::types::token::LoginClaims;
 use crate::wire::session::ErrorReason;
 
-/// An invitation and what its register says about it.
+/// An ordinary or a personal invitation, as read from its register.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct StoredInvitation {
+    /// The keyed hash of the link's secret.
     pub(super) id: u128,
+    /// The room, the expiry, the number of users and the audience.
     pub(crate) terms: Invitation,
     pub(crate) creator: AccountId,
-    /// The key of the event that created it.
+    /// The key of the event that created the invitation.
     pub(super) created: Key,
-    /// The creator's login. Invitations of guests and of 0.2.0 have none.
+    /// The login with which the creator made the invitation. It is `None` if the creator was a
+    /// guest, or if version 0.2.0 wrote the invitation.
     pub(super) login: Option<LoginClaims>,
-    /// Whom a personal invitation is for.
+    /// The imported identity that a personal invitation is for. It is `None` for an ordinary one.
     pub(super) invitee: Option<Invitee>,
 }
 
@@ -73,12 +80,13 @@ impl StoredInvitation {
         self.login.is_some_and(|login| state.accepts_token(self.creator, Some(&login)).is_err())
     }
 
-    /// Whether it is a personal invitation whose identity has a holder.
+    /// Whether this is a personal invitation whose identity is already assigned to an account.
     pub(super) fn is_claimed(&self, state: &ReplicatedState) -> bool {
         self.invitee.is_some_and(|invitee| state.identity_holder(invitee.identity).is_some())
     }
 
-    /// Whether the invitation was revoked: individually, in bulk, or along with the keys or the login that it came from.
+    /// Whether the invitation was revoked, individually or in bulk. Replacing the cluster's keys
+    /// also revokes it, and so does the end of the login with which it was created.
     pub(super) fn is_revoked(&self, state: &ReplicatedState) -> bool {
         let is_revoked = state.has(registers::invitation_revocation(self.id))
             || self.is_revoked_in_bulk(state)
@@ -87,10 +95,12 @@ impl StoredInvitation {
         is_revoked && !bug!(RevocationIgnored)
     }
 
-    /// Whether all invitations of the chat, of this one's creator, or to its room were revoked after it was created.
+    /// Whether a later cutoff revokes the invitation: one for the whole cluster, for its creator or
+    /// for its room. See [`cutoff_register`].
     fn is_revoked_in_bulk(&self, state: &ReplicatedState) -> bool {
-        let has_later_cutoff =
-            |scope: u128| state.winner(&cutoff_register(scope)) > Some(self.created);
+        let has_later_cutoff = |scope: u128| {
+            state.winner(&cutoff_register(scope)).is_some_and(|cutoff| cutoff > self.created)
+        };
         has_later_cutoff(RoomId::cluster().bits())
             || has_later_cutoff(self.creator.bits())
             || self.terms.room.is_some_and(|room| has_later_cutoff(room.bits()))
@@ -105,13 +115,14 @@ impl StoredInvitation {
     }
 }
 
-/// The register whose last write revokes all earlier invitations in a scope. `scope` is the ID of the cluster's room, of
-/// a creator, or of a room. The write also covers invitations that the writing server had not received yet.
+/// The register of a *cutoff*, whose last write revokes all earlier invitations in a scope. That
+/// includes invitations that the writing server had not received yet. `scope` is the ID of a
+/// creator or a room, or `RoomId::cluster()` for all invitations.
 pub(super) fn cutoff_register(scope: u128) -> RegisterKey {
     registers::invitation_cutoff(scope).raw()
 }
 
-/// Checks invitations against the state at one moment.
+/// Checks whether invitations are valid in a given state, at the cluster time `now_ms`.
 pub(crate) struct Validator<'a> {
     pub(super) state: &'a ReplicatedState,
     pub(super) now_ms: u64,
@@ -122,14 +133,15 @@ impl<'a> Validator<'a> {
         Self { state, now_ms }
     }
 
-    /// Checks that the invitation is not claimed or revoked, and that its creator can still admit the audience `whom`.
-    pub(crate) fn check(&self, id: u128, whom: InvitationAudience) -> Result<(), Refusal> {
+    /// Checks that an invitation is neither claimed nor revoked, and that its creator can still
+    /// invite this audience.
+    pub(crate) fn check(&self, id: u128, audience: InvitationAudience) -> Result<(), Refusal> {
         let reason = match StoredInvitation::find(self.state, id) {
             Some(stored) if stored.is_claimed(self.state) => used_up(),
             Some(stored) if stored.is_revoked(self.state) => {
                 text!("invitation-revoked", "this invitation was revoked; ask for a new one")
             }
-            Some(stored) if self.is_authorized(&stored, whom) => return Ok(()),
+            Some(stored) if self.is_creator_authorized(&stored, audience) => return Ok(()),
             _ => {
                 text!("invitation-invalid", "this invitation is no longer valid; ask for a new one")
             }
@@ -137,40 +149,60 @@ impl<'a> Validator<'a> {
         Err((ErrorReason::BadLink, reason))
     }
 
-    /// Whether a valid invitation admits people without an account where guests are not allowed.
-    pub(super) fn admits_newcomers(&self, stored: &StoredInvitation) -> bool {
-        stored.terms.lets_in == InvitationAudience::Anybody
-            && self.is_authorized(stored, InvitationAudience::Anybody)
+    /// Checks that an invitation is valid at least for users who already have an account.
+    pub(super) fn check_for_accounts(&self, id: u128) -> Result<(), Refusal> {
+        self.check(id, InvitationAudience::Accounts)
     }
 
-    /// Whether the creator can invite this audience now, and could at all times since creating the invitation.
-    fn is_authorized(&self, stored: &StoredInvitation, audience: InvitationAudience) -> bool {
-        // Being a room's moderator is enough only for inviting existing accounts to that room.
-        let needs_inviter = stored.terms.room.is_none() || audience == InvitationAudience::Anybody;
-        if !self.is_authorized_now(stored, needs_inviter) {
+    /// Whether a valid invitation admits people who have no account, even where guests are not
+    /// allowed.
+    pub(super) fn admits_newcomers(&self, stored: &StoredInvitation) -> bool {
+        stored.terms.lets_in == InvitationAudience::Anybody
+            && self.is_creator_authorized(stored, InvitationAudience::Anybody)
+    }
+
+    /// Whether the creator can invite this audience now, and could at all times since they created
+    /// the invitation.
+    fn is_creator_authorized(
+        &self,
+        stored: &StoredInvitation,
+        audience: InvitationAudience,
+    ) -> bool {
+        // A room's moderator can invite existing accounts to that room. Any other invitation needs
+        // at least the chat-wide rank `Inviter`.
+        let needs_inviter_rank =
+            stored.terms.room.is_none() || audience == InvitationAudience::Anybody;
+        if !self.is_creator_authorized_now(stored, needs_inviter_rank) {
             return false;
         }
 
+        // `Grantor` tells what has happened to the creator's roles since they made the invitation.
+        let creator_history = Grantor::new(self.state, stored.creator, stored.created);
+
         // A personal invitation also ends when the owner or its imported identity changes.
-        let history = Grantor::new(self.state, stored.creator, stored.created);
         if let Some(invitee) = stored.invitee
-            && !(history.was_owner && invitee.is_unchanged(self.state))
+            && !(creator_history.was_owner && invitee.is_unchanged(self.state))
         {
             return false;
         }
 
-        let was_always_authorized = history.was_never_suspended()
-            && (!needs_inviter || history.stayed_inviter())
-            && stored.terms.room.is_none_or(|room| history.stayed_moderator(room));
+        let was_always_authorized = creator_history.was_never_suspended()
+            && (!needs_inviter_rank || creator_history.stayed_inviter())
+            && stored.terms.room.is_none_or(|room| creator_history.stayed_moderator(room));
         was_always_authorized || bug!(EndedLinksRevive)
     }
 
-    /// Whether the creator is active, has the rank of an inviter if that is needed, and can add users to the room.
-    fn is_authorized_now(&self, stored: &StoredInvitation, needs_inviter: bool) -> bool {
+    /// Whether the creator's account is active, has the rank `Inviter` if that is needed, and can
+    /// admit users to the invitation's room if it has one.
+    fn is_creator_authorized_now(
+        &self,
+        stored: &StoredInvitation,
+        needs_inviter_rank: bool,
+    ) -> bool {
         let Self { state, now_ms } = *self;
         let creator = stored.creator;
         access::check_active(state, now_ms, creator, Scope::Login).is_ok()
-            && (!needs_inviter || ChatRank::of(state, creator) >= ChatRank::Inviter)
+            && (!needs_inviter_rank || ChatRank::of(state, creator) >= ChatRank::Inviter)
             && stored.terms.room.is_none_or(|room| {
                 access::authorize(state, now_ms, creator, room, Permission::LetIn).is_ok()
             })
