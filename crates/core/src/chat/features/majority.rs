@@ -1,4 +1,9 @@
-//! Lets a client find out whether a server is better than its own, without leaving its own.
+//! Handles `CheckMajority`, with which a client asks whether it should move to this server.
+//!
+//! A client whose own server is cut off sends the request to other servers. It does so without
+//! attaching, so it keeps its current session meanwhile. The answer is `Done` only if this server
+//! is part of a working majority, and has the events that the client's unsent messages rely on
+//! (`needs`).
 
 pub use chatty_protocol::features::majority::{CUT_OFF_NOTICE, CheckMajority, MajorityStatus};
 
