@@ -1,4 +1,8 @@
-//! Features that report who is in a room and who is away.
+//! Handlers of the requests about users: member lists, lookups by name, the away status and user
+//! groups.
+//!
+//! `activity`, `lookup` and `profile` serve gateway sessions, such as those of IRC clients. The
+//! profiles that other clients show are in `features/profiles.rs`.
 
 pub mod activity;
 pub mod authors;

@@ -1,4 +1,10 @@
-//! What users do that is in no timeline, for gateway sessions, which keep no member lists.
+//! Handles `WatchNicks`, with which a gateway session follows users by nickname, as IRC's `MONITOR`
+//! command does.
+//!
+//! A gateway session keeps no member lists. Instead, it is sent a `UserChanged` update when a user
+//! who shares a room with it comes online, goes away or changes in another way. `WatchNicks`
+//! replaces the list of further names for which it gets those updates. `sessions/gateway` sends the
+//! updates.
 
 pub use chatty_protocol::features::members::activity::{
     RoomEntered, UserChange, UserChanged, WATCHED_NICKS_MAX, WatchNicks,
@@ -13,18 +19,20 @@ impl FeatureHandler for WatchNicks {
     const COST: u64 = cost::READ;
 
     fn texts(&self) -> Vec<TextField<'_>> {
-        self.0.iter().map(|nick| TextField::name(nick)).collect()
+        let Self(nicks) = self;
+        nicks.iter().map(|nick| TextField::name(nick)).collect()
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if self.0.len() > WATCHED_NICKS_MAX {
+        let Self(nicks) = self;
+        if nicks.len() > WATCHED_NICKS_MAX {
             return Err((
                 ErrorReason::Full,
                 format!("you can watch at most {WATCHED_NICKS_MAX} names").into(),
             ));
         }
 
-        context.watch_nicks(&self.0)?;
+        context.watch_nicks(nicks)?;
         context.done();
         Ok(())
     }

@@ -1,4 +1,8 @@
-//! Setting the away status, which is broadcast but not persisted.
+//! Handles `SetAway`, which marks the requester as away, or as back if its reason (`why`) is
+//! `None`.
+//!
+//! The status is broadcast to the other servers, but never written to disk. `presence/away.rs`
+//! holds it.
 
 pub use chatty_protocol::features::members::away::{AWAY_BYTES_MAX, SetAway};
 
@@ -14,17 +18,17 @@ impl FeatureHandler for SetAway {
     const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
-        let reason = |text| TextField { what: "reason", text, max: AWAY_BYTES_MAX };
-        self.why.as_deref().map(reason).into_iter().collect()
+        let Some(reason) = self.why.as_deref() else { return Vec::new() };
+        vec![TextField { what: "reason", text: reason, max: AWAY_BYTES_MAX }]
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if self.why.as_deref().is_some_and(|reason| reason.contains(char::is_control)) {
-            let reason = text!(
+            let error = text!(
                 "away-reason-invalid",
                 "the reason can't contain line breaks or control characters"
             );
-            return Err((ErrorReason::Invalid, reason));
+            return Err((ErrorReason::Invalid, error));
         }
 
         context.set_away(self.why.clone());

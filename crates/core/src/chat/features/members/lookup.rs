@@ -1,4 +1,12 @@
-//! Looking up users, by room, by name or by a pattern.
+//! Finds and counts users for gateway sessions, as IRC's `WHO`, `WHOIS`, `WHOWAS` and `LUSERS`
+//! commands do.
+//!
+//! `FindUsers` looks users up by room, by nickname, by a pattern, or by a name that they have given
+//! up. A user can make themselves *invisible*, as on IRC. Searches by room or pattern then find
+//! them only for those who share a room with them.
+//!
+//! Large lookups are charged to the server's rate limit for lists. If that is exhausted, `pay_list`
+//! refuses the request as busy and returns `false`.
 
 pub use chatty_protocol::features::members::lookup::{
     CountUsers, FindUsers, FoundUser, NAMES_MAX, Privileges, User, UserCounts, UserList,
@@ -18,17 +26,20 @@ use crate::wire::session::ErrorReason;
 
 /// The encoded size of a [`User`] without their texts, in bytes.
 const USER_BYTES: usize = 48;
+/// The encoded size of one of a [`FoundUser`]'s rooms without its name, in bytes.
+const ROOM_BYTES: usize = 4;
 
 impl ListEntry for User {
     fn bytes(&self) -> usize {
-        let optional: usize = self.login.iter().chain(&self.away).map(String::len).sum();
-        USER_BYTES + self.nick.len() + self.profile.real_name.len() + optional
+        let optional_text_bytes: usize = self.login.iter().chain(&self.away).map(String::len).sum();
+        USER_BYTES + self.nick.len() + self.profile.real_name.len() + optional_text_bytes
     }
 }
 
 impl ListEntry for FoundUser {
     fn bytes(&self) -> usize {
-        self.user.bytes() + self.rooms.iter().map(|(name, _)| name.len() + 4).sum::<usize>()
+        let room_bytes: usize = self.rooms.iter().map(|(name, _)| name.len() + ROOM_BYTES).sum();
+        self.user.bytes() + room_bytes
     }
 }
 
@@ -52,29 +63,29 @@ impl FeatureHandler for FindUsers {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let found = match self {
-            Self::InRoom(room) => {
-                let room = context.room_to_read(room)?;
-                in_room(context, room)
+            Self::InRoom(name) => {
+                let room = context.room_to_read(name)?;
+                find_in_room(context, room)
             }
-            Self::Named(nicks) => named(context, nicks)?,
-            Self::Matching(pattern) => matching(context, pattern),
+            Self::Named(nicks) => find_by_nicks(context, nicks)?,
+            Self::Matching(pattern) => find_by_pattern(context, pattern),
             Self::Former(nick) => {
-                Some(context.gateway_users().former(nick).cloned().map(without_rooms).collect())
+                let former_holders = context.gateway_users().former(nick);
+                Some(former_holders.cloned().map(without_rooms).collect())
             }
         };
+        let Some(mut found) = found else { return Ok(()) };
 
-        if let Some(mut found) = found {
-            found
-                .retain(|entry| !context.state().hides_user(context.account(), entry.user.account));
-            context.answer_list(found, |users, _| UserList { users }.to_item());
-            context.done();
-        }
+        // An external member must not learn of users outside their own conversations.
+        found.retain(|entry| !context.state().hides_user(context.account(), entry.user.account));
+        context.answer_list(found, |users, _has_more| UserList { users }.to_item());
+        context.done();
         Ok(())
     }
 }
 
-/// The users that were found, or `None` if the request was refused for the server's list limit.
-type Found = Option<Vec<FoundUser>>;
+/// The users that were found, or `None` if the request has already been refused as busy.
+type FoundUnlessBusy = Option<Vec<FoundUser>>;
 
 const fn without_rooms(user: User) -> FoundUser {
     FoundUser { user, rooms: Vec::new() }
@@ -86,6 +97,7 @@ fn sees_member(context: &RequestContext<'_>, room: RoomId, member: AccountId) ->
         || (is_public(context.state(), room) && !context.gateway_users().is_invisible(member))
 }
 
+/// Describes a user, with the name of each of these rooms and the user's privileges in it.
 fn with_rooms(
     context: &RequestContext<'_>,
     account: AccountId,
@@ -96,7 +108,8 @@ fn with_rooms(
     FoundUser { user: context.gateway_user(account), rooms: rooms.filter_map(entry).collect() }
 }
 
-fn in_room(context: &mut RequestContext<'_>, room: Readable) -> Found {
+/// The members of a room that the requester can see.
+fn find_in_room(context: &mut RequestContext<'_>, room: Readable) -> FoundUnlessBusy {
     let room = room.room();
     if !context.pay_list(context.state().members(room).count()) {
         return None;
@@ -107,33 +120,38 @@ fn in_room(context: &mut RequestContext<'_>, room: Readable) -> Found {
     Some(visible.map(|member| with_rooms(context, member, [room].into_iter())).collect())
 }
 
-fn named(context: &mut RequestContext<'_>, nicks: &[String]) -> Result<Found, Refusal> {
+/// The users who currently go by these nicknames, online or not.
+fn find_by_nicks(
+    context: &mut RequestContext<'_>,
+    nicks: &[String],
+) -> Result<FoundUnlessBusy, Refusal> {
     if nicks.len() > NAMES_MAX {
         return Err((
             ErrorReason::Invalid,
             format!("look up at most {NAMES_MAX} names at a time").into(),
         ));
     }
-    let state = context.state();
 
-    // A name can also be held by someone who has only reserved or registered it.
-    let holder = |nick: &String| {
-        state
-            .account(nick)
-            .filter(|account| state.nick(*account).is_some_and(|own| fold(&own) == fold(nick)))
+    // `account` also finds a user who has only reserved or registered the name, so check that it is
+    // their current nickname.
+    let state = context.state();
+    let current_holder = |nick: &String| {
+        let account = state.account(nick)?;
+        let current_nick = state.nick(account)?;
+        (fold(&current_nick) == fold(nick)).then_some(account)
     };
 
-    let accounts: Vec<_> = nicks.iter().filter_map(holder).collect();
+    let accounts: Vec<_> = nicks.iter().filter_map(current_holder).collect();
     let entries = accounts.iter().map(|account| state.memberships(*account).count()).sum();
     if !context.pay_list(entries) {
         return Ok(None);
     }
-    Ok(Some(accounts.into_iter().map(|account| describe_named(context, account)).collect()))
+    Ok(Some(accounts.into_iter().map(|account| describe_in_full(context, account)).collect()))
 }
 
-/// Describes a user with their profile's full name, and those of their rooms that the requester can
-/// see.
-fn describe_named(context: &RequestContext<'_>, account: AccountId) -> FoundUser {
+/// Describes a user with all of their rooms that the requester can see. The full name in their
+/// profile, if they have one, replaces the real name that an IRC client gave.
+fn describe_in_full(context: &RequestContext<'_>, account: AccountId) -> FoundUser {
     let is_visible = |room: &RoomId| {
         sees_member(context, *room, account) && context.authorize(*room, Permission::Read).is_ok()
     };
@@ -149,7 +167,7 @@ fn describe_named(context: &RequestContext<'_>, account: AccountId) -> FoundUser
 
 /// The online users whose nicknames match a pattern. Invisible users are found only by those who
 /// share a room with them.
-fn matching(context: &mut RequestContext<'_>, pattern: &str) -> Found {
+fn find_by_pattern(context: &mut RequestContext<'_>, pattern: &str) -> FoundUnlessBusy {
     let entries = context.gateway_users().online().len();
     if !context.pay_list(entries) {
         return None;
@@ -157,11 +175,11 @@ fn matching(context: &mut RequestContext<'_>, pattern: &str) -> Found {
 
     let state = context.state();
     let users = context.gateway_users();
-    let me = context.account();
+    let requester = context.account();
     let is_visible = |account: &AccountId| {
         !users.is_invisible(*account)
-            || *account == me
-            || state.memberships(*account).any(|room| state.is_member(room, me))
+            || *account == requester
+            || state.memberships(*account).any(|room| state.is_member(room, requester))
     };
     let matches = |account: &AccountId| mask::matches(pattern, &context.nick_of(*account));
     let found = users.online().filter(matches).filter(is_visible);
@@ -175,7 +193,7 @@ impl FeatureHandler for CountUsers {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let mut counts = context.gateway().count_users();
         if context.state().is_external(context.account()) {
-            // An external member must not learn the size of the chat.
+            // An external member must not learn the size of the chat, so count only them.
             counts = UserCounts { online: 1, invisible: 0, online_peak: 1, rooms: 0, ..counts };
         }
         context.respond::<Self>(&counts);

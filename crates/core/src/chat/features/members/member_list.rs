@@ -1,4 +1,9 @@
-//! A room's member list, updated as users arrive, leave or go away.
+//! Builds a room's member list, and handles `WatchMembers`, which subscribes a session to it.
+//!
+//! The list has the room's *participants*: its members, and the users who have it open without
+//! being members. It starts with those who are online, followed by those who are away and those who
+//! are offline. Each of these sections is sorted by rank and then by name. Subscribers get a new
+//! list when users arrive, leave or go away.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -33,22 +38,41 @@ impl FeatureHandler for WatchMembers {
                 "open the room before watching its member list".into(),
             ));
         };
+        // This responds with the current list, and subscribes the session to later ones.
         context.watch(room)
     }
 }
 
-/// A section of the member list.
+/// A section of the member list. The variants are in the order of the list.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum ListSection {
+    /// Online, and not away.
     Here,
+    /// Online, and marked as away.
     Away,
+    /// Offline.
     Gone,
 }
 
-/// The sort key that takes precedence over names.
-type SortKey = (ListSection, Reverse<Rank>);
+/// What orders the list before names do. Users with equal keys are sorted by name.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct SortKey {
+    section: ListSection,
+    /// Higher ranks come first.
+    rank: Reverse<Rank>,
+}
 
-fn member_state(account: AccountId, presence: &Presence, away_statuses: &AwayStatuses) -> State {
+/// A participant whose name has been looked up. The derived order is the order of the list.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct NamedParticipant {
+    key: SortKey,
+    lowercase_nick: String,
+    account: AccountId,
+    nick: String,
+}
+
+/// Whether a user is online, away or offline. `since_ms` is 0 if no server knows the time.
+fn availability(account: AccountId, presence: &Presence, away_statuses: &AwayStatuses) -> State {
     if !presence.is_attached(account) {
         return State::Gone { since_ms: presence.gone_since(account).unwrap_or(0) };
     }
@@ -58,73 +82,74 @@ fn member_state(account: AccountId, presence: &Presence, away_statuses: &AwaySta
     }
 }
 
-const fn section(state: &State) -> ListSection {
-    match state {
+const fn section_of(availability: &State) -> ListSection {
+    match availability {
         State::Here => ListSection::Here,
         State::Away { .. } => ListSection::Away,
         State::Gone { .. } => ListSection::Gone,
     }
 }
 
-/// Lists the room's members and all users who have it open, by presence, then rank, then name. It
-/// counts all of them, but names only the first [`MEMBERS_SENT_MAX`].
+/// The member list of a room. It counts all participants, but names only the first
+/// [`MEMBERS_SENT_MAX`].
 pub(crate) fn members_update(
     room: RoomId,
-    replicated: &ReplicatedState,
+    state: &ReplicatedState,
     presence: &Presence,
     away_statuses: &AwayStatuses,
 ) -> MembersUpdate {
-    let accounts = participants(room, replicated, presence);
-    let state = |account| member_state(account, presence, away_statuses);
-    let sort_key = |account| -> SortKey {
-        (section(&state(account)), Reverse(replicated.rank(room, account)))
+    let sort_key = |account| SortKey {
+        section: section_of(&availability(account, presence, away_statuses)),
+        rank: Reverse(state.rank(room, account)),
     };
-    let mut all: Vec<(SortKey, AccountId)> =
-        accounts.into_iter().map(|account| (sort_key(account), account)).collect();
+    let mut candidates: Vec<(SortKey, AccountId)> = participants(room, state, presence)
+        .into_iter()
+        .map(|account| (sort_key(account), account))
+        .collect();
 
-    let count = bounded(all.len());
-    let here =
-        bounded(all.iter().filter(|((section, _), _)| *section == ListSection::Here).count());
+    let count = saturating_u32(candidates.len());
+    let here_count = candidates.iter().filter(|(key, _)| key.section == ListSection::Here).count();
 
-    if all.len() > MEMBERS_SENT_MAX {
-        // Name lookups are the slowest step, so do them only for users who may make the cut.
-        let (_, last_sent, _) = all.select_nth_unstable(MEMBERS_SENT_MAX - 1);
+    // Looking up names is the slowest step, so first drop those who can't be sent whatever their
+    // name is. All who have the same key as the last one to be sent stay, because names decide
+    // among them.
+    if candidates.len() > MEMBERS_SENT_MAX {
+        let (_, last_sent, _) = candidates.select_nth_unstable(MEMBERS_SENT_MAX - 1);
         let (last_key, _) = *last_sent;
-        all.retain(|(key, _)| *key <= last_key);
+        candidates.retain(|(key, _)| *key <= last_key);
     }
 
-    let named = all.into_iter().map(|(key, account)| {
-        let nick = replicated.nick(account).unwrap_or_else(|| "guest".into());
-        (key, nick.to_lowercase(), account, nick)
+    let named = candidates.into_iter().map(|(key, account)| {
+        let nick = state.nick(account).unwrap_or_else(|| "guest".into());
+        NamedParticipant { key, lowercase_nick: nick.to_lowercase(), account, nick }
     });
-    let users = smallest(named.collect(), MEMBERS_SENT_MAX).into_iter();
-    let users = users.map(|((_, Reverse(rank)), _, account, nick)| Person {
-        account,
-        nick,
-        rank,
-        state: state(account),
+    let sent = smallest_sorted(named.collect(), MEMBERS_SENT_MAX);
+
+    let people = sent.into_iter().map(|NamedParticipant { key, account, nick, .. }| {
+        let Reverse(rank) = key.rank;
+        Person { account, nick, rank, state: availability(account, presence, away_statuses) }
     });
-    MembersUpdate { room, count, here, people: users.collect() }
+    MembersUpdate { room, count, here: saturating_u32(here_count), people: people.collect() }
 }
 
-/// A room's members, and the users who have it open. A deleted account may still be present on a
-/// server that has not heard of the deletion.
+/// A room's members, and the other users who have it open.
 pub(super) fn participants(
     room: RoomId,
     state: &ReplicatedState,
     presence: &Presence,
 ) -> BTreeSet<AccountId> {
+    // A server that has not heard of an account's deletion may still report it as present.
     let is_watching =
         |user: &AccountId| !state.is_member(room, *user) && !state.is_account_deleted(*user);
     state.members(room).chain(presence.in_room(room).filter(is_watching)).collect()
 }
 
-fn bounded(count: usize) -> u32 {
+fn saturating_u32(count: usize) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
 
 /// The smallest `max` items in order, without sorting the rest.
-fn smallest<T: Ord>(mut list: Vec<T>, max: usize) -> Vec<T> {
+fn smallest_sorted<T: Ord>(mut list: Vec<T>, max: usize) -> Vec<T> {
     if list.len() > max {
         list.select_nth_unstable(max);
         list.truncate(max);
@@ -143,7 +168,7 @@ mod tests {
 
     /// Adds a member with this name and rank.
     fn join(state: &mut ReplicatedState, account: AccountId, nick: &str, rank: Rank) {
-        // The lower account wins a contested name.
+        // Each account's events get their own key. If two wanted one name, the lower would win.
         let seq = u64::try_from(account.bits()).unwrap();
         let key = Key { seq, ..Key::MIN };
         let registers = [
@@ -154,8 +179,8 @@ mod tests {
             (RegisterKey::Nick(account), Register::Nick { key, nick: nick.into() }),
             (RegisterKey::Role(ROOM, account), Register::Role { key, rank }),
         ];
-        for (name, value) in registers {
-            state.write_for_tests(name, value);
+        for (register, value) in registers {
+            state.write_for_tests(register, value);
         }
     }
 
@@ -190,6 +215,7 @@ mod tests {
             // Alphabetical order is the reverse of account order.
             let account = AccountId::new(n);
             join(&mut state, account, &format!("p{}", 999 - n), Rank::Member);
+            // The last 200 accounts have the room open, and are online.
             if n > 100 {
                 presence.enter(account, Some(ROOM));
                 presence.enter(account, None);
@@ -197,8 +223,9 @@ mod tests {
         }
         let update = members_update(ROOM, &state, &presence, &AwayStatuses::default());
         let nicks: Vec<&str> = update.people.iter().map(|user| user.nick.as_str()).collect();
-        let first: Vec<String> = (699..699 + MEMBERS_SENT_MAX).map(|n| format!("p{n}")).collect();
-        assert_eq!(nicks, first);
+        let expected: Vec<String> =
+            (699..699 + MEMBERS_SENT_MAX).map(|n| format!("p{n}")).collect();
+        assert_eq!(nicks, expected);
         assert_eq!((update.count, update.here), (300, 200));
     }
 

@@ -1,5 +1,10 @@
-//! Creating, changing and listing user groups. A group's *editors* can change its members without
-//! being administrators. `sessions/messages/attention.rs` expands the mentions of groups.
+//! Creates, changes, removes and lists user groups, such as `@on-call`. Mentioning a group notifies
+//! its members (see `sessions/messages/attention.rs`).
+//!
+//! Administrators manage the groups. They can also give a group *editors*, who can change its
+//! members without being administrators. A group is stored in two registers: `user_group` has its
+//! name and editors, and `user_group_members` its members. So an editor's change can't undo an
+//! administrator's concurrent change of the editors.
 
 pub use chatty_protocol::features::members::user_groups::*;
 
@@ -16,14 +21,17 @@ use crate::text;
 use crate::types::id::AccountId;
 use crate::wire::session::{ErrorReason, validate_nick};
 
-/// The update with each group's name and size. It is `None` if there has never been a group.
+/// The update with each group's name and number of members. It is `None` if there has never been a
+/// group.
 pub(crate) fn names(state: &ReplicatedState) -> Option<UserGroupNames> {
-    let count = |name: &str| u8::try_from(state.user_group_members(name).len()).unwrap_or(u8::MAX);
+    let member_count =
+        |name: &str| u8::try_from(state.user_group_members(name).len()).unwrap_or(u8::MAX);
     let names = state.user_group_names()?;
-    let groups = names.into_iter().map(|name| (name.to_owned(), count(name))).collect();
+    let groups = names.into_iter().map(|name| (name.to_owned(), member_count(name))).collect();
     Some(UserGroupNames::new(groups))
 }
 
+/// Checks that the requester is an administrator, or an editor who changes only the members.
 fn authorize_change(
     request: &SetUserGroup,
     context: &mut RequestContext<'_>,
@@ -31,7 +39,8 @@ fn authorize_change(
     let group = context.state().user_group(&request.name);
     let is_editor = group.is_some_and(|(_, editors)| editors.contains(&context.account()));
     context.require_rank(ChatRank::Member)?;
-    if (is_editor && request.editors.is_none()) || context.chat_rank() >= ChatRank::Administrator {
+    let keeps_editors = request.editors.is_none();
+    if (is_editor && keeps_editors) || context.chat_rank() >= ChatRank::Administrator {
         return Ok(());
     }
 
@@ -42,8 +51,9 @@ fn authorize_change(
     Err((ErrorReason::Forbidden, reason))
 }
 
-/// The accounts of at most `max` users, without duplicates.
-fn resolve(
+/// Looks up the accounts of a group's members or editors, and drops duplicates. It refuses more
+/// than `max` users, and visitors, who have no lasting account.
+fn resolve_users(
     context: &RequestContext<'_>,
     users: &[UserRef],
     max: usize,
@@ -76,7 +86,11 @@ fn resolve(
 /// Checks that a group's name is valid and free, and that the chat has room for another group.
 fn check_new_group(context: &mut RequestContext<'_>, name: &str) -> Result<(), Refusal> {
     validate_nick(name).map_err(|error| (ErrorReason::Invalid, error))?;
-    if let Err((code, _)) = context.require_nick_free_for(AccountId::new(0), name) {
+
+    // Groups and users share one namespace. Asking for an account that doesn't exist makes every
+    // user's name count as taken, including the requester's.
+    let nobody = AccountId::new(0);
+    if let Err((code, _)) = context.require_nick_free_for(nobody, name) {
         let reason = text!(
             "user-group-name-taken",
             "{name:?} is taken; choose another name for the group",
@@ -102,8 +116,11 @@ impl FeatureHandler for SetUserGroup {
     const COST: u64 = cost::WRITE;
 
     fn texts(&self) -> Vec<TextField<'_>> {
-        let users = self.members.iter().chain(&self.editors).flatten();
-        users.filter_map(TextField::user).chain([TextField::name(&self.name)]).collect()
+        let members_and_editors = self.members.iter().chain(&self.editors).flatten();
+        members_and_editors
+            .filter_map(TextField::user)
+            .chain([TextField::name(&self.name)])
+            .collect()
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
@@ -115,13 +132,16 @@ impl FeatureHandler for SetUserGroup {
             check_new_group(context, name)?;
         }
 
-        // A list that the request omits stays as it is, or starts empty in a new group.
-        let list = |users: &Option<Vec<UserRef>>, max| match users {
-            Some(users) => resolve(context, users, max).map(Some),
+        // Each of the two lists is `None` here if it needs no write. A list that the request omits
+        // stays as it is, or starts empty in a new group.
+        let list_to_write = |users: &Option<Vec<UserRef>>, max| match users {
+            Some(users) => resolve_users(context, users, max).map(Some),
             None => Ok(is_new.then(Vec::new)),
         };
-        let members = list(&self.members, MEMBERS_MAX)?;
-        let editors = list(&self.editors, EDITORS_MAX)?;
+        let members = list_to_write(&self.members, MEMBERS_MAX)?;
+        let editors = list_to_write(&self.editors, EDITORS_MAX)?;
+
+        // An external member can't hold a role, so `require_able` refuses them as an editor.
         for editor in editors.iter().flatten() {
             if context.state().is_external(*editor) {
                 context.require_able(*editor, Ability::HoldRole)?;
@@ -129,19 +149,25 @@ impl FeatureHandler for SetUserGroup {
         }
 
         if members.is_some() || editors.is_some() {
-            context
-                .audit(Draft::new(AuditAction::UserGroupChanged, context.account()).detail(name));
-        }
-        let register = registers::user_group_members(name);
-        let by = Author::without_session(context.account());
-
-        // Only the last write carries the request's ID, by which a retry is recognised.
-        match members {
-            Some(members) if editors.is_none() => context.change(register, &members)?,
-            Some(members) => context.change_as(by, register, &members).map(drop)?,
-            None => {}
+            let entry = Draft::new(AuditAction::UserGroupChanged, context.account()).detail(name);
+            context.audit(entry);
         }
 
+        // Only the last write may carry the request's ID, because a retry is skipped once that ID
+        // is stored. `change` adds the ID, and an author without a session has none.
+        if let Some(members) = members {
+            let register = registers::user_group_members(name);
+            let is_last_write = editors.is_none();
+            if is_last_write {
+                context.change(register, &members)?;
+            } else {
+                context.change_as(
+                    Author::without_session(context.account()),
+                    register,
+                    &members,
+                )?;
+            }
+        }
         if let Some(editors) = editors {
             context.change(registers::user_group(name), &Some((name, editors)))?;
         }
@@ -172,8 +198,12 @@ impl FeatureHandler for RemoveUserGroup {
             ));
         }
 
+        // A group can't be removed while webhooks or open alerts page it.
         paging::check_group_unused(context, name)?;
         context.audit(Draft::new(AuditAction::UserGroupRemoved, account).detail(name));
+
+        // Clear the paging fallback and the members, so that a new group of this name doesn't
+        // inherit them. Again, only the last write carries the request's ID.
         paging::forget_fallback(context, name)?;
         context.change_as(
             Author::without_session(account),
@@ -197,7 +227,7 @@ impl FeatureHandler for ListUserGroups {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let state = context.state();
-        let named = |users: Vec<AccountId>| {
+        let with_nicks = |users: Vec<AccountId>| {
             users
                 .into_iter()
                 .filter(|user| !state.is_account_deleted(*user))
@@ -205,16 +235,13 @@ impl FeatureHandler for ListUserGroups {
                 .collect()
         };
 
-        let groups = state
-            .user_group_names()
-            .into_iter()
-            .flatten()
-            .filter_map(|name| state.user_group(name));
-        let groups = groups.map(|(name, editors)| {
-            UserGroup::new(name.into(), named(state.user_group_members(name)), named(editors))
-        });
-        let groups = UserGroups::new(groups.collect());
-        context.respond::<Self>(&groups);
+        let mut groups = Vec::new();
+        for name in state.user_group_names().unwrap_or_default() {
+            let Some((name, editors)) = state.user_group(name) else { continue };
+            let members = state.user_group_members(name);
+            groups.push(UserGroup::new(name.into(), with_nicks(members), with_nicks(editors)));
+        }
+        context.respond::<Self>(&UserGroups::new(groups));
         Ok(())
     }
 }

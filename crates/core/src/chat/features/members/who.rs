@@ -1,4 +1,9 @@
-//! Lists a room's participants, or looks up a user by name.
+//! Handles `Who`, which has two forms that share one response, `Participants`.
+//!
+//! If the request's `room` field names a room, the response lists its members and the other users
+//! who have it open. If the field is `@` followed by a nickname or an account ID, the response has
+//! that one user. If the server is too busy for a list, `pay_list` refuses the request and returns
+//! `false`.
 
 pub use chatty_protocol::features::members::who::Who;
 
@@ -29,21 +34,26 @@ impl FeatureHandler for Who {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if let Some(nick) = self.room.strip_prefix('@') {
-            return who_is(self, context, nick);
+        if let Some(nick_or_id) = self.room.strip_prefix('@') {
+            return respond_with_user(self, context, nick_or_id);
         }
         let room = context.room_to_read(&self.room)?;
-        who_is_in(self, context, room);
+        respond_with_participants(self, context, room);
         Ok(())
     }
 }
 
-fn who_is_in(who: &Who, context: &mut RequestContext<'_>, room: Readable) {
+/// Responds with a room's participants, and the servers on which each of them has the room open.
+fn respond_with_participants(who: &Who, context: &mut RequestContext<'_>, room: Readable) {
     let room = room.room();
     let entries = context.presence().count_in(room) + context.state().members(room).count();
     if !context.pay_list(entries) {
         return;
     }
+
+    // Clients open a group conversation only while they show it, as they do a direct one. So for a
+    // group conversation, list every server to which a user is connected.
+    let must_have_open = if room.is_conversation() { None } else { Some(room) };
 
     let state = context.state();
     let users: Vec<Participant> = participants(room, state, context.presence())
@@ -53,12 +63,13 @@ fn who_is_in(who: &Who, context: &mut RequestContext<'_>, room: Readable) {
             nick: context.nick_of(account),
             rank: state.rank(room, account),
             member: state.is_member(room, account),
-            // Clients open a group conversation only to show it, as they do a direct one.
-            servers: context.servers_of(account, (!room.is_conversation()).then_some(room)),
+            servers: context.servers_of(account, must_have_open),
         })
         .collect();
 
-    let name = state.name(room).unwrap_or(id_and_name(&who.room).1).to_string();
+    // A room that doesn't exist, or is hidden from the requester, gets the name from the request.
+    let (_, requested_name) = id_and_name(&who.room);
+    let name = state.name(room).unwrap_or(requested_name).to_string();
     context.answer_list(users, |users, more| {
         let request = who.request;
         let room = name.clone();
@@ -66,18 +77,24 @@ fn who_is_in(who: &Who, context: &mut RequestContext<'_>, room: Readable) {
     });
 }
 
-/// Looks up a name's current holder or an account's current name, since names change hands.
-fn who_is(who: &Who, context: &mut RequestContext<'_>, typed: &str) -> Result<(), Refusal> {
-    let whom = match typed.parse() {
+/// Responds with the user who has this nickname or account ID. Nicknames change hands, so clients
+/// use this to learn a name's current holder, or an account's current name.
+fn respond_with_user(
+    who: &Who,
+    context: &mut RequestContext<'_>,
+    nick_or_id: &str,
+) -> Result<(), Refusal> {
+    let user_ref = match nick_or_id.parse() {
         // No nickname is as long as a hyphenated account ID.
-        Ok(account) if typed.len() > NICK_CHARS_MAX => UserRef::Account(account),
-        _ => UserRef::Nick(typed.to_owned()),
+        Ok(account) if nick_or_id.len() > NICK_CHARS_MAX => UserRef::Account(account),
+        _ => UserRef::Nick(nick_or_id.to_owned()),
     };
-    let account = context.resolve_user(&whom)?;
+    let account = context.resolve_user(&user_ref)?;
     if !context.pay_list(1) {
         return Ok(());
     }
 
+    // There is no room here, so `rank` and `member` mean nothing.
     let user = Participant {
         account,
         nick: context.nick_of(account),
