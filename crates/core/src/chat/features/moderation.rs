@@ -1,4 +1,5 @@
-//! Features for moderating a room: kicks, bans, roles and admission.
+//! Handlers of the requests that moderate a room: admitting, kicking and banning users, making them
+//! read-only, giving them roles, transferring the room, and reporting messages.
 
 pub mod admit;
 pub mod ban;

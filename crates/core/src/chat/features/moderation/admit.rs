@@ -1,5 +1,9 @@
-//! Admits a user to a room, which allows one join even if the room is private, has a key or is
-//! full. After leaving or being kicked, they must be admitted again.
+//! Admits a user to a room. An *admission* is a register that allows one join, even if the room is
+//! private, needs a password (IRC's room key) or is full. After leaving or being kicked, the user
+//! must be admitted again.
+//!
+//! A moderator admits a user with `AdmitUser`. Invitation links and adding users to a room
+//! (`room/add.rs`) use the functions here too. The permission to admit is `Permission::LetIn`.
 
 pub use chatty_protocol::features::moderation::admit::{ADMITTED_STORED_MAX, AdmitUser};
 
@@ -46,6 +50,8 @@ pub(crate) fn check_admissible(
     account: AccountId,
 ) -> Result<(), Refusal> {
     let nick = context.nick_of(account);
+
+    // An app shares a kick or ban of the person who is responsible for it.
     context.require_person_unrestricted(account, |person| {
         removal_of(context.state(), context.clock_ms(), person, room).is_some()
     })?;
@@ -56,6 +62,7 @@ pub(crate) fn check_admissible(
         ));
     }
 
+    // A server that lacks events that the requester has seen may not know that the user has left.
     if context.state().is_member(room, account) && context.is_caught_up() {
         return Err((
             ErrorReason::PersonIn,
@@ -70,8 +77,10 @@ pub(crate) fn check_admissible(
     Ok(())
 }
 
-/// Checks that the requester can admit a user. The refusal doesn't say why not. Nobody admits themselves, because that
-/// would outlast their role.
+/// Checks that the requester can admit or add this user. They can't if the user has blocked them or
+/// is suspended, for example, but the refusal doesn't say why.
+///
+/// Nobody can admit themselves this way, because the admission would outlast their role.
 pub(crate) fn require_addable(
     context: &RequestContext<'_>,
     account: AccountId,
@@ -82,12 +91,14 @@ pub(crate) fn require_addable(
     Err(not_addable(context, account))
 }
 
+/// The refusal for a user who can't be added to a room. It deliberately gives no reason.
 pub(crate) fn not_addable(context: &RequestContext<'_>, account: AccountId) -> Refusal {
     let nick = context.nick_of(account);
     (ErrorReason::Forbidden, text!("rooms-add-refused", "{nick} can't be added to this room", nick))
 }
 
-/// Admits a user on behalf of a moderator, directly or through a link. Idempotent.
+/// Admits a user, for a moderator or through a link. Nothing is written if the user has an
+/// admission already, unless this server lacks events that the requester has seen.
 pub(crate) fn admit_user(
     context: &mut RequestContext<'_>,
     room: RoomId,
@@ -99,25 +110,28 @@ pub(crate) fn admit_user(
     write_admission(context, room, account)
 }
 
-/// Admits a user, even if they are admitted already.
+/// Writes an admission, even if the user has one already.
 pub(crate) fn write_admission(
     context: &mut RequestContext<'_>,
     room: RoomId,
     account: AccountId,
 ) -> Result<(), Refusal> {
-    let full = text!(
+    let limit_error = text!(
         "limit-invited-users",
         "this room has reached the limit of {max} invited users",
         max = ADMITTED_STORED_MAX
     );
-    context.require_capacity(registers::admission(room, account), ADMITTED_STORED_MAX, full)?;
-    context.change(registers::admission(room, account), &())
+    let register = registers::admission(room, account);
+    context.require_capacity(register, ADMITTED_STORED_MAX, limit_error)?;
+    context.change(register, &())
 }
 
-/// Notifies the user that they can join, if someone else admitted them.
+/// Runs on every server once an admission is on its disk. It tells the admitted user that they can
+/// join, if someone else admitted them.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     // A user who joins by a link admits themselves, and the link already opens the room.
-    if context.subject() != context.event.actor {
+    let admitted_user = context.subject();
+    if admitted_user != context.event.actor {
         context.announce_invitation();
     }
 }

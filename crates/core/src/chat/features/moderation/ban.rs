@@ -1,13 +1,16 @@
-//! Room bans: the user is removed and cannot rejoin until the ban expires or is lifted.
+//! Bans a user from a room, or lifts the ban. A banned user is removed, and cannot rejoin until the
+//! ban expires or is lifted.
 //!
-//! A ban is a register, a stored value that all servers merge identically. It is separate from the
-//! membership register, so it also overrides a concurrent join on another server: see
-//! `chat/state/membership.rs`. Only a join after the ban ends counts. The room sees a kick marked
-//! as a ban.
+//! Banning takes up to three writes: the ban itself, a kick that the room sees as a ban, and the
+//! end of the user's role if they were a moderator. The ban has a register of its own, apart from
+//! the user's membership, so it also overrides a concurrent join on another server (see
+//! `chat/state/membership.rs`). Only a join after the ban has ended counts.
 
 pub use chatty_protocol::features::moderation::ban::{BANS_STORED_MAX, Ban, BanAction};
 
-use super::kick::{check_kickable, complete_removal, end_role, is_removal_current, kick_event};
+use super::kick::{
+    can_skip_repeated_removal, check_kickable, complete_removal, end_role, kick_event,
+};
 use crate::chat::access::{Permission, removal_of};
 use crate::chat::features::{
     CommitContext, FeatureHandler, Refusal, RequestContext, TextField, cost,
@@ -23,6 +26,9 @@ use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{ClosedWhy, ErrorReason, TOPIC_BYTES_MAX};
 
 pub(crate) use crate::chat::state::bans::StoredBan;
+
+/// The value that means a permanent ban, both as its duration and as its expiry.
+const PERMANENT: u64 = 0;
 
 impl FeatureHandler for Ban {
     const ACCESS: Access<Self> = Access::new(
@@ -46,20 +52,20 @@ impl FeatureHandler for Ban {
         let account = context.resolve_user(&self.whom)?;
         match &self.sentence {
             BanAction::Banned { for_ms, reason } => {
-                write_ban(self, context, account, *for_ms, reason)?
+                ban_user(context, self.room, account, *for_ms, reason)?
             }
-            BanAction::Lifted => lift(self, context, account)?,
+            BanAction::Lifted => lift_active_ban(context, self.room, account)?,
         }
         context.done();
         Ok(())
     }
 
-    /// Kicks the user and ends their role, if the requester banned them: a server may have
-    /// crashed between those writes. This reads the stored ban, not the request, because a
-    /// different request can be mistaken for a retry.
+    /// Completes a ban by the requester, because a server may have crashed before it wrote the kick
+    /// or the end of the role. This goes by the stored ban and not by the request, because any
+    /// request can claim to be a retry by reusing an ID.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if let Ok(account) = context.resolve_user(&self.whom)
-            && let Some(ban) = active_ban(self, context, account)
+            && let Some(ban) = active_ban(context, self.room, account)
             && ban.by == context.account()
         {
             let membership = context.state().membership(self.room, account);
@@ -68,81 +74,77 @@ impl FeatureHandler for Ban {
                 context.write(RegisterKey::Member(self.room, account), self.room, kick)?;
             }
 
-            let removal = registers::ban(self.room, account).raw();
-            complete_removal(context, self.room, account, &removal)?;
+            let ban_register = registers::ban(self.room, account).raw();
+            complete_removal(context, self.room, account, &ban_register)?;
         }
         context.done();
         Ok(())
     }
 }
 
-/// The user's ban, if it is in force.
-fn active_ban(
-    request: &Ban,
-    context: &RequestContext<'_>,
-    account: AccountId,
-) -> Option<StoredBan> {
-    let ban = StoredBan::of(context.state(), request.room, account);
+/// The user's ban from the room, if one is in force.
+fn active_ban(context: &RequestContext<'_>, room: RoomId, account: AccountId) -> Option<StoredBan> {
+    let ban = StoredBan::of(context.state(), room, account);
     ban.filter(|ban| !ban.is_expired(context.clock_ms()))
 }
 
-/// Bans a user for `for_ms`, or permanently if that is 0. It also kicks them and ends their role.
-fn write_ban(
-    request: &Ban,
+/// Bans a user for `duration_ms`, which may be [`PERMANENT`]. It also kicks them and ends their
+/// role.
+fn ban_user(
     context: &mut RequestContext<'_>,
+    room: RoomId,
     account: AccountId,
-    for_ms: u64,
+    duration_ms: u64,
     reason: &str,
 ) -> Result<(), Refusal> {
-    check_kickable(context, request.room, account)?;
+    check_kickable(context, room, account)?;
 
-    let until_ms = match for_ms {
-        0 => 0,
-        for_ms => context.clock_ms().saturating_add(for_ms),
+    let until_ms = match duration_ms {
+        PERMANENT => PERMANENT,
+        _ => context.clock_ms().saturating_add(duration_ms),
     };
-    let is_same = |ban: &StoredBan| ban.until_ms == until_ms && ban.reason == reason;
-    if active_ban(request, context, account).as_ref().is_some_and(is_same)
-        && is_removal_current(context, request.room, account)
-    {
+    let has_same_ban = active_ban(context, room, account)
+        .is_some_and(|ban| ban.until_ms == until_ms && ban.reason == reason);
+    if has_same_ban && can_skip_repeated_removal(context, room, account) {
         return Ok(());
     }
 
-    let name = context.name_of(request.room)?;
-    let full = text!(
+    let name = context.name_of(room)?;
+    let limit_error = text!(
         "limit-bans",
         "{name} has reached the limit of {max} banned users",
         name,
         max = BANS_STORED_MAX
     );
-    context.require_capacity(registers::ban(request.room, account), BANS_STORED_MAX, full)?;
+    let register = registers::ban(room, account);
+    context.require_capacity(register, BANS_STORED_MAX, limit_error)?;
 
     let kick = kick_event(context, account, reason);
-    let member = RegisterKey::Member(request.room, account);
 
-    // New accounts from the same address are also excluded for a while: see
+    // New accounts from the user's IP address are also kept out for a while: see
     // `chat/sessions/auth/address_bans.rs`.
-    let ban =
-        (Some((until_ms, reason)), Trailing::of(context.new_address_ban(request.room, account)));
-    context.change(registers::ban(request.room, account), &ban)?;
+    let address_ban = Trailing::of(context.new_address_ban(room, account));
+    context.change(register, &(Some((until_ms, reason)), address_ban))?;
 
     // Also kick a user who was admitted but has not joined, or they could join once the ban
     // expires.
-    if context.is_in(request.room, account)
-        || has_unused_admission(context.state(), request.room, account)
-    {
-        context.write(member, request.room, kick.as_ban())?;
+    if context.is_in(room, account) || has_unused_admission(context.state(), room, account) {
+        context.write(RegisterKey::Member(room, account), room, kick.as_ban())?;
     }
-    context.record_pending_ban(request.room, kick, for_ms);
-    end_role(context, request.room, account)
+
+    // Enforce the ban at once, before it is on disk.
+    context.record_pending_ban(room, kick, duration_ms);
+    end_role(context, room, account)
 }
 
-fn lift(
-    request: &Ban,
+/// Lifts a user's ban, or refuses if they are not banned.
+fn lift_active_ban(
     context: &mut RequestContext<'_>,
+    room: RoomId,
     account: AccountId,
 ) -> Result<(), Refusal> {
-    if active_ban(request, context, account).is_some() {
-        return lift_ban(context, request.room, account);
+    if active_ban(context, room, account).is_some() {
+        return lift_ban(context, room, account);
     }
     if !context.is_caught_up() {
         // The requester may have seen the ban on another server.
@@ -152,25 +154,29 @@ fn lift(
     }
 
     let nick = context.nick_of(account);
-    let name = context.name_of(request.room)?;
+    let name = context.name_of(room)?;
     Err((
         ErrorReason::Unknown,
         text!("user-not-banned", "{nick} is not banned from {name}", nick, name),
     ))
 }
 
-/// Ends a user's ban.
+/// Writes that a user is not banned, without checking whether they were.
 pub(crate) fn lift_ban(
     context: &mut RequestContext<'_>,
     room: RoomId,
     account: AccountId,
 ) -> Result<(), Refusal> {
     context.require_authority_over(account, Some(room))?;
+
+    // The new value has neither a ban of the account nor one of the address.
     let lifted = (None, Trailing::ABSENT);
     context.change(registers::ban(room, account), &lifted)
 }
 
-/// Removes the user, unless the ban has been lifted or has expired.
+/// Runs on every server once a ban or its lifting is on its disk. It closes the room in the user's
+/// sessions. `evict` does nothing if the user may still watch the room, as after a lifted or
+/// expired ban.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     let room = context.event.room;
     let account = context.subject();

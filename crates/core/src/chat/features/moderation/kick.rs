@@ -1,5 +1,9 @@
 //! Kicks a user from a room. They can rejoin, but a private room must admit them again first. A
 //! user who posts in a room without being a member can also be kicked.
+//!
+//! A kick writes the user's membership register. If the user was a moderator, a second write ends
+//! that role. A *removal* is a kick or a ban, and `ban.rs` shares the functions here that apply to
+//! both.
 
 pub use chatty_protocol::features::moderation::kick::Kick;
 
@@ -35,28 +39,20 @@ impl FeatureHandler for Kick {
         let account = context.account_named(&self.nick)?;
         check_kickable(context, room, account)?;
 
-        // This may be a retry after a failover. A user who was admitted since must still be kicked,
-        // or they could join.
+        // The user may have been kicked already, for example if this request was resent to another
+        // server. But a user who was admitted since must be kicked again, or they could join.
         let membership = context.state().membership(room, account);
         let is_kicked = matches!(membership, Some((_, Membership::Kicked { .. })))
             && !has_unused_admission(context.state(), room, account);
-        if is_kicked && is_removal_current(context, room, account) {
+        if is_kicked && can_skip_repeated_removal(context, room, account) {
             context.done();
             return Ok(());
         }
 
-        // A kicked user is told by whom and why, but a user who was never in a private room must
-        // not learn of it.
-        let finds = check_permission(
-            context.state(),
-            context.clock_ms(),
-            account,
-            room,
-            None,
-            Permission::Find,
-        );
-
-        if membership.is_none() && finds.is_err() && context.is_caught_up() {
+        // A kicked user is told by whom and why. So refuse to kick a user who was never in the room
+        // and can't see it, because they must not learn that it exists.
+        let was_never_member = membership.is_none();
+        if was_never_member && !can_see_room(context, room, account) && context.is_caught_up() {
             let nick = context.nick_of(account);
             let name = context.name_of(room)?;
             return Err((
@@ -67,12 +63,15 @@ impl FeatureHandler for Kick {
 
         let kick = kick_event(context, account, &self.reason);
         context.write(RegisterKey::Member(room, account), room, &Body::Kick(kick.clone()))?;
+
+        // Enforce the kick at once, before it is on disk.
         context.record_pending_kick(room, kick);
         end_role(context, room, account)?;
         context.done();
         Ok(())
     }
 
+    /// Ends the kicked user's role, in case a server crashed after it wrote only the kick.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if let Ok(room) = context.room(&self.room)
             && let Ok(account) = context.account_named(&self.nick)
@@ -85,9 +84,19 @@ impl FeatureHandler for Kick {
     }
 }
 
-/// Whether a user's existing kick or ban can stand for this request. It can't if they have become a moderator since, because
-/// the end of that role needs an audit entry.
-pub(crate) fn is_removal_current(
+/// Whether a user is allowed to know that a room exists, according to this server's disk.
+fn can_see_room(context: &RequestContext<'_>, room: RoomId, account: AccountId) -> bool {
+    let now_ms = context.clock_ms();
+    let uncommitted_removal = None;
+    check_permission(context.state(), now_ms, account, room, uncommitted_removal, Permission::Find)
+        .is_ok()
+}
+
+/// Whether a request that repeats a user's existing kick or ban can be answered without a write.
+///
+/// It can't if this server lacks events that the requester has seen. Nor can it if the user has
+/// become a moderator since: that role must end, and only a new removal gives that an audit entry.
+pub(crate) fn can_skip_repeated_removal(
     context: &RequestContext<'_>,
     room: RoomId,
     account: AccountId,
@@ -95,7 +104,9 @@ pub(crate) fn is_removal_current(
     context.is_caught_up() && context.state().rank(room, account) != Rank::Op
 }
 
-/// Ends a role that is older than the kick or ban in the register `removal`. A server may have crashed between the two writes.
+/// Ends a removed user's role, unless they were given the role after the removal. Retries call
+/// this, because a server may have crashed between the two writes. `removal` is the register of the
+/// kick or ban.
 pub(crate) fn complete_removal(
     context: &mut RequestContext<'_>,
     room: RoomId,
@@ -103,14 +114,21 @@ pub(crate) fn complete_removal(
     removal: &RegisterKey,
 ) -> Result<(), Refusal> {
     let state = context.state();
-    if state.winner(&RegisterKey::Role(room, account)) > state.winner(removal) {
+    let role_written_at = state.winner(&RegisterKey::Role(room, account));
+    let removed_at = state.winner(removal);
+
+    // A register that was never written gives `None`, which is less than any `Some`.
+    if role_written_at > removed_at {
         return Ok(());
     }
     end_role(context, room, account)
 }
 
-/// Someone who is removed must not come back as a moderator. The removal's audit entry covers this.
-/// Call it after the removal, because the first of the two events closes the room and gives the reason.
+/// Makes a removed moderator an ordinary member, so that they don't come back as a moderator. The
+/// removal's audit entry covers this too.
+///
+/// Call it after writing the removal. Whichever of the two events comes first closes the room for
+/// the user, and supplies the reason that they are shown.
 pub(crate) fn end_role(
     context: &mut RequestContext<'_>,
     room: RoomId,
@@ -127,11 +145,11 @@ pub(crate) fn end_role(
         role: Rank::Member,
     };
 
-    // The removal has the request's ID.
+    // The removal already carries the request's ID, by which a retry is recognized.
     context.write_without_id(RegisterKey::Role(room, account), room, &Body::Role(role))
 }
 
-/// Builds the event that the room sees.
+/// Builds the event that tells the room that the requester has kicked `account`.
 pub(crate) fn kick_event(
     context: &RequestContext<'_>,
     account: AccountId,
@@ -142,16 +160,21 @@ pub(crate) fn kick_event(
     event::Kick { nick, account, account_nick, reason: reason.to_string() }
 }
 
-/// Removes the user, unless they have rejoined since.
+/// Runs on every server once a kick is on its disk. It closes the room in the user's sessions,
+/// unless they have rejoined since, and has their conversation list and the member list sent again.
 pub(crate) fn changed(context: &mut CommitContext<'_, event::Kick>) {
     let event::Kick { nick, account, reason, .. } = context.change.clone();
     context.evict(account, &ClosedWhy::Kicked { by: nick, reason });
+
+    // If a later join has overridden the kick, gateway sessions must learn that the user is back.
     context.announce_if_member(account);
     context.changed_for(account);
     context.changed_for_subscribers();
 }
 
-/// Nobody can kick a room's founder, and users cannot kick themselves.
+/// Checks that the requester can kick or ban this particular user. Nobody can remove themselves or
+/// the room's founder. An administrator who doesn't moderate the room also can't remove the owner
+/// or another administrator.
 pub(crate) fn check_kickable(
     context: &RequestContext<'_>,
     room: RoomId,

@@ -1,17 +1,23 @@
-//! Filing, listing and closing reports, with which users bring a message to the attention of
-//! moderators or administrators.
+//! Files, lists and closes reports, with which users bring a message to the attention of moderators
+//! or administrators.
 //!
-//! A report holds a *route*, which determines who receives it, and *evidence*: the reason and a
-//! copy of the message's text. Closing a report removes the evidence. None of this leaves an audit
-//! entry, which the reported user might read.
+//! A report is one of the reporter's registers. It holds a *route*, which determines who receives
+//! it, and *evidence*: the reason and a copy of the message's text. Closing a report removes the
+//! evidence. None of this leaves an audit entry, which the reported user might read.
+//!
+//! A user's *queue* is the open reports that they receive. If nobody receives a report any more,
+//! for example because the room's only moderator has left, it is *returned*: it appears in its
+//! reporter's queue. The reporter can then close it, or *pass it on* to the administrators.
+//!
+//! `access/reports.rs` decides who receives a report, and `state/reports.rs` reads the registers.
 
 pub use chatty_protocol::features::moderation::reports::*;
 
 use super::kick::check_kickable;
-use crate::chat::access::reports::{choices, is_returned, receives};
+use crate::chat::access::reports::{choices as recipient_choices, is_returned, receives};
 use crate::chat::access::{Permission, is_removed};
 use crate::chat::author::Author;
-use crate::chat::features::timeline::annotations::{authorize_deletion, find};
+use crate::chat::features::timeline::annotations::{authorize_deletion, find as find_message};
 use crate::chat::features::{
     CommitContext, FeatureHandler, FeatureUpdate as _, Refusal, RequestContext, TextField, cost,
 };
@@ -28,12 +34,13 @@ use crate::types::time::Now;
 use crate::types::to_bytes;
 use crate::wire::session::ErrorReason;
 
-/// The most that a report's event holds besides its evidence: the reporter's name, the route and
-/// some IDs.
+/// The maximum size in bytes of what a report's event holds besides its evidence: the reporter's
+/// name, the route and some IDs.
 const HEADER_BYTES_MAX: usize = 300;
 
-/// Where the requester can send a report. `None` means that the request runs again after a disk
-/// read.
+/// The recipients from which the requester can choose for a report of this message. `None` means
+/// that the caller must not respond, because the request runs again once the message has been read
+/// from disk.
 fn find_choices(
     context: &mut RequestContext<'_>,
     message: Identity,
@@ -44,8 +51,11 @@ fn find_choices(
             text!("report-own-message", "you can't report your own message"),
         ));
     }
-    let found = find(context, message)?;
-    Ok(found.map(|_| choices(context.state(), context.clock_ms(), context.account(), message)))
+    let found = find_message(context, message)?;
+    if found.is_none() {
+        return Ok(None);
+    }
+    Ok(Some(recipient_choices(context.state(), context.clock_ms(), context.account(), message)))
 }
 
 impl FeatureHandler for GetReportRecipients {
@@ -63,7 +73,8 @@ impl FeatureHandler for GetReportRecipients {
     }
 }
 
-/// The subkey of the register for the requester's next report, if the limits allow one.
+/// Checks the limits on open reports, and returns the subkey that selects a free one among the
+/// requester's report registers.
 fn free_subkey(context: &RequestContext<'_>) -> Result<u128, Refusal> {
     let state = context.state();
     let reporter = context.account();
@@ -74,10 +85,10 @@ fn free_subkey(context: &RequestContext<'_>) -> Result<u128, Refusal> {
         ));
     }
 
-    let own = state.open_reports().filter(|report| report.reporter == reporter).count();
+    let own_count = state.open_reports().filter(|report| report.reporter == reporter).count();
     let subkey = state.free_report_subkey(reporter, context.server_name());
     if let Some(subkey) = subkey
-        && own < OWN_REPORTS_MAX
+        && own_count < OWN_REPORTS_MAX
     {
         return Ok(subkey);
     }
@@ -90,6 +101,7 @@ fn free_subkey(context: &RequestContext<'_>) -> Result<u128, Refusal> {
     Err((ErrorReason::Full, reason))
 }
 
+/// The refusal for recipients that are not, or no longer, among the requester's choices.
 fn recipients_changed() -> Refusal {
     let reason = text!(
         "report-recipients-changed",
@@ -126,13 +138,17 @@ impl FeatureHandler for ReportMessage {
         }
 
         let register = registers::report(context.account(), free_subkey(context)?);
-        let MessageLookup::Found(event) = context.lookup.clone() else { return Ok(()) };
-        let mut evidence = Evidence { reason, text: "", access: event.access_dependencies() };
 
-        // The report must fit in one event. That cuts off the end of only the very longest texts.
-        let space = (BODY_BYTES_MAX - HEADER_BYTES_MAX).saturating_sub(to_bytes(&evidence).len());
+        // `find_choices` has found the message, and left it in `context.lookup`.
+        let MessageLookup::Found(event) = context.lookup.clone() else { return Ok(()) };
+
+        // The report must fit in one event, so measure the evidence without the text, and cut the
+        // text to the space that is left. Only the very longest texts lose their end.
+        let mut evidence = Evidence { reason, text: "", access: event.access_dependencies() };
+        let evidence_bytes_max = BODY_BYTES_MAX - HEADER_BYTES_MAX;
+        let text_bytes_max = evidence_bytes_max.saturating_sub(to_bytes(&evidence).len());
         let text = reported_text(&event);
-        evidence.text = &text[..text.floor_char_boundary(space)];
+        evidence.text = &text[..text.floor_char_boundary(text_bytes_max)];
 
         let route = Route { room, author, recipients: self.recipients };
         context.change(register, &(route, Some((mid, evidence))))?;
@@ -141,7 +157,8 @@ impl FeatureHandler for ReportMessage {
     }
 }
 
-/// All that the reporter could read in a message, including what an app wrote on its controls.
+/// The text of a message for a report. The labels of an app's buttons and other controls follow in
+/// brackets, one to a line, because the reporter could read those too.
 fn reported_text(event: &crate::types::event::Event) -> String {
     let mut text = event.readable_text().unwrap_or_default();
     let details = event.details();
@@ -156,31 +173,34 @@ fn reported_text(event: &crate::types::event::Event) -> String {
     text
 }
 
+/// The message that a report is about.
 const fn message_of(report: &OpenReport) -> Identity {
     Identity { room: report.route.room, account: report.route.author, mid: report.message }
 }
 
-/// Whether the requester's own report has come back to them, because nobody else receives it.
+/// Whether this is the requester's own report, and nobody else receives it any more.
 fn is_returned_to_requester(context: &RequestContext<'_>, report: &OpenReport) -> bool {
     report.reporter == context.account() && is_returned(context.state(), context.clock_ms(), report)
 }
 
+/// Whether the requester could send a report of this message to the administrators.
 fn can_pass_on(context: &RequestContext<'_>, message: Identity) -> bool {
-    choices(context.state(), context.clock_ms(), context.account(), message)
+    recipient_choices(context.state(), context.clock_ms(), context.account(), message)
         .contains(&Recipients::Administrators)
 }
 
-/// The requester's queue: the open reports that they receive, oldest first.
-fn received(context: &RequestContext<'_>) -> Vec<OpenReport> {
+/// The requester's queue, oldest first: the open reports that they receive, and their own returned
+/// ones.
+fn requester_queue(context: &RequestContext<'_>) -> Vec<OpenReport> {
     let state = context.state();
     let now_ms = context.clock_ms();
-    let user = context.account();
-    let administers = context.chat_rank() >= ChatRank::Administrator;
+    let requester = context.account();
+    let is_administrator = context.chat_rank() >= ChatRank::Administrator;
     let mut reports: Vec<_> = state
         .open_reports()
         .filter(|report| {
             !report.is_expired(now_ms)
-                && (receives(state, now_ms, user, administers, report.route)
+                && (receives(state, now_ms, requester, is_administrator, report.route)
                     || is_returned_to_requester(context, report))
         })
         .collect();
@@ -188,42 +208,63 @@ fn received(context: &RequestContext<'_>) -> Vec<OpenReport> {
     reports
 }
 
-/// Describes a report to the requester, with what they can do about it.
+/// Describes a report to the requester. Returns `None` if this server can't show its evidence.
 fn describe(context: &RequestContext<'_>, report: &OpenReport) -> Option<Report> {
     let state = context.state();
     let message = message_of(report);
-    let Evidence { reason, text, access } = state.evidence(report)?;
-    // The requester may have been removed before the message was sent, in an event that this server
-    // doesn't have yet.
-    if !context.has_access_changes(&access) {
+    let Evidence { reason, text, access: earlier_removals } = state.evidence(report)?;
+
+    // The requester may have been removed from the room before the message was sent. So withhold
+    // the text until this server has all the removals that preceded the message.
+    if !context.has_access_changes(&earlier_removals) {
         return None;
     }
 
-    let room = message.room;
+    // A message of an imported identity counts as one of the account that has taken it over.
     let author = state.identity_holder(message.account).unwrap_or(message.account);
-    let mut powers = ReportContext::default();
-    powers.can_read = context.authorize_conversation(room, Permission::Read).is_ok();
-    powers.room_name =
-        context.name_of(room).ok().filter(|_| powers.can_read && !room.is_conversation());
-    powers.can_delete = authorize_deletion(message, context).is_ok();
-    powers.can_kick = state.is_member(room, author)
-        && context.authorize(room, Permission::Kick).is_ok()
-        && check_kickable(context, room, author).is_ok();
-    powers.can_suspend = context.chat_rank() >= ChatRank::Administrator
-        && context.require_authority_over(author, None).is_ok()
-        && state.nick(author).is_some()
-        && !is_removed(state, context.clock_ms(), author);
+    let powers = requester_powers(context, message, author);
 
-    let named = |user| (user, context.nick_of(user));
+    let with_nick = |user| (user, context.nick_of(user));
     Some(Report::new(
         message,
-        named(author),
+        with_nick(author),
         text.into(),
-        named(report.reporter),
+        with_nick(report.reporter),
         reason.into(),
         report.at_ms,
         powers,
     ))
+}
+
+/// What the requester can see of a reported message's room, and what they can do about the message
+/// and its author.
+fn requester_powers(
+    context: &RequestContext<'_>,
+    message: Identity,
+    author: AccountId,
+) -> ReportContext {
+    let state = context.state();
+    let room = message.room;
+
+    let mut powers = ReportContext::default();
+    powers.can_read = context.authorize_conversation(room, Permission::Read).is_ok();
+    // A group conversation has only a generated name, which is not shown.
+    if powers.can_read && !room.is_conversation() {
+        powers.room_name = context.name_of(room).ok();
+    }
+
+    powers.can_delete = authorize_deletion(message, context).is_ok();
+    powers.can_kick = state.is_member(room, author)
+        && context.authorize(room, Permission::Kick).is_ok()
+        && check_kickable(context, room, author).is_ok();
+
+    // An author without a nickname, such as a webhook, can't be suspended. Nor can one who is
+    // already suspended or deleted.
+    powers.can_suspend = context.chat_rank() >= ChatRank::Administrator
+        && context.require_authority_over(author, None).is_ok()
+        && state.nick(author).is_some()
+        && !is_removed(state, context.clock_ms(), author);
+    powers
 }
 
 impl FeatureHandler for ListReports {
@@ -235,16 +276,21 @@ impl FeatureHandler for ListReports {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let queue = received(context);
+        let queue = requester_queue(context);
 
-        let mut bytes = 0;
-        let page =
-            queue.iter().filter_map(|report| describe(context, report)).take_while(|report| {
-                bytes += to_bytes(report).len();
-                bytes <= PAGE_BYTES_MAX
-            });
-        let reports = Reports::new(page.collect());
+        // The response has the oldest reports, as many as fit in one page.
+        let mut page = Vec::new();
+        let mut page_bytes = 0;
+        for report in queue.iter().filter_map(|report| describe(context, report)) {
+            page_bytes += to_bytes(&report).len();
+            if page_bytes > PAGE_BYTES_MAX {
+                break;
+            }
+            page.push(report);
+        }
+        let reports = Reports::new(page);
 
+        // Each returned report is announced by an update of its own, ahead of the page.
         let returned_reports: Vec<_> =
             queue.iter().filter(|report| is_returned_to_requester(context, report)).collect();
         for report in returned_reports {
@@ -258,7 +304,7 @@ impl FeatureHandler for ListReports {
 }
 
 impl FeatureHandler for CloseReports {
-    // It acts only on the requester's own queue.
+    // No permission is needed, because the request acts only on the requester's own queue.
     const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
     const COST: u64 = cost::WRITE;
 
@@ -274,11 +320,14 @@ impl FeatureHandler for CloseReports {
             ));
         }
 
-        // These writes don't carry the request's ID, so a retry closes what a crash has left open.
+        // An author without a session leaves the request's ID out of these writes. So a retry is
+        // executed again, and closes the reports that a crash has left open.
         let by = Author::without_session(context.account());
-        for report in received(context).iter().filter(|report| message_of(report) == self.message) {
+        let queue = requester_queue(context);
+        for report in queue.iter().filter(|report| message_of(report) == self.message) {
             let register = registers::report(report.reporter, report.subkey);
-            context.change_as(by, register, &(report.route, None))?;
+            let without_evidence = (report.route, None);
+            context.change_as(by, register, &without_evidence)?;
         }
         context.done();
         Ok(())
@@ -286,23 +335,23 @@ impl FeatureHandler for CloseReports {
 }
 
 impl FeatureHandler for PassOnReport {
-    // It acts only on the requester's own reports.
+    // No permission is needed, because the request acts only on the requester's own reports.
     const ACCESS: Access<Self> = Access::new(Scopes::ACCOUNT, Needs::Nothing, Audit::None);
     const COST: u64 = cost::WRITE;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let own: Vec<_> = context
+        let own_reports: Vec<_> = context
             .state()
             .open_reports()
             .filter(|report| {
                 report.reporter == context.account() && message_of(report) == self.message
             })
             .collect();
-        if own.is_empty() || !can_pass_on(context, self.message) {
+        if own_reports.is_empty() || !can_pass_on(context, self.message) {
             return Err(recipients_changed());
         }
 
-        for report in own {
+        for report in own_reports {
             let Some(Evidence { reason, text, access }) = context.state().evidence(&report) else {
                 continue;
             };
@@ -322,9 +371,12 @@ impl FeatureHandler for PassOnReport {
     }
 }
 
-/// Erases a closed report, and tells only its recipients that their queue has changed.
+/// Runs on every server once a write to a report is on its disk. It has the register's old value
+/// erased, with its evidence, and tells the report's recipients that their queue has changed.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     context.erase_superseded();
+
+    // `report_header` decodes only the start of the value, which has the route.
     let register = registers::report_header(context.event.actor, context.change.about);
     let Some((route, _)) = register.decode(&context.change.value) else { return };
     let now_ms = context.clock_ms();
@@ -333,15 +385,19 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
     });
 }
 
-/// Tells a user's clients to list their reports again. This happens even if there are none, or the
-/// user would learn of reports about themselves.
+/// Tells the clients of a user whose role has changed to list their reports again. This happens
+/// even if there are no reports. Otherwise the update would reveal that some exist, perhaps about
+/// that user.
 pub(crate) fn on_role_changed<T>(context: &mut CommitContext<'_, T>, account: AccountId) {
     context.send_to_followers(&ReportsChanged::default(), |_, user| user == account);
 }
 
-/// Closes the reports that nobody has handled in time.
+/// Closes the reports that nobody has handled in time. Every server calls this periodically.
 pub(crate) fn close_expired(chat: &mut Chat, node: &mut Node, now: Now) {
     let now_ms = node.clock.client_time_ms(now);
+
+    // Only one server closes each reporter's reports. It is chosen in the same way as the server
+    // that sets a room's retention cutoff.
     let expired: Vec<_> = chat
         .state
         .open_reports()
@@ -350,9 +406,13 @@ pub(crate) fn close_expired(chat: &mut Chat, node: &mut Node, now: Now) {
                 && chat.is_cutoff_setter(node, now, RoomId::own(report.reporter))
         })
         .collect();
-    let by = Author::without_session(AccountId::new(0));
+
+    // No user closes these reports, so the writes have the zero ID as their author.
+    let nobody = Author::without_session(AccountId::new(0));
     for OpenReport { reporter, subkey, route, .. } in expired {
-        // After a failure, the next check tries again.
-        _ = chat.write_change(node, now, by, registers::report(reporter, subkey), &(route, None));
+        let register = registers::report(reporter, subkey);
+        let without_evidence = (route, None);
+        // After a failure, the next call tries again.
+        _ = chat.write_change(node, now, nobody, register, &without_evidence);
     }
 }

@@ -1,4 +1,9 @@
-//! Room roles: the founder, and moderators (ops), who can appoint other moderators.
+//! Handles `Role`, which makes a user a moderator of a room (`Rank::Op`) or an ordinary member
+//! again. Moderators can appoint other moderators.
+//!
+//! The founder's role changes only by a transfer (see `transfer.rs`). A founder can *step down*,
+//! which means that they stay the founder but stop moderating. Appointing them as a moderator
+//! undoes that.
 
 pub use chatty_protocol::features::moderation::roles::Role;
 
@@ -33,16 +38,20 @@ impl FeatureHandler for Role {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = context.room(&self.room)?;
         let account = context.account_named(&self.nick)?;
-        let rank = context.state().rank(room, account);
-        if self.rank == Rank::Op && has_stepped_down(context.state(), room, account) {
+        let current_rank = context.state().rank(room, account);
+        let new_rank = self.rank;
+
+        if new_rank == Rank::Op && has_stepped_down(context.state(), room, account) {
             resume_moderating(context, room)?;
-        } else if self.rank == Rank::Founder || rank == Rank::Founder {
+        } else if new_rank == Rank::Founder || current_rank == Rank::Founder {
             return Err((
                 ErrorReason::Invalid,
                 text!("founder-role-fixed", "the founder's role can't be changed"),
             ));
-        } else if rank != self.rank || !context.is_caught_up() {
-            set_rank(context, room, account, self.rank)?;
+        } else if new_rank != current_rank || !context.is_caught_up() {
+            // A server that lacks events that the requester has seen writes the rank in any case,
+            // because its `current_rank` may be outdated.
+            set_rank(context, room, account, new_rank)?;
         }
         context.done();
         Ok(())
@@ -54,27 +63,33 @@ pub(crate) fn set_rank(
     context: &mut RequestContext<'_>,
     room: RoomId,
     account: AccountId,
-    role: Rank,
+    rank: Rank,
 ) -> Result<(), Refusal> {
-    if role > Rank::Member {
+    if rank > Rank::Member {
         context.require_able(account, Ability::HoldRole)?;
     }
     let nick = context.nick();
     let account_nick = context.nick_of(account);
-    let body = Body::Role(event::Role { nick, account, account_nick, role });
+    let body = Body::Role(event::Role { nick, account, account_nick, role: rank });
     context.write(RegisterKey::Role(room, account), room, &body)
 }
 
-/// Updates the user's permissions and the member list. Only a moderator can watch a room with a
-/// key that they have left.
+/// Runs on every server once a change of rank is on its disk, and updates the affected clients.
 pub(crate) fn changed(context: &mut CommitContext<'_, event::Role>) {
     let account = context.change.account;
+
+    // Losing a role can cost a user their access: of those who have left a room with a password
+    // (IRC's room key), only moderators can still watch it. `evict` closes the room only then.
     let by = context.change.nick.clone();
     let reason = fixed_texts::CLOSED_NOT_MODERATOR.into();
     context.evict(account, &ClosedWhy::Kicked { by, reason });
+
+    // Refresh the user's conversation list, the room's member list and the user's reports.
     context.changed_for(account);
     context.changed_for_subscribers();
     super::reports::on_role_changed(context, account);
+
+    // A role in `RoomId::cluster()` is a role in the whole chat, that of an inviter.
     if context.event.room == RoomId::cluster() {
         context.changed_for_devices_of(account);
     }

@@ -1,4 +1,8 @@
-//! Transfers a room to a new founder. The previous founder remains a moderator.
+//! Transfers a room to a new founder.
+//!
+//! `TransferRoom` names the new founder, and the previous founder remains a moderator. When a
+//! founder's account is deleted or made an external member, each of their rooms goes to an *heir*
+//! instead: the member whom `next_founder` picks.
 
 pub use chatty_protocol::features::moderation::transfer::TransferRoom;
 
@@ -8,17 +12,11 @@ use crate::chat::author::Author;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::chat::registers;
-use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
 use crate::types::id::AccountId;
 use crate::wire::session::ErrorReason;
-
-/// The register that holds the room's founder.
-fn founder_register(request: &TransferRoom) -> RegisterKey {
-    registers::founder(request.room).raw()
-}
 
 impl FeatureHandler for TransferRoom {
     const ACCESS: Access<Self> = Access::new(
@@ -33,35 +31,44 @@ impl FeatureHandler for TransferRoom {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let account = context.resolve_user(&self.to)?;
-        // The cluster's owner can transfer a room to themselves.
-        if context.state().founder(self.room) != Some(account) || !context.is_caught_up() {
-            if !context.state().is_member(self.room, account) {
-                let nick = context.nick_of(account);
-                let name = context.name_of(self.room)?;
-                let reason = text!(
-                    "transfer-non-member",
-                    "{nick} is not a member of {name}; they must join it first",
-                    nick,
-                    name
-                );
-                return Err((ErrorReason::PersonNotIn, reason));
-            }
+        let new_founder = context.resolve_user(&self.to)?;
 
-            // Both are written, or neither.
-            context.require_changes_enabled()?;
-            // The role makes the transfer visible, and keeps the user a moderator after a later
-            // transfer. It is written first, because the server may crash in between.
-            set_rank(context, self.room, account, Rank::Founder)?;
-            context.change(registers::founder(self.room), &account)?;
+        // Compare with the founder and not with the requester, because the cluster's owner can
+        // transfer a room to themselves. A server that is behind may have an outdated founder.
+        let is_founder_already = context.state().founder(self.room) == Some(new_founder);
+        if is_founder_already && context.is_caught_up() {
+            context.done();
+            return Ok(());
         }
+
+        if !context.state().is_member(self.room, new_founder) {
+            let nick = context.nick_of(new_founder);
+            let name = context.name_of(self.room)?;
+            let reason = text!(
+                "transfer-non-member",
+                "{nick} is not a member of {name}; they must join it first",
+                nick,
+                name
+            );
+            return Err((ErrorReason::PersonNotIn, reason));
+        }
+
+        // A transfer takes two writes. Check now that all servers are new enough for the second, so
+        // that the first is not written alone.
+        context.require_changes_enabled()?;
+
+        // The rank shows the transfer to the room, and keeps the user a moderator after a later
+        // transfer. It is written first, so that a retry after a crash can tell from the founder
+        // register whether the transfer is complete.
+        set_rank(context, self.room, new_founder, Rank::Founder)?;
+        context.change(registers::founder(self.room), &new_founder)?;
         context.done();
         Ok(())
     }
 
     /// Completes the writes of a server that crashed half-way.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if context.has_written(&founder_register(self)) {
+        if context.has_written(&registers::founder(self.room).raw()) {
             context.done();
             return Ok(());
         }
@@ -69,21 +76,29 @@ impl FeatureHandler for TransferRoom {
     }
 }
 
-/// Transfers a founder's rooms to their active heirs. `is_needed` is given whether a room's heir skips an inactive member.
+/// Transfers each of a founder's rooms to its heir, if it has an active one. Suspended and deleted
+/// accounts are inactive, and so are visitors, who have no account.
+///
+/// `should_transfer` decides for each room. Its argument is `true` if the heir was chosen only
+/// because a member with a better claim is inactive.
 pub(crate) fn transfer_to_heirs(
     context: &mut RequestContext<'_>,
     founder: AccountId,
-    is_needed: impl Fn(bool) -> bool,
+    should_transfer: impl Fn(bool) -> bool,
 ) -> Result<(), Refusal> {
     let state = context.state();
     let is_inactive =
         |member| is_removed(state, context.clock_ms(), member) || state.is_visitor(member);
-    let founded = state.rooms().filter(|(room, _)| state.founder(*room) == Some(founder));
-    let transfers: Vec<_> = founded
+
+    let founded_rooms = state.rooms().filter(|(room, _)| state.founder(*room) == Some(founder));
+    let transfers: Vec<_> = founded_rooms
         .filter_map(|(room, _)| {
-            let first = state.next_founder(room, |member| state.is_visitor(member))?;
+            // `next_founder` ranks last the members for whom its closure returns `true`, but still
+            // picks one of them if there is nobody else.
+            let first_in_line = state.next_founder(room, |member| state.is_visitor(member))?;
             let heir = state.next_founder(room, is_inactive).filter(|heir| !is_inactive(*heir))?;
-            is_needed(heir != first).then_some((room, heir))
+            let skips_inactive_member = heir != first_in_line;
+            should_transfer(skips_inactive_member).then_some((room, heir))
         })
         .collect();
 
