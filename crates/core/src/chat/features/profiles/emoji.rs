@@ -1,6 +1,11 @@
-//! Custom emoji. Any user can add one, and its creator or an administrator can remove it. They
-//! belong to the chat, so they outlive their creator's account. If both sides of a partition add
-//! one name, the later one wins.
+//! Adds, removes and lists custom emoji.
+//!
+//! Any user with an account can add an emoji, unless they are an external member. Its creator or an
+//! administrator can remove it. Emoji belong to the chat, so they outlive their creator's account.
+//!
+//! Each emoji is one register, whose *subkey* is a hash of the emoji's name. If both sides of a
+//! partition add the same name, the later write wins. The written value has a *header*, with the
+//! name and the image's digest, followed by the image. Only the header stays in memory.
 
 pub use chatty_protocol::features::profiles::emoji::{
     AddEmoji, CustomEmoji, EmojiList, RemoveEmoji, WatchEmoji,
@@ -26,18 +31,20 @@ use crate::wire::session::ErrorReason;
 
 /// The maximum number of custom emoji.
 pub(crate) const EMOJI_MAX: usize = 2000;
-/// How many of them one user other than the owner can add.
+/// The maximum number of custom emoji that one user can add. It doesn't apply to the owner.
 pub(crate) const EMOJI_PER_USER_MAX: usize = 200;
 
-/// Identifies the register that stores the emoji with this name.
+/// The subkey of the register that stores the emoji with this name.
 pub(crate) fn subkey(name: &str) -> u128 {
     digest(name.as_bytes())
 }
 
+/// The emoji in the register with this subkey. Returns `None` if it was never added or was removed.
 pub(super) fn stored_emoji(state: &ReplicatedState, subkey: u128) -> Option<CustomEmoji> {
-    let Written { value: (name, digest), by: creator, .. } =
+    let Written { value: (name, image_digest), by: creator, .. } =
         state.written(registers::emoji_header(subkey))?;
-    Some(CustomEmoji::new(name, ImageId::new(ImageSubject::Emoji(subkey), digest), creator))
+    let image = ImageId::new(ImageSubject::Emoji(subkey), image_digest);
+    Some(CustomEmoji::new(name, image, creator))
 }
 
 /// Looks up a custom emoji, and refuses an unknown name.
@@ -48,9 +55,10 @@ pub(crate) fn emoji_named(state: &ReplicatedState, name: &str) -> Result<CustomE
     })
 }
 
+/// All custom emoji, sorted by name.
 pub(crate) fn emoji_list(state: &ReplicatedState) -> EmojiList {
-    let stored = state.features(CUSTOM_EMOJI, RoomId::cluster());
-    let mut emoji: Vec<_> = stored.filter_map(|entry| stored_emoji(state, entry.0)).collect();
+    let subkeys = state.subjects(CUSTOM_EMOJI, RoomId::cluster());
+    let mut emoji: Vec<_> = subkeys.filter_map(|subkey| stored_emoji(state, subkey)).collect();
     emoji.sort_by(|one, other| one.name.cmp(&other.name));
     EmojiList::new(emoji)
 }
@@ -75,6 +83,7 @@ impl FeatureHandler for WatchEmoji {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        // If the server is too busy for this list, `pay_list` refuses the request itself.
         let entries = context.state().features(CUSTOM_EMOJI, RoomId::cluster()).count();
         if context.pay_list(entries) {
             let session = context.id;
@@ -86,6 +95,7 @@ impl FeatureHandler for WatchEmoji {
     }
 }
 
+/// Checks that a new emoji's name is valid and not taken.
 fn check_name(request: &AddEmoji, state: &ReplicatedState) -> Result<(), Refusal> {
     if !is_emoji_name(&request.name) {
         let reason = text!(
@@ -107,8 +117,10 @@ fn check_name(request: &AddEmoji, state: &ReplicatedState) -> Result<(), Refusal
     Ok(())
 }
 
+/// Checks that the requester's and the chat's limits allow another emoji, in the register with this
+/// subkey.
 fn check_limits(context: &RequestContext<'_>, subkey: u128) -> Result<(), Refusal> {
-    let full = |limit: usize| {
+    let limit_error = |limit: usize| {
         text!(
             "custom-emoji-limit",
             "the limit of {limit} custom emoji is reached; remove some first",
@@ -116,17 +128,18 @@ fn check_limits(context: &RequestContext<'_>, subkey: u128) -> Result<(), Refusa
         )
     };
     let account = context.account();
-    let all = emoji_list(context.state()).emoji;
-    let own = all.iter().filter(|emoji| emoji.creator == account).count();
-    if own >= EMOJI_PER_USER_MAX && owner(context.state()) != Some(account) {
-        return Err((ErrorReason::Full, full(EMOJI_PER_USER_MAX)));
+    let all_emoji = emoji_list(context.state()).emoji;
+    let own_count = all_emoji.iter().filter(|emoji| emoji.creator == account).count();
+    if own_count >= EMOJI_PER_USER_MAX && owner(context.state()) != Some(account) {
+        return Err((ErrorReason::Full, limit_error(EMOJI_PER_USER_MAX)));
     }
 
-    // The list must fit in a frame, so a name that was removed before is no exception.
-    if all.len() >= EMOJI_MAX {
-        return Err((ErrorReason::Full, full(EMOJI_MAX)));
+    // `require_capacity` always allows a write to an existing register, such as that of a removed
+    // emoji. The whole list must fit in one frame, so check its length here without that exception.
+    if all_emoji.len() >= EMOJI_MAX {
+        return Err((ErrorReason::Full, limit_error(EMOJI_MAX)));
     }
-    context.require_capacity(registers::emoji(subkey), EMOJI_MAX, full(EMOJI_MAX))
+    context.require_capacity(registers::emoji(subkey), EMOJI_MAX, limit_error(EMOJI_MAX))
 }
 
 impl FeatureHandler for AddEmoji {
@@ -138,6 +151,7 @@ impl FeatureHandler for AddEmoji {
         vec![TextField::name(&self.name)]
     }
 
+    /// Exempts the request from the usual size limit. `check_image` limits the image instead.
     fn has_bounded_list(&self) -> bool {
         true
     }
@@ -155,6 +169,8 @@ impl FeatureHandler for AddEmoji {
     }
 }
 
+/// Checks that the requester added the emoji, or is an administrator. An administrator can't remove
+/// an emoji of the owner or of another administrator.
 fn authorize_removal(
     request: &RemoveEmoji,
     context: &mut RequestContext<'_>,
@@ -186,6 +202,7 @@ impl FeatureHandler for RemoveEmoji {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let creator = emoji_named(context.state(), &self.name)?.creator;
         let account = context.account();
+        // Only the removal of someone else's emoji goes into the audit log.
         if creator != account {
             context.audit(Draft::new(AuditAction::EmojiRemoved, account).target(creator));
         }

@@ -1,4 +1,12 @@
-//! Setting a profile photo, and access to photos and custom emoji.
+//! Sets profile photos, and controls who can download photos and custom emoji.
+//!
+//! An image is stored in the event that wrote its register. Only a *header* with the image's digest
+//! stays in memory, so serving an image means finding that event and reading it from disk. An
+//! `ImageId` consists of a *subject*, which is an account's photo or an emoji, and the digest. It
+//! is *current* until the subject gets another image.
+//!
+//! To download images over HTTP, a client first gets an *image ticket*. That is a signed
+//! `FileTicket` that says who is asking, and is valid for all images that this user can see.
 
 pub use chatty_protocol::features::profiles::images::{GetImageTicket, ImageTicket, SetPhoto};
 
@@ -19,14 +27,17 @@ use crate::types::to_bytes;
 use crate::wire::session::ErrorReason;
 use crate::wire::transfer::{RefusalCode, TransferRefusal};
 
-/// What an image ticket has in place of a message, so that a file's ticket can't serve as one.
+/// The placeholder that an image ticket has instead of a message. It keeps the ticket for a
+/// message's file from being used as an image ticket.
 const ALL_IMAGES: Identity =
     Identity { room: RoomId::new(0), account: AccountId::new(0), mid: Mid::new(0) };
 
-/// An account's current photo.
+/// An account's current photo, if it has one.
 pub(super) fn photo_of(state: &ReplicatedState, account: AccountId) -> Option<ImageId> {
+    // An account that never set a photo inherits that of an imported identity that it holds.
     let source = state.profile_source(account, registers::photo_header)?;
-    Some(ImageId::new(ImageSubject::Photo(source), state.get(registers::photo_header(source))?))
+    let image_digest = state.get(registers::photo_header(source))?;
+    Some(ImageId::new(ImageSubject::Photo(source), image_digest))
 }
 
 impl FeatureHandler for SetPhoto {
@@ -37,13 +48,18 @@ impl FeatureHandler for SetPhoto {
     );
     const COST: u64 = cost::WRITE;
 
+    /// Exempts the request from the usual size limit. `check_image` limits the image instead.
     fn has_bounded_list(&self) -> bool {
         true
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let image = self.image.as_deref();
-        image.map_or(Ok(()), check_image).map_err(|error| (ErrorReason::Invalid, error))?;
+        if let Some(image) = image {
+            check_image(image).map_err(|error| (ErrorReason::Invalid, error))?;
+        }
+
+        // Without an image, both parts of the value are empty, which removes the photo.
         let header = image.map(|image| to_bytes(&digest(image))).unwrap_or_default();
         let value = ImageChange { header: &header, image: image.unwrap_or_default() };
         context.change(registers::photo(context.account()), &value)?;
@@ -64,42 +80,53 @@ impl FeatureHandler for GetImageTicket {
     }
 }
 
-/// The event that holds an image, if the image is current and the ticket's holder can see it.
+/// Checks an image ticket, and finds the event that holds an image. Returns `None` if the image is
+/// not current, or the ticket's holder can't see it.
 pub(crate) fn locate(
     chat: &Chat,
     node: &Node,
     now_ms: u64,
-    ticket: &str,
+    sealed_ticket: &str,
     image: ImageId,
 ) -> Result<Option<EventId>, TransferRefusal> {
-    let ticket = FileTicket::open(ticket, &node.config.token_key);
-    let ticket = ticket.filter(|ticket| ticket.message == ALL_IMAGES);
-    let Some(ticket @ FileTicket { bearer: Bearer::User(viewer, _), .. }) = ticket else {
-        return Err(TransferRefusal::new(RefusalCode::Forbidden, "this link is not valid"));
-    };
-    authorize_transfer(chat, node, now_ms, &ticket, None)?;
-    Ok(locate_for(&mut Viewer::new(chat, node, now_ms, viewer), &chat.state, image))
+    let invalid = || TransferRefusal::new(RefusalCode::Forbidden, "this link is not valid");
+    let ticket = FileTicket::open(sealed_ticket, &node.config.token_key).ok_or_else(invalid)?;
+    if ticket.message != ALL_IMAGES {
+        return Err(invalid());
+    }
+    let Bearer::User(account, _) = ticket.bearer else { return Err(invalid()) };
+
+    // This checks the ticket's expiry and its holder's login. There is no message to check.
+    let message = None;
+    authorize_transfer(chat, node, now_ms, &ticket, message)?;
+
+    let mut viewer = Viewer::new(chat, node, now_ms, account);
+    Ok(locate_for(&mut viewer, &chat.state, image))
 }
 
-/// The event that holds an image, if the image is current and this user can see it.
+/// The event that holds an image, if the image is current and `viewer` can see it.
 pub(super) fn locate_for(
     viewer: &mut Viewer<'_>,
     state: &ReplicatedState,
     image: ImageId,
 ) -> Option<EventId> {
-    let current = match image.subject {
+    // A profile that is hidden from the viewer has no photo.
+    let visible_image = match image.subject {
         ImageSubject::Photo(account) => viewer.profile(account).photo,
-        ImageSubject::Emoji(name) => stored_emoji(state, name).map(|emoji| emoji.image),
+        ImageSubject::Emoji(subkey) => stored_emoji(state, subkey).map(|emoji| emoji.image),
         _ => None,
     };
-    event_of(state, image.subject).filter(|_| current == Some(image))
+    if visible_image != Some(image) {
+        return None;
+    }
+    event_of(state, image.subject)
 }
 
 /// The event that holds the current image of a subject.
 pub(crate) fn event_of(state: &ReplicatedState, subject: ImageSubject) -> Option<EventId> {
     let register = match subject {
         ImageSubject::Photo(account) => registers::photo(account).raw(),
-        ImageSubject::Emoji(name) => registers::emoji(name).raw(),
+        ImageSubject::Emoji(subkey) => registers::emoji(subkey).raw(),
         _ => return None,
     };
     state.written_by(&register).map(|key| key.event())
