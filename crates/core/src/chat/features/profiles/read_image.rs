@@ -1,4 +1,8 @@
-//! Reading a photo or a custom emoji without HTTP.
+//! Sends a profile photo or a custom emoji over the client's session, for clients that don't fetch
+//! images by HTTP.
+//!
+//! An image's bytes are stored in the event that set the image. The handler of [`ReadImage`] only
+//! starts reading that event from the disk. When the read is complete, `finish_read` responds.
 
 pub use chatty_protocol::features::profiles::read_image::{ImageData, ReadImage};
 
@@ -12,7 +16,8 @@ use crate::types::id::{EventId, RequestId, SessionId};
 use crate::types::image::{IMAGE_BYTES_MAX, ImageId};
 use crate::wire::session::{Item, Plain};
 
-/// Responds with what was read.
+/// Responds to a [`ReadImage`] with the image's bytes. `entries` is the result of the disk read,
+/// which asked for a single event. If it doesn't contain the image, the response is only `Done`.
 pub(crate) fn finish_read(
     image: ImageId,
     chat: &mut Chat,
@@ -36,11 +41,13 @@ impl FeatureHandler for ReadImage {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        match locate_for(&mut context.viewer(), context.state(), self.id) {
+        let image_event = locate_for(&mut context.viewer(), context.state(), self.id);
+        match image_event {
             Some(EventId { log, seq }) => {
                 let query = Query::Events { log, from: seq, to: seq, bytes_max: IMAGE_BYTES_MAX };
                 context.read_image(self.id, query);
             }
+            // The image is unknown, was replaced, or is hidden from the requester.
             None => context.done(),
         }
         Ok(())

@@ -1,4 +1,11 @@
-//! Validates and stores changes to a user's own name, title, time zone and status.
+//! Validates and stores changes to a user's own full name, title, time zone and status.
+//!
+//! Each field is a register of its own. Its text is first reduced to a single line, and then
+//! checked. Imports and single sign-on apply the same rules through [`imported_field`].
+//!
+//! A full name must not imitate what clients show beside it: a nickname, or a *tag* such as
+//! "(bot)". Clear imitations are refused. Doubtful ones are stored, and [`resembles_label`] detects
+//! them, so that clients can show the user's real nickname too.
 
 use chatty_protocol::features::profiles::update::UpdateProfileFields;
 pub use chatty_protocol::features::profiles::update::{
@@ -23,19 +30,23 @@ use crate::wire::session::ErrorReason;
 
 const TIME_ZONE_BYTES_MAX: usize = 64;
 
-/// The tags that front ends show beside authors who are not users.
+/// The tags that clients show beside authors who are not users.
 const TAGS: [&str; 2] = ["bot", "imported"];
+/// The characters in which a name could enclose a fake tag or nickname.
 const BRACKETS: [char; 8] = ['(', ')', '[', ']', '<', '>', '{', '}'];
 
-/// A text as one line with single spaces, and without the invisible characters that no script or
-/// emoji needs.
+/// Reduces a text to one line with single spaces, in Unicode NFC. It removes the invisible
+/// characters that no script or emoji needs.
 fn single_line(text: &str) -> String {
-    // Besides whitespace, these are the zero-width non-joiner and joiner, and variation selectors.
+    // Whitespace separates the words. The others are the zero-width non-joiner, the zero-width
+    // joiner and the variation selectors.
     let is_needed = |c: char| {
         c.is_whitespace()
             || matches!(c, '\u{200c}' | '\u{200d}' | '\u{fe0f}' | '\u{e0100}'..='\u{e01ef}')
     };
     let visible = text.replace(|c| is_invisible(c) && !is_needed(c), "");
+
+    // A joiner or selector that stands alone is not needed either.
     let words = visible.split_whitespace().filter(|word| !word.chars().all(is_invisible));
     composed(&words.collect::<Vec<_>>().join(" "))
 }
@@ -45,12 +56,22 @@ fn is_tag(word: &str) -> bool {
     TAGS.map(skeleton).contains(&skeleton(word))
 }
 
-/// Whether a part of a name could be read as a tag or as someone's nickname.
+/// Whether a part of a full name could be mistaken for a tag or for someone's nickname. That is so
+/// if the name has a bracket, as in "Ann (bob)", or ends with a tag, as in "Ann bot".
 pub(super) fn resembles_label(name: &str) -> bool {
-    fold(name).contains(BRACKETS) || name.rsplit(' ').next().is_some_and(is_tag)
+    let last_word = name.rsplit(' ').next();
+    fold(name).contains(BRACKETS) || last_word.is_some_and(is_tag)
 }
 
+/// Whether a name has a tag directly after a bracket, as in "ann (bot)".
+fn has_bracketed_tag(name: &str) -> bool {
+    // The first part precedes all brackets.
+    name.split(BRACKETS).skip(1).any(is_tag)
+}
+
+/// Checks a full name. An empty one is valid, and clears the field.
 fn check_name(name: &str) -> Result<(), Text> {
+    // Folding also turns variants, such as a full-width @, into the plain characters.
     let folded = fold(name);
     if name.chars().count() > NAME_CHARS_MAX {
         Err(text!(
@@ -60,7 +81,7 @@ fn check_name(name: &str) -> Result<(), Text> {
         ))
     } else if !name.is_empty() && !name.contains(char::is_alphanumeric) {
         Err(text!("profile-name-no-letter", "a name needs at least one letter or digit"))
-    } else if folded.contains(['@', '~']) || folded.split(BRACKETS).skip(1).any(is_tag) {
+    } else if folded.contains(['@', '~']) || has_bracketed_tag(&folded) {
         Err(text!("profile-name-reserved", "a name can't contain @, ~ or a tag such as (bot)"))
     } else {
         Ok(())
@@ -78,6 +99,7 @@ fn check_title(title: &str) -> Result<(), Text> {
     ))
 }
 
+/// Checks that a text has the form of an IANA time zone, but not that the zone exists.
 fn check_time_zone(zone: &str) -> Result<(), Text> {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "/_+-".contains(c);
     if zone.len() <= TIME_ZONE_BYTES_MAX && zone.chars().all(is_allowed) {
@@ -100,7 +122,8 @@ fn check_status(status: &UserStatus) -> Result<(), Text> {
     }
 }
 
-/// Normalises an imported profile field. Returns `None` if a user couldn't have set this value.
+/// Returns the stored form of a field that comes from an import or from a sign-on provider, or
+/// `None` if a user couldn't have set this value.
 pub(crate) fn imported_field(field: ProfileField, text: &str) -> Option<String> {
     let text = single_line(text);
     let checked = match field {
@@ -108,7 +131,7 @@ pub(crate) fn imported_field(field: ProfileField, text: &str) -> Option<String> 
         ProfileField::Title => check_title(&text),
         ProfileField::TimeZone => check_time_zone(&text),
     };
-    checked.ok().map(|()| text)
+    checked.is_ok().then_some(text)
 }
 
 /// Validates an update, and returns it in the form in which it is stored.
@@ -137,17 +160,22 @@ pub(crate) fn normalize(update: &UpdateProfile) -> Result<UpdateProfile, Text> {
     Ok(UpdateProfileFields { name, title, time_zone, status }.build())
 }
 
-/// Writes a field, unless that changes nothing or an earlier attempt of this request has done it.
+/// Writes one field of the requester's profile, if the request has a `value` for it. `register_of`
+/// gives the field's register for an account.
 fn write_field<T: Serialize + for<'a> Deserialize<'a> + Default + PartialEq>(
     context: &mut RequestContext<'_>,
-    field: impl Fn(AccountId) -> TypedKey<T>,
+    register_of: impl Fn(AccountId) -> TypedKey<T>,
     value: Option<T>,
 ) -> Result<(), Refusal> {
     let Some(value) = value else { return Ok(()) };
-    let register = field(context.account());
-    let is_current = context.state().profile_value(context.account(), field) == value;
-    let is_written = context.applied_change().is_some() && context.has_written(&register.raw());
-    if is_written || (is_current && context.is_caught_up()) {
+    let register = register_of(context.account());
+    let is_unchanged = context.state().profile_value(context.account(), register_of) == value;
+    let is_retry = context.applied_change().is_some();
+    let is_already_written = is_retry && context.has_written(&register.raw());
+
+    // Until this server has caught up with what the requester saw elsewhere, a value that looks
+    // unchanged here may still be a change.
+    if is_already_written || (is_unchanged && context.is_caught_up()) {
         return Ok(());
     }
     context.change(register, &value)
@@ -163,15 +191,21 @@ impl FeatureHandler for UpdateProfile {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let update = normalize(self).map_err(|error| (ErrorReason::Invalid, error))?;
-        let text = |field| move |user| registers::profile_text(user, field);
-        write_field(context, text(ProfileField::Name), update.name)?;
-        write_field(context, text(ProfileField::Title), update.title)?;
-        write_field(context, text(ProfileField::TimeZone), update.time_zone)?;
+
+        let text_fields = [
+            (ProfileField::Name, update.name),
+            (ProfileField::Title, update.title),
+            (ProfileField::TimeZone, update.time_zone),
+        ];
+        for (field, value) in text_fields {
+            write_field(context, |account| registers::profile_text(account, field), value)?;
+        }
         write_field(context, registers::status, update.status)?;
         context.done();
         Ok(())
     }
 
+    /// Writes the fields that the first attempt did not, for example because its server crashed.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         self.execute(context)
     }
