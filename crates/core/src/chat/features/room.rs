@@ -1,4 +1,5 @@
-//! Features for creating, finding, joining and configuring rooms.
+//! The handlers of the requests that create, find, join, configure and export rooms, and of those
+//! for a room's webhooks. The requests are declared in `chatty_protocol::features::room`.
 
 pub mod add;
 pub mod conversation;
@@ -23,7 +24,7 @@ pub mod webhooks;
 #[cfg(test)]
 mod tests;
 
-// The released paths of the flags.
+// Earlier releases had the items of `flags` under these two paths, which must keep working.
 #[doc(hidden)]
 pub use flags as archive;
 #[doc(hidden)]

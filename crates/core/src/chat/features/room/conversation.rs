@@ -1,14 +1,19 @@
-//! Group conversations: direct messages between three or more users.
+//! Opens and starts group conversations, which are direct messages between three or more users.
 //!
-//! A conversation is stored as a private room, so that IRC and released clients can use it. The
-//! room's ID is derived from the members, and marks the room as a conversation. The room has no
-//! founder and no moderators, so nobody has the permissions that could change it.
+//! A conversation is stored as a private room, so that IRC and older clients can use it. The room's
+//! ID is derived from the members, and marks the room as a conversation. The room has no founder
+//! and no moderators, so nobody has the permissions that could change it.
+//!
+//! Those clients also need a name for the room, such as `ann-bob-cid-123456789012345`. After the
+//! nicknames come ten *secret digits*, so that outsiders can't derive the name and probe whether it
+//! is taken. The last five are *check digits*, by which every server recognizes a conversation's
+//! name, even if it doesn't have that conversation.
 
 use std::collections::BTreeSet;
 
 pub use chatty_protocol::features::room::group::OpenGroupConversation;
 
-use super::group::{CreateGroup, GROUP_MAX, name_of, unavailable};
+use super::group::{CreateGroup, GROUP_MAX, name_of, user_unavailable};
 use crate::bugs::bug;
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, TextField};
 use crate::chat::gate::{Access, Audit, ChatRank, Needs, Scopes};
@@ -20,7 +25,7 @@ use crate::types::strings::name::check_direction;
 use crate::types::token::TokenKey;
 use crate::wire::session::ErrorReason;
 
-/// How many characters of the members' nicknames a conversation's name starts with.
+/// The maximum number of characters that the nicknames take in a conversation's name.
 const NICKS_CHARS_MAX: usize = 40;
 
 impl FeatureHandler for OpenGroupConversation {
@@ -29,23 +34,27 @@ impl FeatureHandler for OpenGroupConversation {
     const COST: u64 = CreateGroup::COST;
 
     fn cost(&self) -> u64 {
-        as_room(self).cost()
+        as_private_room(self).cost()
     }
 
     fn texts(&self) -> Vec<TextField<'_>> {
         self.people.iter().filter_map(TextField::user).collect()
     }
 
-    /// Runs again after its writes, and completes what a crash has interrupted.
+    /// Opens the conversation if it is complete. Otherwise, writes what is missing, which is
+    /// everything for a new conversation and the rest after a crash. The request then runs again,
+    /// and opens it.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if !context.has_feature(CONVERSATION) {
             // Some server is too old for conversations.
-            return as_room(self).execute(context);
+            return as_private_room(self).execute(context);
         }
 
-        let me = context.account();
-        let others = self.people.iter().map(|whom| context.resolve_user(whom));
-        let members: BTreeSet<AccountId> = others.chain([Ok(me)]).collect::<Result<_, _>>()?;
+        let requester = context.account();
+        let others = self.people.iter().map(|user| context.resolve_user(user));
+        let members: BTreeSet<AccountId> =
+            others.chain([Ok(requester)]).collect::<Result<_, _>>()?;
+        // `GROUP_MAX` doesn't count the requester.
         if !(3..=GROUP_MAX + 1).contains(&members.len()) {
             let reason = text!(
                 "conversation-size",
@@ -57,33 +66,24 @@ impl FeatureHandler for OpenGroupConversation {
 
         let room = RoomId::conversation(&members);
         let state = context.state();
-        let is_missing = |account: &AccountId| state.membership(room, *account).is_none();
-        let missing: Vec<_> = members.iter().copied().filter(is_missing).collect();
-        if missing.is_empty()
+        let has_never_joined = |account: &AccountId| state.membership(room, *account).is_none();
+        let newcomers: Vec<_> = members.iter().copied().filter(has_never_joined).collect();
+        if newcomers.is_empty()
             && let Some(name) = state.name(room)
         {
             context.open(name.to_owned());
             return Ok(());
         }
 
-        let is_available = |account: AccountId| {
-            account == me || (context.can_add(account) && !state.is_visitor(account))
-        };
-        if let Some(account) = missing.iter().find(|account| !is_available(**account)) {
-            return Err(unavailable(context, *account));
-        }
-
-        for one in &members {
-            for other in members.range(one..) {
-                state.check_can_converse(*one, *other)?;
-            }
-        }
+        check_members(context, &members, &newcomers)?;
+        // A new conversation counts towards the limit on how many a user can start.
         context.charge_conversation(room)?;
 
-        // This comes first, because it keeps out the servers that would give the room a founder.
+        // This write comes first, because it keeps servers out of the cluster that are too old for
+        // conversations. They would treat the room's creator as its founder.
         context.change(registers::conversation_members(room), &members)?;
-        context.create_room(room, &name(context, room, &members))?;
-        for account in missing {
+        context.create_room(room, &conversation_name(context, room, &members))?;
+        for account in newcomers {
             context.write_join(room, account)?;
         }
         context.rerun_when_settled();
@@ -95,38 +95,74 @@ impl FeatureHandler for OpenGroupConversation {
     }
 }
 
+/// Checks that the requester can add the `newcomers`, who are the `members` that have not joined
+/// yet, and that all members are allowed to write to each other.
+fn check_members(
+    context: &RequestContext<'_>,
+    members: &BTreeSet<AccountId>,
+    newcomers: &[AccountId],
+) -> Result<(), Refusal> {
+    let state = context.state();
+    let requester = context.account();
+    for &account in newcomers {
+        // A visitor has no account, so their membership can't be stored.
+        let can_be_added =
+            account == requester || (context.can_add(account) && !state.is_visitor(account));
+        if !can_be_added {
+            return Err(user_unavailable(context, account));
+        }
+    }
+
+    // Each pair is checked once. An external member can only write to users who share a room.
+    for one in members {
+        for other in members.range(one..) {
+            state.check_can_converse(*one, *other)?;
+        }
+    }
+    Ok(())
+}
+
 /// The equivalent request for an ordinary private room.
-fn as_room(request: &OpenGroupConversation) -> CreateGroup {
+fn as_private_room(request: &OpenGroupConversation) -> CreateGroup {
     CreateGroup { name: None, people: request.people.clone() }
 }
 
-/// The room's name, for clients that need one: nicknames, followed by a secret number. Outsiders
-/// can't derive the number, so they can't probe whether the name is taken.
-fn name(context: &RequestContext<'_>, room: RoomId, members: &BTreeSet<AccountId>) -> String {
-    let nicks: BTreeSet<_> = members.iter().map(|member| context.nick_of(*member)).collect();
-    let nicks: Vec<_> = nicks.into_iter().collect();
-    let start: String = name_of(&nicks, 1).chars().take(NICKS_CHARS_MAX).collect();
+/// The name of a conversation's room: the nicknames, the secret digits and the check digits.
+fn conversation_name(
+    context: &RequestContext<'_>,
+    room: RoomId,
+    members: &BTreeSet<AccountId>,
+) -> String {
+    let sorted_nicks: BTreeSet<_> = members.iter().map(|member| context.nick_of(*member)).collect();
+    let sorted_nicks: Vec<_> = sorted_nicks.into_iter().collect();
+    // The name of these users' first group is just their nicknames, without a number.
+    let joined_nicks: String = name_of(&sorted_nicks, 1).chars().take(NICKS_CHARS_MAX).collect();
 
+    // The secret digits are the last ten of a hash that only the cluster's servers can compute.
     let secret = context.token_key().sign("chatty 1 names of conversations", &room.to_bytes());
     let secret_digits = format!("{:010}", secret % 10_000_000_000);
     let number = with_check_digits(context.token_key(), &secret_digits);
 
-    let name = format!("{start}-{number}");
+    // Right-to-left nicknames together with the number can break the rule that a name has one
+    // text direction.
+    let name = format!("{joined_nicks}-{number}");
     if check_direction(&name).is_ok() { name } else { format!("group-{number}") }
 }
 
-/// Appends five digits by which any server of this cluster can recognise a conversation's name.
+/// Appends the five check digits to the secret `digits`.
 fn with_check_digits(key: &TokenKey, digits: &str) -> String {
     let check = key.sign("chatty 7 check digits of conversations", digits.as_bytes());
     format!("{digits}{:05}", check % 100_000)
 }
 
-/// Refuses a conversation's name for a room. During a partition or after a restore, a server may
-/// not have that conversation, and a message to it would otherwise create a public room.
+/// Checks that the name for a new room is not the name of a conversation. During a partition or
+/// after a restore, a server may not have that conversation, and a message to it would otherwise
+/// create a public room.
 pub(crate) fn check_not_of_conversation(key: &TokenKey, name: &str) -> Result<(), Refusal> {
     let number = name.rsplit('-').next().unwrap_or_default();
+    let secret_digits = number.get(..SECRET_DIGITS);
     let is_of_conversation =
-        number.get(..SECRET_DIGITS).is_some_and(|digits| with_check_digits(key, digits) == number);
+        secret_digits.is_some_and(|digits| with_check_digits(key, digits) == number);
     if !is_of_conversation || bug!(LostNameIsFree) {
         return Ok(());
     }

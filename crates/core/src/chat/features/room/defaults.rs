@@ -1,7 +1,11 @@
 //! Default rooms, which newcomers join when they first load their conversation list.
 //!
-//! A user is a newcomer to a default room if their account is newer than the owner's choice, and they have never been
-//! in it. Nothing else is stored about them, and a leave is permanent.
+//! An administrator *chooses* a room, which sets a register. A chosen room is only *in effect*
+//! while it qualifies: it must be public and listed, have no key, and not be archived.
+//!
+//! A user is a *newcomer* to a default room if their account was created after the room was chosen,
+//! and they have never been in it. So nothing has to be stored about newcomers, and a user who
+//! leaves the room is not added again.
 
 pub use chatty_protocol::features::room::defaults::{
     DEFAULT_ROOMS_MAX, DefaultRooms, SetDefaultRoom,
@@ -39,7 +43,7 @@ impl FeatureHandler for SetDefaultRoom {
         }
 
         let is_change = is_chosen(state, room) != is_default;
-        if is_default && is_change && in_effect(state).len() >= DEFAULT_ROOMS_MAX {
+        if is_default && is_change && rooms_in_effect(state).len() >= DEFAULT_ROOMS_MAX {
             let reason = text!(
                 "rooms-default-limit",
                 "there are {max} default rooms, which is the limit; remove one first",
@@ -48,6 +52,8 @@ impl FeatureHandler for SetDefaultRoom {
             return Err((ErrorReason::Full, reason));
         }
 
+        // Until this server has caught up with what the requester saw elsewhere, it can't tell
+        // whether the write is redundant.
         if is_change || !context.is_caught_up() {
             context.change(registers::default_room(room), &is_default)?;
         }
@@ -56,13 +62,13 @@ impl FeatureHandler for SetDefaultRoom {
     }
 }
 
+/// The update that lists the default rooms in effect, or `None` if no room was ever chosen.
 pub(crate) fn default_rooms(state: &ReplicatedState) -> Option<DefaultRooms> {
-    state
-        .features(DEFAULT_ROOM, RoomId::cluster())
-        .next()
-        .map(|_| DefaultRooms::new(in_effect(state)))
+    let was_any_chosen = state.features(DEFAULT_ROOM, RoomId::cluster()).next().is_some();
+    was_any_chosen.then(|| DefaultRooms::new(rooms_in_effect(state)))
 }
 
+/// Whether a room exists and qualifies as a default room.
 fn can_be_default(state: &ReplicatedState, room: RoomId) -> bool {
     state.name(room).is_some() && access::is_public(state, room) && !is_archived(state, room)
 }
@@ -72,40 +78,52 @@ fn is_chosen(state: &ReplicatedState, room: RoomId) -> bool {
 }
 
 /// The chosen rooms that still qualify, earliest choice first.
-fn in_effect(state: &ReplicatedState) -> Vec<RoomId> {
+fn rooms_in_effect(state: &ReplicatedState) -> Vec<RoomId> {
+    // The choices are cluster-wide registers, whose subjects are the rooms' IDs.
     let mut chosen: Vec<RoomId> = state
         .subjects(DEFAULT_ROOM, RoomId::cluster())
         .map(RoomId::new)
         .filter(|room| is_chosen(state, *room) && can_be_default(state, *room))
         .collect();
+
+    // `winner` is the key of the event that made the choice, and keys sort by time.
     chosen.sort_by_key(|room| state.winner(&registers::default_room(*room).raw()));
     chosen.truncate(DEFAULT_ROOMS_MAX);
     chosen
 }
 
-/// Joins the requester to the default rooms that they are new to, and returns whether there were any. If this server
-/// can't, it is left to their next connection.
+/// Makes the requester a member of the default rooms to which they are a newcomer. Returns whether
+/// it wrote any join. If this server can't do it now, it is left to their next connection.
 pub(crate) fn join_as_newcomer(context: &mut RequestContext<'_>) -> bool {
     let state = context.state();
     let account = context.account();
-    let mut due = in_effect(state);
-    due.retain(|room| {
-        state.written_ms(registers::default_room(*room)) <= state.account_created_ms(account)
-            && state.membership(*room, account).is_none()
+    let mut rooms_to_join = rooms_in_effect(state);
+    rooms_to_join.retain(|room| {
+        let chosen_ms = state.written_ms(registers::default_room(*room));
+        let is_newcomer = chosen_ms <= state.account_created_ms(account)
+            && state.membership(*room, account).is_none();
+        let no_key = "";
+        is_newcomer
             && context.authorize(*room, Permission::Join).is_ok()
-            && access::check_entry(state, account, *room, "").is_ok()
+            && access::check_entry(state, account, *room, no_key).is_ok()
     });
 
-    // They may have joined and left on another server.
+    // The user may have joined and left on another server, whose events have not arrived yet.
     let may_have_left = !context.is_caught_up();
     if may_have_left || state.is_visitor(account) || context.require_writable_server().is_err() {
         return false;
     }
-    due.retain(|room| context.write_join(*room, account).is_ok());
-    !due.is_empty()
+
+    let mut has_joined_any = false;
+    for room in rooms_to_join {
+        let written = context.write_join(room, account);
+        has_joined_any |= written.is_ok();
+    }
+    has_joined_any
 }
 
-/// Sends the default rooms again if a setting of one has changed, which decides whether it qualifies.
+/// Runs after a room's settings have changed. A chosen room may then have begun or ceased to
+/// qualify, so every connected user is sent the default rooms again.
 pub(crate) fn room_changed(context: &mut CommitContext<'_>) {
     if is_chosen(context.state(), context.event.room) {
         context.changed_for_all_devices();

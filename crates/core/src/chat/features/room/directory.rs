@@ -1,4 +1,9 @@
-//! The room directory. `directory_visibility` decides how much of each room a user sees.
+//! Lists the rooms that a user can find, which is called the room directory.
+//!
+//! [`ListRooms`] leaves out archived rooms. [`ListAllRooms`] includes them, and first sends
+//! [`DirectoryMarks`], which say which of the listed rooms are archived or not fully public. For
+//! both, `directory_visibility` decides whether the user sees a room's details, only its name, or
+//! nothing.
 
 use std::collections::BTreeSet;
 
@@ -24,10 +29,9 @@ impl FeatureHandler for ListRooms {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if let Some(mut list) = visible_rooms(context) {
-            list.retain(|room| !is_archived(context.state(), room.id));
-            answer(context, list);
-        }
+        let Some(mut list) = collect_visible_rooms(context) else { return Ok(()) };
+        list.retain(|room| !is_archived(context.state(), room.id));
+        respond_with_rooms(context, list);
         Ok(())
     }
 }
@@ -42,42 +46,50 @@ impl FeatureHandler for ListAllRooms {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let Some(list) = visible_rooms(context) else { return Ok(()) };
+        let Some(list) = collect_visible_rooms(context) else { return Ok(()) };
         for part in list.chunks(MARKED_MAX) {
             let state = context.state();
             let ids = part.iter().map(|room| room.id);
-            let marks = DirectoryMarks::new(
-                ids.clone().filter(|room| is_archived(state, *room)).collect(),
-                ids.filter(|room| !is_public(state, *room)).collect(),
-            );
-            context.answer(marks.to_item());
+            let archived = ids.clone().filter(|room| is_archived(state, *room)).collect();
+            let restricted = ids.filter(|room| !is_public(state, *room)).collect();
+            context.answer(DirectoryMarks::new(archived, restricted).to_item());
         }
-        answer(context, list);
+        respond_with_rooms(context, list);
         Ok(())
     }
 }
 
-/// The rooms that the requester can see, by name. `None` if the request was refused as too much work.
-fn visible_rooms(context: &mut RequestContext<'_>) -> Option<Vec<RoomInfo>> {
-    let entries = context.state().count() + context.presence().entry_count();
-    if !context.pay_list(entries) {
+/// Charges the server's rate limit for lists, and returns the rooms that the requester can see,
+/// sorted by name. `None` means that the limit is exhausted, and the request was already refused.
+fn collect_visible_rooms(context: &mut RequestContext<'_>) -> Option<Vec<RoomInfo>> {
+    let entries_to_scan = context.state().count() + context.presence().entry_count();
+    let is_paid = context.pay_list(entries_to_scan);
+    if !is_paid {
         return None;
     }
 
     let state = context.state();
-    let by = context.account();
-    let watching = context.presence().room_counts(|room, account| state.is_member(room, account));
-    let seen =
-        state.rooms().filter(|(room, _)| !is_group_direct(state, *room)).filter_map(|(room, _)| {
-            let watching = watching.get(&room).map_or(0, BTreeSet::len);
-            context.room_info(room, directory_visibility(state, by, room), watching)
-        });
-    let mut list: Vec<RoomInfo> = seen.collect();
+    let requester = context.account();
+    // For each room, the users who have it open without being members. The closure says whom to
+    // leave out.
+    let watchers = context.presence().room_counts(|room, account| state.is_member(room, account));
+
+    let mut list: Vec<RoomInfo> = Vec::new();
+    for (room, _) in state.rooms() {
+        // Group conversations and imported direct messages are stored as rooms, but are not listed.
+        if is_group_direct(state, room) {
+            continue;
+        }
+        let visibility = directory_visibility(state, requester, room);
+        let watcher_count = watchers.get(&room).map_or(0, BTreeSet::len);
+        list.extend(context.room_info(room, visibility, watcher_count));
+    }
     list.sort_by(|a, b| a.name.cmp(&b.name));
     Some(list)
 }
 
-fn answer(context: &mut RequestContext<'_>, list: Vec<RoomInfo>) {
+/// Sends the list in as many items as it needs. In each, `more` says whether another follows.
+fn respond_with_rooms(context: &mut RequestContext<'_>, list: Vec<RoomInfo>) {
     let request = context.request;
     context.answer_list(list, |rooms, more| Item::Rooms(RoomList { request, rooms, more }));
 }

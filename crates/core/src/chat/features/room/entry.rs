@@ -1,8 +1,14 @@
-//! Joining a room that has a key or a limit, and the invitations that get a user past them.
+//! Joining a room that has a key (a password) or a member limit, and inviting users to a room. This
+//! file handles [`JoinRoom`], [`InviteUser`] and [`ListInvitedRooms`].
 //!
-//! An invitation from someone who can admit users, such as a moderator, is stored as an
-//! *admission*. Any other member's invitation only notifies the invited user and the room's
-//! moderators.
+//! There are two kinds of invitation:
+//!
+//! - One from a user who can admit others, such as a moderator, is stored as an *admission*. It
+//!   lets the invited user join despite the key, the limit or the room being private.
+//! - One from any other member grants nothing, and only notifies the invited user and the room's
+//!   moderators. It reaches the other servers as an *ephemeral event*, which is not stored.
+//!
+//! A `room_ref` is the string by which a request names a room: a name, or an ID with a name.
 
 pub use chatty_protocol::features::room::entry::{
     InviteUser, InvitedRooms, JoinRoom, ListInvitedRooms, UserInvited,
@@ -37,9 +43,7 @@ const INVITED_ROOMS_MAX: usize = 200;
 
 /// The equivalent [`Open`] request, which has no key.
 fn as_open(join: &JoinRoom, context: &RequestContext<'_>) -> Open {
-    let request = context.request;
-    let room = join.room.clone();
-    Open { request, room, last: join.last, mode: Mode::Join }
+    Open { request: context.request, room: join.room.clone(), last: join.last, mode: Mode::Join }
 }
 
 impl FeatureHandler for JoinRoom {
@@ -54,6 +58,7 @@ impl FeatureHandler for JoinRoom {
     }
 
     fn has_long_response(&self) -> bool {
+        // `last` is the number of recent timeline entries that the response should include.
         self.last > 0
     }
 
@@ -66,23 +71,29 @@ impl FeatureHandler for JoinRoom {
     }
 }
 
-/// Checks a join against the room's key and limit. It passes if the join fails for another reason,
-/// whose refusal reveals less.
+/// Checks the requester's join against the room's key and member limit.
+///
+/// This passes if the room doesn't exist or the requester is not allowed to join anyway. The join
+/// itself deals with those cases, and its refusal reveals less about the room.
 pub(super) fn check_entry(
     context: &mut RequestContext<'_>,
     room_ref: &str,
     key: &str,
 ) -> Result<(), Refusal> {
     let Ok(room) = context.authorize_named(room_ref, Permission::Join) else { return Ok(()) };
-    access::check_entry(context.state(), context.account(), room, key)
-        .map_err(|denied| denied.to_refusal(id_and_name(room_ref).1, Permission::Join))
+    access::check_entry(context.state(), context.account(), room, key).map_err(|denied| {
+        let (_, name) = id_and_name(room_ref);
+        denied.to_refusal(name, Permission::Join)
+    })
 }
 
+/// Checks that the requester is a member of the room. If the room is private, or the requester is
+/// an external member, they also need the permission to admit users (`LetIn`).
 fn authorize_invitation(
     request: &InviteUser,
     context: &mut RequestContext<'_>,
 ) -> Result<(), Refusal> {
-    // IRC reports an unknown name first.
+    // On IRC, the error for an unknown user comes before any error about the room.
     context.account_named(&request.nick)?;
     let room = find_as_member(context, &request.room)?;
     if !context.state().is_member(room, context.account()) {
@@ -112,17 +123,19 @@ impl FeatureHandler for InviteUser {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let invited = context.account_named(&self.nick)?;
         let room = context.room(&self.room)?;
-        let by = context.account();
+        let inviter = context.account();
         admit::check_admissible(context, room, invited)?;
 
-        if context.authorize(room, Permission::LetIn).is_ok() {
+        let can_admit = context.authorize(room, Permission::LetIn).is_ok();
+        if can_admit {
             admit::require_addable(context, invited)?;
             // Written even if they are already admitted, so that they are notified again.
             admit::write_admission(context, room, invited)?;
         } else {
+            // The broadcast tells the other servers, and the announcement tells the sessions here.
             let payload = crate::types::to_bytes(&invited);
             context.broadcast(RawEphemeral {
-                account: by,
+                account: inviter,
                 room,
                 number: INVITATION_EVENT,
                 what: payload,
@@ -134,8 +147,10 @@ impl FeatureHandler for InviteUser {
     }
 }
 
-/// Resolves a room for a request that is meant for its members. A private room then refuses
-/// outsiders because they are not in it, as they are not trying to join.
+/// Resolves a room for a request that is meant for its members. It does not check membership.
+///
+/// An outsider of a private room is normally told that they need an invitation. They are not trying
+/// to join here, so they are told that they are not in the room.
 pub(super) fn find_as_member(
     context: &mut RequestContext<'_>,
     room_ref: &str,
@@ -146,14 +161,13 @@ pub(super) fn find_as_member(
     })
 }
 
+/// The refusal for a requester who is not a member of the room.
 fn not_in(room_ref: &str) -> Refusal {
-    (
-        ErrorReason::NotIn,
-        text!("not-in-room", "you are not in {name}", name = id_and_name(room_ref).1),
-    )
+    let (_, name) = id_and_name(room_ref);
+    (ErrorReason::NotIn, text!("not-in-room", "you are not in {name}", name))
 }
 
-/// Announces an invitation that a member made on another server.
+/// Handles an [`INVITATION_EVENT`] from another server, by announcing the invitation here.
 pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, now: Now, event: &RawEphemeral) {
     if let Ok(invited) = postcard::from_bytes(&event.what) {
         let by = (event.account, chat.nick_of(event.account));
@@ -162,8 +176,9 @@ pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, now: Now, event: &RawE
     }
 }
 
-/// Tells an invited user that they can join, unless they have blocked the inviter, and tells the
-/// room's other moderators. `by` is the inviter's account and nickname.
+/// Announces an invitation of either kind to the sessions on this server. It tells the invited
+/// user, unless they have blocked the inviter, and the gateway sessions of the room's other
+/// moderators. `by` is the inviter's account and nickname.
 pub(crate) fn announce(
     chat: &mut Chat,
     node: &mut Node,
@@ -180,20 +195,28 @@ pub(crate) fn announce(
     }
     let Some(name) = chat.state.name(room).map(str::to_owned) else { return };
 
-    let inviter = by.0;
-    let is_notified = |account| {
+    let (inviter, inviter_nick) = by;
+    let is_other_moderator = |account| {
         account != inviter && account != invited && privileges(&chat.state, room, account).moderator
     };
-    let mut gateways = chat.gateways_of_members(room, is_notified);
-    if !ignores(&chat.state, invited, inviter) {
-        gateways.extend(own_sessions(chat, invited));
-        let to_you = RoomRelation::Joinable { by: by.1.clone() };
-        let details = room_details(&chat.state, room, to_you);
+    let mut gateway_sessions = chat.gateways_of_members(room, is_other_moderator);
+
+    let is_inviter_blocked = ignores(&chat.state, invited, inviter);
+    if !is_inviter_blocked {
+        // The invited user's gateway sessions get the same update as the moderators'. Their other
+        // clients, which follow the account, get the room's details.
+        gateway_sessions.extend(own_sessions(chat, invited));
+        let relation = RoomRelation::Joinable { by: inviter_nick.clone() };
+        let details = room_details(&chat.state, room, relation);
         chat.send_update(node, chat.sessions.followers_of(invited), &details);
     }
 
-    let update = UserInvited { room: name, by, invited: (invited, chat.nick_of(invited)) };
-    chat.send_update(node, gateways, &update);
+    let update = UserInvited {
+        room: name,
+        by: (inviter, inviter_nick),
+        invited: (invited, chat.nick_of(invited)),
+    };
+    chat.send_update(node, gateway_sessions, &update);
 }
 
 impl FeatureHandler for ListInvitedRooms {
@@ -206,18 +229,20 @@ impl FeatureHandler for ListInvitedRooms {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if !context.pay_list(context.state().count()) {
+        let is_paid = context.pay_list(context.state().count());
+        if !is_paid {
+            // The server's rate limit for lists is exhausted. `pay_list` has sent the refusal.
             return Ok(());
         }
 
         let state = context.state();
         let account = context.account();
-        let invited = state.rooms().filter(|(room, _)| {
+        let rooms = state.rooms().filter(|(room, _)| {
             admit::is_admitted(state, *room, account)
                 && !state.is_member(*room, account)
                 && context.authorize(*room, Permission::Join).is_ok()
         });
-        let names = invited.take(INVITED_ROOMS_MAX).map(|(_, name)| name.to_owned()).collect();
+        let names = rooms.take(INVITED_ROOMS_MAX).map(|(_, name)| name.to_owned()).collect();
         context.respond::<Self>(&InvitedRooms(names));
         Ok(())
     }

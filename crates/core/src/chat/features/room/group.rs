@@ -1,15 +1,18 @@
-//! Creates a private group in one step: a private room with the given members.
+//! Creates a *group* in one step: a private room with the given members. A group that is created
+//! without a name gets a generated one, such as `ann-bob-cid`, and clients show its members instead
+//! of that name. Group conversations, whose members never change, are in `conversation.rs`.
 //!
-//! Unlike other rooms, its ID is not derived from its name. Otherwise two groups of the same name,
-//! created concurrently or on two sides of a partition, would merge and expose each other's
-//! messages. So would a join by that name on a server that does not know the group yet.
+//! Other rooms derive their ID from their name, but a group gets a secret ID. Otherwise two groups
+//! of the same name, created concurrently or on two sides of a partition, would merge and expose
+//! each other's messages. So would a join by that name on a server that does not know the group
+//! yet.
 //!
-//! For the same reason the response waits until the linked servers have received the group. If the
-//! requester moved to another server earlier and posted to its name, they would create a public
-//! room there.
+//! The response waits until the servers that are linked to this one have received the group. If the
+//! requester moved to another server earlier and posted to the group's name, they would create a
+//! public room there.
 //!
-//! Nobody is added to a group by a user they ignore. The refusal does not give this reason, but
-//! must name the user so that the requester knows whom to leave out.
+//! A user can't be added to a group by someone whom they have blocked. The refusal does not give
+//! this reason, but must name the user so that the requester knows whom to leave out.
 
 use std::collections::BTreeSet;
 
@@ -32,7 +35,8 @@ use crate::wire::session::{ErrorReason, ROOM_CHARS_MAX};
 
 /// The maximum number of generated names tried for an unnamed group.
 const NAMES_MAX: usize = 100;
-/// Characters reserved after a generated name for the suffix that disambiguates rooms.
+/// A generated name leaves this many characters free, for the suffix that tells rooms of the same
+/// name apart.
 const SUFFIX_CHARS: usize = 7;
 
 impl FeatureHandler for CreateGroup {
@@ -52,15 +56,20 @@ impl FeatureHandler for CreateGroup {
         name.into_iter().chain(users).collect()
     }
 
-    /// The first run writes the group. It runs again once the linked servers have the writes, and then opens the group.
+    /// The first run writes the group. The request runs again once the linked servers have the
+    /// writes, and then opens the group.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        // Every run and retry of this request gets the same ID, so it finds what an earlier one has written.
+        // Every run and retry of this request gets the same ID, so it finds what an earlier one has
+        // written.
         let group_id = context.new_group_id();
         let written_name = context.state().name(group_id).map(str::to_owned);
+
+        // The requester's join is the last write, so a group that has it is complete.
         if let Some(name) = &written_name
             && context.state().membership(group_id, context.account()).is_some()
         {
-            // Everything is persisted. Another room may have claimed the name first.
+            // The group's current name may differ from the requested one, if another room claimed
+            // that first.
             context.open(name.clone());
             return Ok(());
         }
@@ -71,24 +80,26 @@ impl FeatureHandler for CreateGroup {
         let users = resolve_members(self, context)?;
         let is_name_generated = self.name.is_none();
         if let Some(name) = written_name {
-            // The creating server crashed before all writes were replicated.
-            create(context, group_id, &name, is_name_generated, &users)?;
+            // Only a part of the group exists: its server crashed before all writes were
+            // replicated.
+            write_group(context, group_id, &name, is_name_generated, &users)?;
             context.rerun_when_settled();
             return Ok(());
         }
 
+        // `named_room` is the ID to which the name resolves now, whether or not that room exists.
         let (named_room, name) = match &self.name {
             Some(name) => (context.room_of(name)?, name.clone()),
-            None => free_name(context, &users)?,
+            None => generate_name(context, &users)?,
         };
-        if group_exists(context, named_room, &users) {
+        if is_requested_group(context, named_room, &users) {
             context.open(name);
             return Ok(());
         }
         check_creatable(context, named_room, &name, &users)?;
 
         let room = if bug!(GroupsMeet) { named_room } else { group_id };
-        create(context, room, &name, is_name_generated, &users)?;
+        write_group(context, room, &name, is_name_generated, &users)?;
         context.rerun_when_settled();
         Ok(())
     }
@@ -124,7 +135,8 @@ fn resolve_members(
     Ok(users)
 }
 
-/// Checks that `name`, which resolves to `named_room`, is free, and that the requester can add all the users.
+/// Checks that `name`, which resolves to `named_room`, is free, and that the requester can add all
+/// the users.
 fn check_creatable(
     context: &RequestContext<'_>,
     named_room: RoomId,
@@ -140,14 +152,14 @@ fn check_creatable(
 
     for &account in users {
         if account != context.account() && !context.can_add(account) {
-            return Err(unavailable(context, account));
+            return Err(user_unavailable(context, account));
         }
     }
     Ok(())
 }
 
 /// The refusal for a user whom the requester can't add to a group. It does not say why.
-pub(super) fn unavailable(context: &RequestContext<'_>, account: AccountId) -> Refusal {
+pub(super) fn user_unavailable(context: &RequestContext<'_>, account: AccountId) -> Refusal {
     let reason = text!(
         "group-user-unavailable",
         "{nick} can't be added to a new group; ask them first, then invite them",
@@ -156,9 +168,9 @@ pub(super) fn unavailable(context: &RequestContext<'_>, account: AccountId) -> R
     (ErrorReason::Forbidden, reason)
 }
 
-/// The first name derived from the members that is unused or already belongs to this group, and the room that it
-/// resolves to.
-fn free_name(
+/// Tries the names `ann-bob`, `ann-bob-2` and so on, until one is unused or already belongs to the
+/// requested group. Returns the room ID to which that name resolves, and the name.
+fn generate_name(
     context: &mut RequestContext<'_>,
     users: &[AccountId],
 ) -> Result<(RoomId, String), Refusal> {
@@ -166,10 +178,11 @@ fn free_name(
     for nth in 1..=NAMES_MAX {
         let name = name_of(&nicks, nth);
         let room = context.room_of(&name)?;
+        // A private room reserves its names, even after it is renamed or deleted.
         let is_reserved =
             context.state().check_unreserved(context.account(), &name, Naming::Explicit).is_err();
         let is_unused = context.is_free(room) && !is_reserved;
-        if is_unused || group_exists(context, room, users) {
+        if is_unused || is_requested_group(context, room, users) {
             return Ok((room, name));
         }
     }
@@ -181,8 +194,9 @@ fn free_name(
     Err((ErrorReason::Conflict, reason))
 }
 
-/// The members by whom the clients of `account` name a group. The list is empty if the group has become an ordinary
-/// room. Returns `None` for a room that was never named by its members.
+/// The update with the members that the clients of `account` show instead of a group's name. It
+/// leaves out `account` itself. The list is empty if the group has become an ordinary room. Returns
+/// `None` for a room that was never named by its members.
 pub(crate) fn group_members(
     state: &ReplicatedState,
     room: RoomId,
@@ -197,12 +211,15 @@ pub(crate) fn group_members(
         return Some(GroupMembers::new(room, others.collect()));
     }
 
+    // A room that was imported as a direct conversation is named by its members too. Like a group
+    // with a generated name, it becomes an ordinary room when it is renamed.
     let is_unnamed = if imported_direct::is_marked(state, room) {
         imported_direct::is_direct(state, room)
     } else {
-        generated_name(state, room)? == state.name(room)?
+        let generated = generated_name(state, room)?;
+        generated == state.name(room)?
     };
-    // A group has at most its creator and `GROUP_MAX` others.
+    // A group is private, and has at most its creator and `GROUP_MAX` others.
     let is_still_group = is_unnamed
         && RoomRules::of(state, room).door == Door::Invited
         && state.members(room).nth(GROUP_MAX + 1).is_none();
@@ -210,6 +227,7 @@ pub(crate) fn group_members(
         return Some(GroupMembers::new(room, Vec::new()));
     }
 
+    // An imported group also lists its imported members for whom no account is in the room.
     let others = state
         .members(room)
         .filter(|member| *member != account)
@@ -226,13 +244,15 @@ pub(crate) fn is_named_by_members(state: &ReplicatedState, room: RoomId) -> bool
         || imported_direct::is_marked(state, room)
 }
 
-/// The name that was generated for a group that was created without one. The group may have been renamed since.
+/// The name that was generated for a group that was created without one. The group may have been
+/// renamed since.
 pub(crate) fn generated_name(state: &ReplicatedState, room: RoomId) -> Option<String> {
     state.get(registers::generated_name(room)).map(str::to_owned)
 }
 
-/// A name for the `nth` group of these users. A room name has one text direction, so nicknames in
-/// the opposite direction to earlier ones are omitted.
+/// The name for the `nth` group of these users, counting from 1: `ann-bob`, then `ann-bob-2`. It is
+/// cut off at the length limit. A room name has one text direction, so nicknames in the opposite
+/// direction to earlier ones are omitted.
 pub(crate) fn name_of(nicks: &[String], nth: usize) -> String {
     let number = if nth == 1 { String::new() } else { format!("-{nth}") };
     let chars_max = ROOM_CHARS_MAX - SUFFIX_CHARS - number.len();
@@ -251,7 +271,7 @@ pub(crate) fn name_of(nicks: &[String], nth: usize) -> String {
 }
 
 /// Whether `room` is a private room that the requester founded, and has exactly these members.
-fn group_exists(context: &RequestContext<'_>, room: RoomId, users: &[AccountId]) -> bool {
+fn is_requested_group(context: &RequestContext<'_>, room: RoomId, users: &[AccountId]) -> bool {
     let state = context.state();
     let wanted: BTreeSet<AccountId> = users.iter().copied().collect();
     state.rank(room, context.account()) == Rank::Founder
@@ -259,8 +279,9 @@ fn group_exists(context: &RequestContext<'_>, room: RoomId, users: &[AccountId])
         && state.members(room).eq(wanted)
 }
 
-/// Writes the room, its join policy and its members. This also completes a group of which only a part was written.
-fn create(
+/// Writes the room, its join policy and its members. This also completes a group of which only a
+/// part was written.
+fn write_group(
     context: &mut RequestContext<'_>,
     room: RoomId,
     name: &str,
@@ -269,15 +290,17 @@ fn create(
 ) -> Result<(), Refusal> {
     context.require_changes_enabled()?;
     context.create_room(room, name)?;
-    // Its ID already makes it private, but older servers do not know that.
+    // A group's ID already makes it private, but older servers do not know that.
     policy::make_private(context, room)?;
 
-    // Until every server is upgraded, an unnamed group becomes an ordinary private room.
+    // Record that the name is generated. While some server is too old for that register, an unnamed
+    // group becomes an ordinary private room.
     if is_name_generated
         && generated_name(context.state(), room).is_none()
         && context.has_feature(GENERATED_NAME)
     {
-        // An unnamed group is like a direct conversation with several people, so every message notifies them.
+        // An unnamed group is like a direct conversation with several people, so every message
+        // notifies them.
         for account in users {
             notify_all_by_default(context, *account, room)?;
         }
@@ -309,12 +332,12 @@ mod tests {
 
     #[test]
     fn group_name_has_one_text_direction() {
-        let of = |nicks: &[&str]| {
+        let first_two_names = |nicks: &[&str]| {
             let nicks: Vec<String> = nicks.iter().copied().map(String::from).collect();
             [1, 2].map(|nth| name_of(&nicks, nth))
         };
-        assert_eq!(of(&["ann", "שלום", "bob"]), ["ann-bob", "ann-bob-2"]);
-        assert_eq!(of(&["שלום", "ann", "דנה"]), ["שלום-דנה", "שלום-דנה-2"]);
-        assert_eq!(of(&["שלוםann"]), ["group", "group-2"]);
+        assert_eq!(first_two_names(&["ann", "שלום", "bob"]), ["ann-bob", "ann-bob-2"]);
+        assert_eq!(first_two_names(&["שלום", "ann", "דנה"]), ["שלום-דנה", "שלום-דנה-2"]);
+        assert_eq!(first_two_names(&["שלוםann"]), ["group", "group-2"]);
     }
 }

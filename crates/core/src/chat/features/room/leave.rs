@@ -1,4 +1,5 @@
-//! Leaving a room with a reason.
+//! Ends the requester's membership of a room, with a reason that the room's timeline shows.
+//! `open.rs` handles leaving without a reason.
 
 pub use chatty_protocol::features::room::leave::LeaveRoom;
 
@@ -13,6 +14,7 @@ impl FeatureHandler for LeaveRoom {
     const ACCESS: Access<Self> = Access::new(
         Scopes::CHAT,
         Needs::Nothing,
+        // Leaving is only audited if it ends a role in the room.
         Audit::One(&[AuditAction::RoomTransferred, AuditAction::ModeratorRemoved]),
     );
     const COST: u64 = cost::READ;
@@ -24,13 +26,16 @@ impl FeatureHandler for LeaveRoom {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = context.room(&self.room)?;
-        // The room sees the reason, so it counts as posting.
+
+        // Everyone in the room sees the reason, so it is dropped if the requester can't post there.
         let can_post = context.authorize(room, Permission::Say).is_ok();
-        if !context.leave(room, if can_post { &self.reason } else { "" })? {
-            return Err((
-                ErrorReason::NotIn,
-                text!("not-in-room", "you are not in {name}", name = id_and_name(&self.room).1),
-            ));
+        let reason = if can_post { self.reason.as_str() } else { "" };
+
+        let was_member = context.leave(room, reason)?;
+        if !was_member {
+            // The request may name the room by an ID together with its name.
+            let (_, name) = id_and_name(&self.room);
+            return Err((ErrorReason::NotIn, text!("not-in-room", "you are not in {name}", name)));
         }
 
         context.done();

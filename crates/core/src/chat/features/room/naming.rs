@@ -1,14 +1,15 @@
-//! Creating, renaming, deleting and finding rooms by name.
+//! Creates, renames, deletes and finds rooms by name.
 //!
-//! A renamed room keeps its ID and is still found by its old names; `chat/state/naming.rs` resolves
-//! them. Each name is a separate register, so both of two concurrent renames find the room. Names
-//! and deletion markers are never erased, because a server that missed them would resurrect the
-//! room.
+//! A renamed room keeps its ID and is still found by its former names, which `chat/state/naming.rs`
+//! resolves. Each name is a separate register, so after two concurrent renames both new names find
+//! the room. Names and deletion markers are never erased, because a server that missed them would
+//! resurrect the room.
 //!
-//! Deleting a room requires all servers to be linked, so that nobody keeps posting in it unaware.
-//! Messages sent elsewhere at that moment are deleted too, because the retention cutoff is set
-//! slightly ahead of all clocks. The name is unavailable until that time has passed, or an
-//! in-flight message would recreate the room.
+//! A room can only be deleted while this server has links to all others, so that nobody keeps
+//! posting in it unaware. The deletion writes a marker and a *retention cutoff*, which erases all
+//! messages up to a given time. That time is slightly ahead of all clocks, so messages that are
+//! being sent elsewhere at that moment are deleted too. The name is unavailable until that time has
+//! passed, because a message in flight would otherwise recreate the room.
 
 pub use chatty_protocol::features::room::naming::{
     DELETED_REASON, DeleteRoom, FindRoom, MakeRoom, NAMES_MAX, RenameRoom,
@@ -32,7 +33,7 @@ use crate::wire::session::{ErrorReason, validate_room};
 
 pub(crate) use crate::chat::state::rules::{is_name, name_subkey};
 
-/// The room that currently has this name.
+/// The room that currently has this name, ignoring differences such as case.
 fn room_named(context: &RequestContext<'_>, name: &str) -> Option<RoomId> {
     let state = context.state();
     let room = state.find(name)?;
@@ -42,16 +43,20 @@ fn room_named(context: &RequestContext<'_>, name: &str) -> Option<RoomId> {
 }
 
 /// Checks that a room can take this name.
-fn check_new(context: &RequestContext<'_>, name: &str) -> Result<(), Refusal> {
-    // `is_free` catches a room of this name that someone else is creating right now.
-    if room_named(context, name).is_some() || !context.is_free(context.state().next_id_for(name)) {
+fn check_name_available(context: &RequestContext<'_>, name: &str) -> Result<(), Refusal> {
+    // `is_free` also catches a room of this name whose creation is not on the disk yet.
+    let id_for_new_room = context.state().next_id_for(name);
+    if room_named(context, name).is_some() || !context.is_free(id_for_new_room) {
         return Err(name_taken(name));
     }
+
+    // This refuses, for example, the name of a room that was only just deleted.
     context.check_name(name)
 }
 
 /// How many different names a room has been given by renaming.
 fn name_count(context: &RequestContext<'_>, room: RoomId) -> usize {
+    // The `ROOM` registers hold both names and settings, which their subkeys tell apart.
     context.state().features(ROOM, room).filter(|(subkey, ..)| is_name(*subkey)).count()
 }
 
@@ -78,11 +83,14 @@ impl FeatureHandler for RenameRoom {
         let old_name = context.name_of(self.room)?;
         validate_room(&self.name).map_err(|error| (ErrorReason::Invalid, error))?;
         let name = composed(&self.name);
+
+        // A room can always change the spelling of its current name.
         if room_named(context, &name) != Some(self.room) {
-            check_new(context, &name)?;
+            check_name_available(context, &name)?;
         }
 
-        // A server that is behind can't tell whether the write is redundant.
+        // Until this server has caught up with what the requester saw elsewhere, it can't tell
+        // whether the write is redundant.
         if old_name != name || !context.is_caught_up() {
             let register = registers::room_name(self.room, name_subkey(&name));
             let is_new_name = !context.state().has(register);
@@ -103,12 +111,13 @@ impl FeatureHandler for RenameRoom {
     }
 }
 
+/// Checks that the requester can delete the room. The cluster's owner gets a more helpful refusal.
 fn authorize_deletion(
     request: &DeleteRoom,
     context: &mut RequestContext<'_>,
 ) -> Result<(), Refusal> {
     let authorized = context.authorize(request.room, Permission::Delete);
-    authorized.map_err(|rejection| refusal_for_owner(request, context).unwrap_or(rejection))
+    authorized.map_err(|refusal| refusal_for_owner(request, context).unwrap_or(refusal))
 }
 
 impl FeatureHandler for DeleteRoom {
@@ -121,9 +130,11 @@ impl FeatureHandler for DeleteRoom {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_all_linked(context)?;
+        // A webhook that pages people must stay able to post its alerts.
         super::paging::check_room_unused(context.state(), self.room)?;
 
-        // Message IDs use the clock of any server, which may be this far ahead of ours.
+        // The cutoff applies to the time in a message's ID. That can come from any server's clock,
+        // which may be this far ahead of ours.
         let ahead_ms = context.max_skew_ms().saturating_mul(2);
         let cutoff_ms = context.clock_ms().saturating_add(ahead_ms);
         context.change(registers::room_deletion(self.room), &cutoff_ms)?;
@@ -149,8 +160,9 @@ fn check_all_linked(context: &RequestContext<'_>) -> Result<(), Refusal> {
     Err((ErrorReason::Forbidden, reason))
 }
 
-/// The refusal for the cluster's owner about a room that they see in their list but otherwise
-/// cannot access. Returns `None` in every other case, where the ordinary refusal applies.
+/// The cluster's owner sees every room in their list, but can delete a room to which they have no
+/// access only once it has no members. Returns the refusal that says so, or `None` if the requester
+/// is someone else or has access.
 fn refusal_for_owner(request: &DeleteRoom, context: &RequestContext<'_>) -> Option<Refusal> {
     let is_owner = context.require_rank(ChatRank::Owner).is_ok();
     if !is_owner || context.authorize(request.room, Permission::Find).is_ok() {
@@ -184,7 +196,7 @@ impl FeatureHandler for MakeRoom {
                 && context.state().rank(room, context.account()) == Rank::Founder
         });
         if !is_already_created {
-            check_new(context, &self.name)?;
+            check_name_available(context, &self.name)?;
             context.require_changes_enabled()?;
             let room = context.state().next_id_for(&self.name);
             context.create_room(room, &self.name)?;
@@ -193,7 +205,8 @@ impl FeatureHandler for MakeRoom {
         Ok(())
     }
 
-    /// Someone else may have created it first, on a server that was unreachable at the time.
+    /// Responds according to whether the first attempt created the room. Someone else may have
+    /// created a room of this name earlier, on a server that was unreachable at the time.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if !context.has_created(&self.name) {
             return Err(name_taken(&self.name));
@@ -222,27 +235,33 @@ impl FeatureHandler for FindRoom {
     }
 }
 
-/// Closes a deleted room for its subscribers.
+/// Runs after one of a room's `ROOM` registers has changed. If the room is deleted, closes it in
+/// all sessions.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
-    let by = context.change.nick.clone();
-    close_if_deleted(context, by);
+    let author_nick = context.change.nick.clone();
+    close_if_deleted(context, author_nick);
 }
 
-/// Applies a room's creation. If the room was created on both sides of a partition, a different user may turn out to be
-/// the founder. The previous one loses access to a private room that they had open without being a member.
+/// Runs after a room's creation is on the disk.
+///
+/// If the room was created on both sides of a partition, a different user may turn out to be the
+/// founder. The previous founder then loses access to a private room that they had open without
+/// being a member.
 pub(crate) fn created(context: &mut CommitContext<'_, RoomCreate>) {
+    // The empty nicknames mean that no user is named as having closed the room.
     let reason = fixed_texts::CLOSED_CREATED_TWICE;
     context.evict_unauthorized(context.event.room, String::new(), reason);
     close_if_deleted(context, String::new());
 }
 
-/// Closes the room for everyone if it is deleted. The deletion may arrive before the creation.
-fn close_if_deleted<What>(context: &mut CommitContext<'_, What>, by: String) {
+/// Closes the room for everyone once this server has both its creation and its deletion, which may
+/// arrive in either order. `by_nick` is shown as the user who closed it.
+fn close_if_deleted<What>(context: &mut CommitContext<'_, What>, by_nick: String) {
     let state = context.state();
     let room = context.event.room;
     let is_created = state.written_by(&RegisterKey::Room(room)).is_some();
     if is_created && state.is_deleted(room) {
-        context.close(by, DELETED_REASON);
+        context.close(by_nick, DELETED_REASON);
     }
 }
 
@@ -255,8 +274,9 @@ mod tests {
     fn name_subkeys_are_distinct_from_each_other_and_from_settings() {
         assert_eq!(name_subkey("Caf\u{e9}"), name_subkey("cafe\u{301}"));
         assert_ne!(name_subkey("tea"), name_subkey("tee"));
+        // The subkeys 1 to 3 are the room's settings, and 6 is its founder.
         assert!(is_name(name_subkey("tea")) && !(1..=3).chain([DELETED, 6]).any(is_name));
-        // This is part of the disk format.
+        // The low 32 bits tag a subkey as a name. The tag is part of the disk format.
         assert_eq!(name_subkey("tea") & 0xffff_ffff, 4);
     }
 }
