@@ -1,5 +1,9 @@
-//! Properties of a room that are on or off. [`crate::chat::access`] enforces them for requests, so whatever another
-//! server has accepted is kept, and an import can write to an archived room.
+//! Sets a room's two on/off properties, and builds the updates and audit entries about them. One
+//! says that the room is archived, and the other that only moderators can mention everyone with
+//! `@channel`. This file calls them *flags*. They are unrelated to a user's flags on messages.
+//!
+//! `chat::access` enforces the flags for requests only. So whatever another server has accepted is
+//! kept, and an import can write to an archived room.
 
 pub use chatty_protocol::features::room::flags::{
     ArchiveStatus, RoomMentionRule, SetArchived, SetRoomMentions,
@@ -26,6 +30,7 @@ impl FeatureHandler for SetArchived {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         if self.is_archived {
+            // A webhook that pages people must stay able to post its alerts.
             super::paging::check_room_unused(context.state(), self.room)?;
         }
         set(context, registers::archived(self.room), self.is_archived)
@@ -46,9 +51,14 @@ impl FeatureHandler for SetRoomMentions {
     }
 }
 
+/// Writes a flag unless that is redundant, and responds.
 fn set(context: &mut RequestContext<'_>, flag: TypedKey<bool>, is_on: bool) -> Result<(), Refusal> {
-    // A value that this version can't decode is always replaced.
-    let was_on = context.state().get_or(flag, !is_on).unwrap_or(false);
+    // A value that this version can't decode counts as the opposite of the new one, so that it is
+    // always replaced. A flag that was never written is off.
+    let if_undecodable = !is_on;
+    let was_on = context.state().get_or(flag, if_undecodable).unwrap_or(false);
+
+    // Until this server has caught up with what the requester saw elsewhere, `was_on` may be stale.
     if was_on != is_on || !context.is_caught_up() {
         context.change(flag, &is_on)?;
     }
@@ -56,45 +66,49 @@ fn set(context: &mut RequestContext<'_>, flag: TypedKey<bool>, is_on: bool) -> R
     Ok(())
 }
 
-/// The flags that a room's subscribers receive, if they were ever set.
+/// The updates for sessions that have the room open: the rule for mentions, followed by the
+/// [`member_updates`]. A flag that was never written has no update.
 pub(crate) fn subscriber_updates(
     state: &ReplicatedState,
     room: RoomId,
 ) -> impl Iterator<Item = RawUpdate> {
-    let mentions = state.get(registers::room_mentions_restricted(room));
-    let mentions = mentions.map(|is_restricted| RoomMentionRule::new(room, is_restricted).to_raw());
-    mentions.into_iter().chain(member_updates(state, room))
+    let mention_rule = state
+        .get(registers::room_mentions_restricted(room))
+        .map(|is_restricted| RoomMentionRule::new(room, is_restricted).to_raw());
+    mention_rule.into_iter().chain(member_updates(state, room))
 }
 
-/// The flags and the section, which its members also receive with their conversation lists.
+/// The updates that a room's members receive with their conversation lists: whether the room is
+/// archived, and the section under which clients list it. Each is left out if it was never written.
 pub(crate) fn member_updates(
     state: &ReplicatedState,
     room: RoomId,
 ) -> impl Iterator<Item = RawUpdate> {
-    let archived = state.get_or(registers::archived(room), true);
+    // A value that this version can't decode counts as archived.
+    let archive_status = state
+        .get_or(registers::archived(room), true)
+        .map(|is_archived| ArchiveStatus::new(room, is_archived).to_raw());
     let section = state
         .get(registers::section(room))
         .map(|name| RoomSection::new(room, name.to_owned()).to_raw());
-    archived
-        .map(|is_archived| ArchiveStatus::new(room, is_archived).to_raw())
-        .into_iter()
-        .chain(section)
+    archive_status.into_iter().chain(section)
 }
 
-/// The audit log's action and detail for a change, if it sets a flag.
+/// The audit log's action and detail text for a change, or `None` if the change sets no flag.
 pub(crate) fn audit_entry(room: RoomId, change: &Change) -> Option<(AuditAction, &'static str)> {
-    let (flag, on, off) = match change.feature {
-        registers::ARCHIVED => (
-            registers::archived(room),
-            (AuditAction::RoomArchived, ""),
-            (AuditAction::RoomUnarchived, ""),
-        ),
-        registers::ROOM_MENTIONS => (
-            registers::room_mentions_restricted(room),
-            (AuditAction::RoomAccessChanged, "@channel = moderators"),
-            (AuditAction::RoomAccessChanged, "@channel = all"),
-        ),
-        _ => return None,
-    };
-    Some(if flag.decode(&change.value)? { on } else { off })
+    match change.feature {
+        registers::ARCHIVED => {
+            let is_archived: bool = registers::archived(room).decode(&change.value)?;
+            let action =
+                if is_archived { AuditAction::RoomArchived } else { AuditAction::RoomUnarchived };
+            Some((action, ""))
+        }
+        registers::ROOM_MENTIONS => {
+            let is_restricted: bool =
+                registers::room_mentions_restricted(room).decode(&change.value)?;
+            let detail = if is_restricted { "@channel = moderators" } else { "@channel = all" };
+            Some((AuditAction::RoomAccessChanged, detail))
+        }
+        _ => None,
+    }
 }

@@ -1,5 +1,11 @@
-//! Room settings: public or private, listed or hidden, and who can post. [`crate::chat::access`]
-//! defines their effect. The protocol calls the first setting, the join policy, a room's [`Door`].
+//! Handles [`SetRoom`], which changes up to three settings of a room. Each is a register of its
+//! own, and `chat::access` defines their effect.
+//!
+//! - The *join policy*, which the protocol calls [`Door`], makes the room public or private.
+//! - The [`Listing`] says whether the room directory lists the room or hides it.
+//! - The [`Writers`] say who can post.
+//!
+//! `modes/set.rs` changes the same settings for IRC, with the helpers in this file.
 
 pub use chatty_protocol::features::room::policy::{
     Door, Listing, RoomDetails, RoomRelation, RoomRules, SetRoom, Writers,
@@ -27,6 +33,8 @@ use crate::wire::session::ErrorReason;
 
 pub(crate) use crate::chat::state::rules::JOIN_POLICY;
 
+/// The update with a room's name and settings. `to_you` says whether its recipient has the room
+/// open or was just invited to it.
 pub(crate) fn room_details(
     state: &ReplicatedState,
     room: RoomId,
@@ -51,6 +59,7 @@ impl FeatureHandler for SetRoom {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        // All the writes below share one audit entry, which has this detail.
         context.describe_as(summary(self));
         if self.listing == Some(Listing::Hidden) {
             require_lasting_role(context, self.room)?;
@@ -59,13 +68,15 @@ impl FeatureHandler for SetRoom {
             keep_requester_in(context, self.room)?;
         }
 
-        set(context, registers::join_policy(self.room), self.door)?;
-        set(context, registers::listing(self.room), self.listing)?;
+        write_setting(context, registers::join_policy(self.room), self.door)?;
+        write_setting(context, registers::listing(self.room), self.listing)?;
 
-        let current =
+        // In this register, IRC's individual restrictions on posting can follow the `Writers`. This
+        // request compares only the `Writers`, and writes them without such a trailing part.
+        let current_writers =
             context.state().get(registers::writers(self.room)).map(|(writers, _)| writers);
         if let Some(writers) = self.writers
-            && (current != Some(writers) || !context.is_caught_up())
+            && (current_writers != Some(writers) || !context.is_caught_up())
         {
             context.change(registers::writers(self.room), &(writers, Trailing::ABSENT))?;
         }
@@ -76,19 +87,20 @@ impl FeatureHandler for SetRoom {
     /// Completes the writes of a server that crashed half-way. Values set by others in the meantime
     /// are preserved.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        // A setting is missing if neither the first attempt nor anyone after it has written it.
         let is_missing =
-            |about| !context.has_written(&RegisterKey::Feature(ROOM, self.room, about));
-        let rest = Self {
+            |subkey| !context.has_written(&RegisterKey::Feature(ROOM, self.room, subkey));
+        let remaining = Self {
             room: self.room,
             door: self.door.filter(|_| is_missing(JOIN_POLICY)),
             listing: self.listing.filter(|_| is_missing(LISTING)),
             writers: self.writers.filter(|_| is_missing(WRITERS)),
         };
-        if rest.door.is_none() && rest.listing.is_none() && rest.writers.is_none() {
+        if remaining.door.is_none() && remaining.listing.is_none() && remaining.writers.is_none() {
             context.done();
             return Ok(());
         }
-        rest.execute(context)
+        remaining.execute(context)
     }
 }
 
@@ -102,6 +114,7 @@ fn summary(request: &SetRoom) -> String {
     words.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
+/// How the audit log names a join policy.
 pub(crate) const fn door_word(join_policy: Door) -> &'static str {
     match join_policy {
         Door::Open => "public",
@@ -109,6 +122,7 @@ pub(crate) const fn door_word(join_policy: Door) -> &'static str {
     }
 }
 
+/// How the audit log names a listing.
 pub(crate) const fn listing_word(listing: Listing) -> &'static str {
     match listing {
         Listing::Listed => "listed",
@@ -116,6 +130,7 @@ pub(crate) const fn listing_word(listing: Listing) -> &'static str {
     }
 }
 
+/// How the audit log names a rule for who can post.
 pub(crate) const fn writers_words(writers: Writers) -> &'static str {
     match writers {
         Writers::All => "writers = all",
@@ -125,7 +140,8 @@ pub(crate) const fn writers_words(writers: Writers) -> &'static str {
     }
 }
 
-/// Checks that the requester still moderates a room once it is private, hidden or has a key.
+/// Checks that the requester would still moderate a room once it is private, hidden or has a key.
+/// An administrator without a role in the room would not, and so couldn't undo the change.
 pub(super) fn require_lasting_role(
     context: &RequestContext<'_>,
     room: RoomId,
@@ -143,7 +159,8 @@ pub(super) fn require_lasting_role(
     Err((ErrorReason::OpsOnly, reason))
 }
 
-/// Adds a moderator who makes a room private from outside, and would otherwise lock themselves out.
+/// Prepares for making a room private. Checks that the requester's role will last, and makes them a
+/// member if they aren't one, because they would otherwise lock themselves out.
 pub(super) fn keep_requester_in(
     context: &mut RequestContext<'_>,
     room: RoomId,
@@ -151,8 +168,8 @@ pub(super) fn keep_requester_in(
     let state = context.state();
     let account = context.account();
     require_lasting_role(context, room)?;
-    let is_left_out = bug!(OwnerLockedOut) && state.rank(room, account) < Rank::Op;
-    if state.is_member(room, account) || is_left_out {
+    let is_skipped_by_bug = bug!(OwnerLockedOut) && state.rank(room, account) < Rank::Op;
+    if state.is_member(room, account) || is_skipped_by_bug {
         return Ok(());
     }
 
@@ -160,22 +177,26 @@ pub(super) fn keep_requester_in(
     context.add_member(room, account)
 }
 
-/// Writes one setting, unless `to` is `None` or the setting is known to have that value already.
-pub(super) fn set<T: Serialize + DeserializeOwned + PartialEq>(
+/// Writes one setting, unless `value` is `None` or the setting is known to have that value already.
+pub(super) fn write_setting<T: Serialize + DeserializeOwned + PartialEq>(
     context: &mut RequestContext<'_>,
     register: TypedKey<T>,
-    to: Option<T>,
+    value: Option<T>,
 ) -> Result<(), Refusal> {
-    let Some(to) = to else { return Ok(()) };
+    let Some(value) = value else { return Ok(()) };
     let current = context.state().get(register);
-    if current.as_ref() == Some(&to) && context.is_caught_up() {
+    // `current` may be stale until this server has caught up with what the requester saw elsewhere.
+    if current.as_ref() == Some(&value) && context.is_caught_up() {
         return Ok(());
     }
-    context.change(register, &to)
+    context.change(register, &value)
 }
 
-/// Closes the room for subscribers who have lost access.
+/// Runs after one of the registers that describe a room has changed: a setting, a name, its founder
+/// or its deletion. A deleted room is closed for everyone. Any other room is updated for its
+/// members, and closed for those who have lost access.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
+    // This closes the room if it is deleted.
     naming::changed(context);
     let room = context.event.room;
     if !context.state().is_deleted(room) {
@@ -190,7 +211,7 @@ pub(crate) fn changed(context: &mut CommitContext<'_>) {
 
 /// Makes a newly created room private.
 pub(crate) fn make_private(context: &mut RequestContext<'_>, room: RoomId) -> Result<(), Refusal> {
-    set(context, registers::join_policy(room), Some(Door::Invited))
+    write_setting(context, registers::join_policy(room), Some(Door::Invited))
 }
 
 #[cfg(test)]
@@ -204,11 +225,11 @@ mod tests {
         let nothing = SetRoom { room, door: None, listing: None, writers: None };
         let listing = Some(Listing::Listed);
         let writers = Some(Writers::All);
-        let sets = [
+        let requests = [
             nothing,
             SetRoom { door: join_policy, ..nothing },
             SetRoom { room, door: join_policy, listing, writers },
         ];
-        assert_eq!(sets.map(|set| set.cost()), [20, 20, 60]);
+        assert_eq!(requests.map(|request| request.cost()), [20, 20, 60]);
     }
 }

@@ -1,4 +1,7 @@
-//! A room's section. It is only a label on the room, so changes to different rooms can't conflict.
+//! Sets a room's *section*, a label such as "Projects" by which clients group their lists of rooms.
+//!
+//! A section is not stored by itself. Each room only stores the label, so changes to different
+//! rooms can't conflict. An empty label removes the room from its section.
 
 pub use chatty_protocol::features::room::section::{RoomSection, SECTION_CHARS_MAX, SetSection};
 use chatty_protocol::text;
@@ -12,7 +15,8 @@ use crate::types::audit::AuditAction;
 use crate::types::strings::invisible::visible_label;
 use crate::wire::session::ErrorReason;
 
-/// The name as it is stored, with single spaces between its words, if it is valid.
+/// Returns a section's name as it is stored, with single spaces between its words. Returns `None`
+/// if it is too long, has control characters, or has only invisible ones.
 pub(crate) fn normalize(typed: &str) -> Option<String> {
     visible_label(typed).filter(|name| name.chars().count() <= SECTION_CHARS_MAX)
 }

@@ -1,4 +1,9 @@
-//! Sets a room's retention policy. [`crate::chat::history::retention`] erases older messages.
+//! Handles [`Keep`], which sets a room's retention policy: the maximum age and number of its
+//! messages. This only stores the policy. [`crate::chat::history::retention`] erases the messages
+//! that exceed it.
+//!
+//! "Keep" is the released name for this policy. The request, its event, its register and its
+//! permission all use it.
 
 pub use chatty_protocol::features::room::set_retention::Keep;
 
@@ -35,7 +40,10 @@ impl FeatureHandler for Keep {
             return Err((ErrorReason::Invalid, reason));
         }
 
-        if context.state().retention(room) != Some(self.keep) || !context.is_caught_up() {
+        let is_change = context.state().retention(room) != Some(self.keep);
+        // Until this server has caught up with what the requester saw elsewhere, it can't tell
+        // whether the write is redundant.
+        if is_change || !context.is_caught_up() {
             let body = Body::Keep(event::Keep { nick: context.nick(), keep: self.keep });
             context.write(RegisterKey::Keep(room), room, &body)?;
         }

@@ -1,5 +1,9 @@
-//! Reading and setting a room's topic. [`Topic`] deals with its text, and [`TopicLine`] fetches the
-//! event that set it, which gives the author and the time.
+//! Reads and sets a room's topic.
+//!
+//! [`Topic`] sets the text, or only asks for it, and responds with the text either way. The topic's
+//! register doesn't record who set it. A client that wants the author and the time sends
+//! [`TopicLine`], which reads the event that set the topic from the disk. That event's body is an
+//! [`event::Topic`].
 
 pub use chatty_protocol::features::room::topic::{Topic, TopicLine};
 
@@ -28,21 +32,27 @@ impl FeatureHandler for TopicLine {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = context.readable(self.room)?;
-        match context.state().winner(&RegisterKey::Topic(self.room)) {
-            // The event is not a message, so it can't be read from a timeline.
-            Some(set) => context.read_event(room, set),
+        let topic_event_key = context.state().winner(&RegisterKey::Topic(self.room));
+        match topic_event_key {
+            // The event is not a message, so it is read from its log and not from the timeline.
+            Some(key) => context.read_event(room, key),
+            // No topic was ever set. Reading no entries responds with an empty page.
             None => context.read_entries(room, Vec::new()),
         }
         Ok(())
     }
 }
 
+/// Writes a room's topic, unless that is redundant. `permit` names the room, and proves that the
+/// requester's permission was checked.
 fn set_topic(
     context: &mut RequestContext<'_>,
     permit: Writable,
     text: &str,
 ) -> Result<(), Refusal> {
     let room = permit.room();
+    // Until this server has caught up with what the requester saw elsewhere, it can't tell whether
+    // the write is redundant.
     if context.state().topic(room) == text && context.is_caught_up() {
         return Ok(());
     }
@@ -75,6 +85,8 @@ impl FeatureHandler for Topic {
             set_topic(context, permit, text)?;
         }
 
+        // The state only includes a new topic once it is on the disk, so the response takes that
+        // from the request.
         let current = context.state().topic(room);
         let topic = self.text.as_deref().unwrap_or(current).to_string();
         let name = context.state().name(room).unwrap_or(&self.room).to_string();
@@ -83,12 +95,12 @@ impl FeatureHandler for Topic {
     }
 
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        // Answer with the current topic, which someone may have changed since.
+        // Don't set the topic again. Respond with the current one, which someone may have changed.
         Self { text: None, ..self.clone() }.execute(context)
     }
 }
 
-/// Erases the topic of a room that is deleted.
+/// Runs after a topic is on the disk. Erases the topic if its room is already deleted.
 pub(crate) fn changed(context: &mut CommitContext<'_, event::Topic>) {
     context.erase_if_room_is_deleted();
 }
@@ -107,7 +119,7 @@ mod tests {
     #[test]
     fn topic_event_gives_author_and_time_of_current_topic() {
         let body = Body::Topic(event::Topic { nick: "ann".into(), text: "milk".into() });
-        let set = Event {
+        let topic_event = Event {
             seq: 1,
             hlc: Hlc::default(),
             wall_ms: 77,
@@ -117,7 +129,7 @@ mod tests {
             kind: body.kind(),
             body: body.encode(),
         };
-        let page = [Line { origin: Origin::new(1), event: Arc::new(set) }];
+        let page = [Line { origin: Origin::new(1), event: Arc::new(topic_event) }];
         let found = ["milk", "tea"].map(|topic| TopicLine::read(&page, topic));
         assert_eq!(found, [Some(("ann".to_string(), 77)), None]);
     }

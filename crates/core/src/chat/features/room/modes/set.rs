@@ -1,10 +1,13 @@
-//! Changing one of a room's modes, which are its settings as IRC presents them.
+//! Handles [`SetRoomMode`], which changes one of a room's modes. Modes are the room's settings as
+//! IRC presents them, and each kind is stored in its own way.
 //!
 //! A *mask* is a pattern of the form `nick!user@host` in one of the room's lists, such as its bans.
-//! A *voiced* user can post even while the room is moderated.
+//! A *voiced* user can post even while the room is *moderated*, which otherwise lets only
+//! moderators post.
 //!
-//! A write that would change nothing is skipped, but usually only if this server has caught up with
-//! what the requester has seen. Otherwise, the value here may be outdated.
+//! A write that would change nothing is skipped, but usually only if this server *is caught up*: it
+//! has all the events that the requester has seen elsewhere. Otherwise, the value here may be
+//! outdated.
 
 use chatty_protocol::features::room::policy::{Door, Listing, RoomRules};
 
@@ -26,17 +29,22 @@ use crate::chat::registers::{ROOM_MASKS, ROOM_MODES, Trailing};
 use crate::chat::state::account_kinds::Ability;
 use crate::chat::state::masks::StoredMask;
 use crate::chat::state::modes::Posting;
-use crate::chat::state::{masks, modes};
+use crate::chat::state::{ReplicatedState, masks, modes};
+use crate::store::register::RegisterKey;
 use crate::text;
 use crate::types::audit::AuditAction;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::ErrorReason;
 
-/// The maximum number of masks in a room, and of voiced users in it.
+/// The maximum number of voiced members in a room, and of masks in all its lists together. Each
+/// list also has the lower limit [`MASKS_MAX`].
 const STORED_MAX: usize = 10_000;
 
+/// Checks that the requester has the permission that this kind of mode needs.
 fn authorize_mode(request: &SetRoomMode, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+    // This is only called for its refusal, which tells an outsider of a private room that they are
+    // not in it.
     find_as_member(context, &request.room)?;
     let permission = match request.mode {
         RoomMode::Moderator(..) => Permission::Appoint,
@@ -80,53 +88,66 @@ impl FeatureHandler for SetRoomMode {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let room = context.room(&self.room)?;
+        let has_value = settings(context.state(), room).contains(&self.mode);
         // Letting outsiders post is recorded even though it is the default.
-        let is_set = settings(context.state(), room).contains(&self.mode)
-            && self.mode != RoomMode::MembersOnly(false);
-        if !is_set || !context.is_caught_up() {
+        let is_redundant = has_value && self.mode != RoomMode::MembersOnly(false);
+        if !is_redundant || !context.is_caught_up() {
             write_mode(self, context, room)?;
         }
         context.done();
         Ok(())
     }
 
-    /// Some modes take several writes. This completes them if a server crashed before the last one.
+    /// Completes a change that takes several writes, if a server crashed before the last one.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let last_write = |room| match &self.mode {
-            RoomMode::Private(_) => Some(registers::join_policy(room).raw()),
-            RoomMode::Mask(list, mask, false) => {
-                Some(registers::room_mask(room, masks::subkey(*list, &complete(mask))).raw())
-            }
-            _ => None,
-        };
-        match context.room(&self.room).ok().and_then(last_write) {
-            Some(register) if !context.has_written(&register) => self.execute(context),
-            _ => {
-                context.done();
-                Ok(())
-            }
+        let room = context.room(&self.room).ok();
+        let last_register = room.and_then(|room| last_of_several_registers(&self.mode, room));
+        let is_incomplete = last_register.is_some_and(|register| !context.has_written(&register));
+        if is_incomplete {
+            return self.execute(context);
         }
+
+        context.done();
+        Ok(())
     }
 }
 
+/// The register that is written last, for the modes whose retry may have to complete earlier
+/// writes: see [`set_private`] and [`remove_mask`]. Returns `None` for all other modes.
+fn last_of_several_registers(mode: &RoomMode, room: RoomId) -> Option<RegisterKey> {
+    match mode {
+        RoomMode::Private(_) => Some(registers::join_policy(room).raw()),
+        // `false` removes the mask.
+        RoomMode::Mask(list, mask, false) => {
+            let subkey = masks::subkey(*list, &expand_mask(mask));
+            Some(registers::room_mask(room, subkey).raw())
+        }
+        _ => None,
+    }
+}
+
+/// Validates the requested mode and stores it.
 fn write_mode(
     request: &SetRoomMode,
     context: &mut RequestContext<'_>,
     room: RoomId,
 ) -> Result<(), Refusal> {
-    if matches!(
+    // An administrator who isn't one of the room's moderators couldn't undo these.
+    let restricts_access = matches!(
         request.mode,
         RoomMode::Private(true) | RoomMode::Hidden(true) | RoomMode::Key(Some(_))
-    ) {
+    );
+    if restricts_access {
         policy::require_lasting_role(context, room)?;
     }
 
+    // The restrictions on posting share one register, so changing one has to keep the others.
     let posting = Posting::of(context.state(), room);
     match &request.mode {
         RoomMode::Private(on) => set_private(context, room, *on),
         RoomMode::Hidden(on) => {
             let listing = if *on { Listing::Hidden } else { Listing::Listed };
-            policy::set(context, registers::listing(room), Some(listing))
+            policy::write_setting(context, registers::listing(room), Some(listing))
         }
         RoomMode::Moderated(on) => {
             set_posting(context, room, Posting { moderated: *on, ..posting })
@@ -135,7 +156,8 @@ fn write_mode(
             set_posting(context, room, Posting { members_only: Some(*on), ..posting })
         }
         RoomMode::TopicLocked(on) => context.change(registers::topic_locked(room), on),
-        RoomMode::Key(Some(key)) if key == HIDDEN_KEY || !is_word(key) => {
+        // `HIDDEN_KEY` is what outsiders are shown in place of the real key.
+        RoomMode::Key(Some(key)) if key == HIDDEN_KEY || !is_irc_word(key) => {
             let reason = text!(
                 "room-key-invalid",
                 "a key must be one word without commas, and can't be * or start with a colon"
@@ -161,34 +183,38 @@ fn write_mode(
     }
 }
 
-/// Whether a text can be one parameter of a command, or an item of a comma-separated list.
-fn is_word(text: &str) -> bool {
+/// Whether a text can be one parameter of an IRC command, and an item of a comma-separated list.
+fn is_irc_word(text: &str) -> bool {
     let is_separator = |c: char| c.is_whitespace() || c.is_control() || c == ',';
     !text.is_empty() && !text.starts_with(':') && !text.contains(is_separator)
 }
 
-/// Expands a partial mask to the form `nick!user@host`.
-fn complete(mask: &str) -> String {
+/// Expands a partial mask to the form `nick!user@host`. For example, `ann` becomes `ann!*@*`.
+fn expand_mask(mask: &str) -> String {
     let [nick, user, host] = masks::split(mask);
     format!("{nick}!{user}@{host}")
 }
 
+/// Makes a room private or public, without changing whether the directory lists it.
 fn set_private(context: &mut RequestContext<'_>, room: RoomId, on: bool) -> Result<(), Refusal> {
     let join_policy = if on { Door::Invited } else { Door::Open };
+    // All the writes below share one audit entry, which has this detail.
     context.describe_as(policy::door_word(join_policy).into());
 
-    // The default listing follows the join policy, so the current one is stored first.
+    // Unless a listing is stored, a public room is listed and a private one is hidden. So the
+    // current listing is stored before the join policy changes.
     let listing = RoomRules::of(context.state(), room).listing;
     if !context.state().has(registers::listing(room)) {
-        policy::set(context, registers::listing(room), Some(listing))?;
+        policy::write_setting(context, registers::listing(room), Some(listing))?;
     }
 
     if on {
         policy::keep_requester_in(context, room)?;
     }
-    policy::set(context, registers::join_policy(room), Some(join_policy))
+    policy::write_setting(context, registers::join_policy(room), Some(join_policy))
 }
 
+/// Stores the restrictions on who can post.
 fn set_posting(
     context: &mut RequestContext<'_>,
     room: RoomId,
@@ -197,11 +223,14 @@ fn set_posting(
     if posting == Posting::of(context.state(), room) && context.is_caught_up() {
         return Ok(());
     }
-    // Older servers know this register, but would enforce only the strictest restriction.
+
+    // The register holds the strictest restriction, followed by all the individual ones. Older
+    // servers know the register, but would enforce only its first part.
     context.require_feature(ROOM_MODES)?;
     context.change(registers::writers(room), &(posting.writers(), Trailing::of(posting)))
 }
 
+/// Looks up a user by nickname, and checks that they are a member of the room.
 fn member_named(
     context: &RequestContext<'_>,
     room: RoomId,
@@ -219,35 +248,45 @@ fn member_named(
     Ok(account)
 }
 
+/// Makes a member a moderator if `on`, and otherwise an ordinary member.
 fn set_moderator(
     context: &mut RequestContext<'_>,
     room: RoomId,
     account: AccountId,
     on: bool,
 ) -> Result<(), Refusal> {
-    let is_set = modes::privileges(context.state(), room, account).moderator == on;
+    let is_unchanged = modes::privileges(context.state(), room, account).moderator == on;
     let is_founder = context.state().founder(room) == Some(account);
-    if !is_founder {
-        if is_set && context.is_caught_up() {
+    if is_founder {
+        if is_unchanged {
             return Ok(());
         }
-        let rank = if on { Rank::Op } else { Rank::Member };
-        return set_rank(context, room, account, rank);
+        return set_founder_moderates(context, room, account, on);
     }
 
-    // A founder's role is not a rank. A register records whether they have stepped down.
-    if is_set {
+    if is_unchanged && context.is_caught_up() {
         return Ok(());
     }
+    let rank = if on { Rank::Op } else { Rank::Member };
+    set_rank(context, room, account, rank)
+}
 
-    if !on && account != context.account() {
+/// Makes the founder stop or resume moderating. They remain the founder either way, so their rank
+/// doesn't change. Instead, a register records that they have *stepped down*.
+fn set_founder_moderates(
+    context: &mut RequestContext<'_>,
+    room: RoomId,
+    founder: AccountId,
+    on: bool,
+) -> Result<(), Refusal> {
+    if !on && founder != context.account() {
         return Err((
             ErrorReason::OpsOnly,
             text!("founder-role-own", "only the founder can give up their own role"),
         ));
     }
 
-    let stepped_down = if on { None } else { Some(account) };
+    let stepped_down = if on { None } else { Some(founder) };
     context.change(registers::stepped_down(room), &stepped_down)
 }
 
@@ -259,6 +298,7 @@ pub(crate) fn resume_moderating(
     context.change(registers::stepped_down(room), &None)
 }
 
+/// Gives a member voice if `on`, and otherwise removes it.
 fn set_voice(
     context: &mut RequestContext<'_>,
     room: RoomId,
@@ -266,8 +306,10 @@ fn set_voice(
     on: bool,
 ) -> Result<(), Refusal> {
     if on {
+        // Not every kind of account can have voice.
         context.require_able(account, Ability::HaveVoice)?;
     } else {
+        // An administrator's powers don't extend to the owner or to other administrators.
         context.require_authority_over(account, Some(room))?;
     }
 
@@ -275,24 +317,26 @@ fn set_voice(
         return Ok(());
     }
 
-    let full = text!(
+    let reason_if_full = text!(
         "limit-voiced-users",
         "this room has reached the limit of {max} voiced users",
         max = STORED_MAX
     );
-    context.require_capacity(registers::voiced(room, account), STORED_MAX, full)?;
+    context.require_capacity(registers::voiced(room, account), STORED_MAX, reason_if_full)?;
     context.change(registers::voiced(room, account), &on)
 }
 
+/// Validates a mask, which may be partial, and adds it to a list.
 fn add_mask(
     context: &mut RequestContext<'_>,
     room: RoomId,
     list: MaskList,
     mask: &str,
 ) -> Result<(), Refusal> {
-    let is_valid = is_word(mask);
-    let mask = complete(mask);
-    if !is_valid || mask.len() > MASK_BYTES_MAX {
+    // The form is checked as typed, and the length after expansion.
+    let is_one_word = is_irc_word(mask);
+    let mask = expand_mask(mask);
+    if !is_one_word || mask.len() > MASK_BYTES_MAX {
         let reason = text!(
             "mask-invalid",
             "a mask must be one word of at most {max} bytes without commas, such as spam*!*@*",
@@ -302,12 +346,12 @@ fn add_mask(
     }
 
     let state = context.state();
-    if masks::contains(state, room, list, &mask) {
-        if context.is_caught_up() {
-            return Ok(());
-        }
-    } else if masks::listed(state, room).filter(|(_, mask)| mask.list == list).count() >= MASKS_MAX
-    {
+    let is_already_listed = masks::contains(state, room, list, &mask);
+    if is_already_listed && context.is_caught_up() {
+        return Ok(());
+    }
+
+    if !is_already_listed && mask_count(state, room, list) >= MASKS_MAX {
         let reason = text!(
             "limit-mask-list",
             "this list has reached the limit of {max} masks; remove one first",
@@ -315,49 +359,57 @@ fn add_mask(
         );
         return Err((ErrorReason::Full, reason));
     }
-    store_mask(context, room, list, mask, true)
+
+    let stored = StoredMask { list, mask, is_listed: true, by: context.nick() };
+    store_mask(context, room, &stored)
 }
 
-/// Removes a mask. If the mask stands for a banned account, this lifts that ban.
+/// The number of masks that are currently in one of a room's lists.
+fn mask_count(state: &ReplicatedState, room: RoomId, list: MaskList) -> usize {
+    masks::listed(state, room).filter(|(_, stored)| stored.list == list).count()
+}
+
+/// Removes a mask from a list. The ban list also shows each banned account as `nick!*@*`, and
+/// removing such a mask lifts that account's ban.
 fn remove_mask(
     context: &mut RequestContext<'_>,
     room: RoomId,
     list: MaskList,
     mask: &str,
 ) -> Result<(), Refusal> {
-    let mask = complete(mask);
+    let mask = expand_mask(mask);
     let banned = banned_account(context.state(), context.clock_ms(), room, list, &mask);
     if let Some(account) = banned {
         lift_ban(context, room, account)?;
     }
 
-    // The requester may have seen the mask on another server.
+    // The requester may have seen the mask on another server, and it has not arrived here yet.
     let may_be_listed = banned.is_none() && !context.is_caught_up();
     if may_be_listed || masks::contains(context.state(), room, list, &mask) {
-        store_mask(context, room, list, mask, false)?;
+        let stored = StoredMask { list, mask, is_listed: false, by: context.nick() };
+        store_mask(context, room, &stored)?;
     }
     Ok(())
 }
 
+/// Writes a mask's register, which says whether the mask is in its list.
 fn store_mask(
     context: &mut RequestContext<'_>,
     room: RoomId,
-    list: MaskList,
-    mask: String,
-    is_listed: bool,
+    stored: &StoredMask,
 ) -> Result<(), Refusal> {
-    let subkey = masks::subkey(list, &mask);
-    let full = text!(
+    let subkey = masks::subkey(stored.list, &stored.mask);
+    let reason_if_full = text!(
         "limit-masks",
         "this room has reached the limit of {max} different masks",
         max = STORED_MAX
     );
-    context.require_capacity(registers::room_mask(room, subkey), STORED_MAX, full)?;
-    let stored = StoredMask { list, mask, is_listed, by: context.nick() };
-    context.change(registers::room_mask(room, subkey), &stored)
+    context.require_capacity(registers::room_mask(room, subkey), STORED_MAX, reason_if_full)?;
+    context.change(registers::room_mask(room, subkey), stored)
 }
 
-/// Tells members whether they can post, and closes the room for outsiders who have lost access.
+/// Runs after a room's masks or its `ROOM_MODES` registers have changed. Closes the room for users
+/// who have lost access, because a mask now bans them or the room now has a key.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     let reason = match context.change.feature {
         ROOM_MASKS => fixed_texts::CLOSED_BY_MASK,
