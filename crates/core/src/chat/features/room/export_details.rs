@@ -1,5 +1,8 @@
-//! What an export says about users, and about a room besides its
-//! [outline](super::export::RoomOutline).
+//! Describes users for an export, and what a room has besides its
+//! [outline](super::export::RoomOutline), such as its pins and its section.
+//!
+//! A client asks for a room's details with [`GetExportDetails`]. The operator's export of the whole
+//! cluster calls `export_details` and `exported_user` directly.
 
 pub use chatty_protocol::features::room::export_details::{
     ExportDetails, ExportedUser, GetExportDetails,
@@ -27,9 +30,10 @@ use crate::types::message::MessageRef;
 
 /// Whether anyone is banned from the room, or read-only in it.
 fn has_restricted_users(state: &ReplicatedState, room: RoomId) -> bool {
-    let users = |kind| state.features(kind, room).map(|(user, ..)| AccountId::new(user));
-    users(BANS).any(|user| StoredBan::of(state, room, user).is_some())
-        || users(QUIET).any(|user| is_quiet(state, room, user))
+    // A register remains after its restriction is lifted, so each one's value has to be checked.
+    let users_with_register = |kind| state.subjects(kind, room).map(AccountId::new);
+    users_with_register(BANS).any(|user| StoredBan::of(state, room, user).is_some())
+        || users_with_register(QUIET).any(|user| is_quiet(state, room, user))
 }
 
 /// Describes a room, including which of `users` have it as a favourite.
@@ -38,11 +42,16 @@ pub(crate) fn export_details(
     room: RoomId,
     users: impl Iterator<Item = AccountId>,
 ) -> ExportDetails {
-    let group = group_members(state, room, AccountId::default());
+    // `group_members` lists the members other than the given account. Its list is empty for a
+    // group that has become an ordinary room.
+    let nobody = AccountId::default();
+    let is_unnamed_group =
+        group_members(state, room, nobody).is_some_and(|group| !group.others.is_empty());
+    let is_imported_direct = is_direct(state, room);
     let restricts_posting = RoomRules::of(state, room).writers != Writers::All;
     ExportDetailsFields {
         room,
-        is_direct: group.is_some_and(|group| !group.others.is_empty()) || is_direct(state, room),
+        is_direct: is_unnamed_group || is_imported_direct,
         is_archived: is_archived(state, room),
         section: state.get(crate::chat::registers::section(room)).unwrap_or_default().to_owned(),
         is_default: default_rooms(state).is_some_and(|defaults| defaults.rooms.contains(&room)),
@@ -62,14 +71,20 @@ impl FeatureHandler for GetExportDetails {
     const COST: u64 = cost::LOOKUP;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if context.pay_list(context.state().features(PINS, self.room).count()) {
-            let state = context.state();
-            let account = context.account();
-            let member = state.is_member(self.room, account).then_some(account);
-            let details = export_details(state, self.room, member.into_iter());
-            context.answer(details.to_item());
-            context.done();
+        let pin_count = context.state().features(PINS, self.room).count();
+        let is_paid = context.pay_list(pin_count);
+        if !is_paid {
+            // The server's rate limit for lists is exhausted. `pay_list` has sent the refusal.
+            return Ok(());
         }
+
+        // A user only learns whether the room is a favourite of their own.
+        let state = context.state();
+        let account = context.account();
+        let requester_if_member = state.is_member(self.room, account).then_some(account);
+        let details = export_details(state, self.room, requester_if_member.into_iter());
+        context.answer(details.to_item());
+        context.done();
         Ok(())
     }
 }
@@ -78,6 +93,8 @@ impl FeatureHandler for GetExportDetails {
 pub(crate) fn exported_user(chat: &Chat, now_ms: u64, account: AccountId) -> ExportedUser {
     let state = &chat.state;
     let profile = user_profile(&chat.state, &chat.presence, now_ms, account);
+
+    // For an identity that an account has taken over, this is that account.
     let holder = state.identity_holder(account).unwrap_or(account);
     if state.is_account_deleted(holder) {
         return ExportedUserFields {
@@ -90,6 +107,8 @@ pub(crate) fn exported_user(chat: &Chat, now_ms: u64, account: AccountId) -> Exp
         .build();
     }
 
+    // Only imported email addresses are exported. An account has those of the identities that it
+    // has taken over, and the first one counts.
     let identities = std::iter::once(account).chain(state.identities_of(account));
     let mut emails = identities.map(|identity| state.identity_contact(identity).email);
     ExportedUserFields {

@@ -1,6 +1,12 @@
-//! Presents an imported direct conversation as the earlier history of the real one.
+//! Presents direct messages that were imported from another chat as the earlier history of the two
+//! users' direct conversation in this one.
 //!
-//! It stays in the conversation list as a private room, which is all that older clients know of it.
+//! An import stores such a conversation as a private room, and *marks* that room. Its members are
+//! imported identities. Once accounts have taken over both identities, an [`ImportedDirect`] update
+//! tells their clients whose history the room is, and [`ReadDirectHistory`] reads the old and the
+//! new messages together.
+//!
+//! The room stays in the conversation list, and older clients show it as an ordinary private room.
 
 pub use chatty_protocol::features::room::imported_direct::{
     DirectState, ImportedDirect, ReadDirectHistory,
@@ -14,22 +20,33 @@ use crate::chat::state::ReplicatedState;
 use crate::chat::state::imported_direct::{earlier_rooms, is_direct, is_marked, peer};
 use crate::types::id::{AccountId, RoomId};
 
+/// The update that tells a member's clients how to present a room. Returns `None` if the room was
+/// not imported as a direct conversation.
 pub(crate) fn imported_direct(
-    replicated: &ReplicatedState,
+    state: &ReplicatedState,
     room: RoomId,
     account: AccountId,
 ) -> Option<ImportedDirect> {
-    let state = match is_marked(replicated, room).then(|| peer(replicated, room, account))? {
+    if !is_marked(state, room) {
+        return None;
+    }
+
+    // The peer is the other side of a conversation between two.
+    let presentation = match peer(state, room, account) {
+        // No account has taken over the peer's identity yet.
         Some(peer) if peer.is_imported() => DirectState::Waiting,
         Some(peer) => {
-            let members = replicated.imported_members(room).into_iter();
-            let identities = members.filter(|member| replicated.is_author(peer, *member)).collect();
-            DirectState::History { peer, nick: replicated.display_name(peer), identities }
+            let members = state.imported_members(room).into_iter();
+            // The imported identities that the peer has taken over.
+            let identities = members.filter(|member| state.is_author(peer, *member)).collect();
+            DirectState::History { peer, nick: state.display_name(peer), identities }
         }
-        None if is_direct(replicated, room) => DirectState::Group,
+        // The conversation had more than two members, or someone has joined or left it.
+        None if is_direct(state, room) => DirectState::Group,
+        // The room was renamed or made public.
         None => DirectState::Room,
     };
-    Some(ImportedDirect::new(room, state))
+    Some(ImportedDirect::new(room, presentation))
 }
 
 impl FeatureHandler for ReadDirectHistory {
@@ -43,19 +60,21 @@ impl FeatureHandler for ReadDirectHistory {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_selection(&self.selection)?;
-        let room = context.direct_to_read(self.peer);
-        let earlier = readable_history(context, room.room());
-        context.read_merged(room, earlier, self.selection.clone());
+        let direct = context.direct_to_read(self.peer);
+        let imported_rooms = readable_history(context, direct.room());
+        context.read_merged(direct, imported_rooms, self.selection.clone());
         Ok(())
     }
 }
 
-/// The imported rooms that belong to one of the requester's direct conversations. Any other room has none.
+/// The imported rooms that hold the earlier history of the requester's direct conversation
+/// `direct`, as far as they can read them. The list is empty if `direct` is any other room.
 pub(crate) fn readable_history(context: &RequestContext<'_>, direct: RoomId) -> Vec<Readable> {
     context.only_readable(earlier_rooms(context.state(), context.account(), direct))
 }
 
-/// Tells the members of a room that it is a direct conversation, in which every message notifies them.
+/// Runs after a room was marked as an imported direct conversation. Every message in it now
+/// notifies its members, so each member's devices are sent their account's state again.
 pub(crate) fn changed(context: &mut CommitContext<'_>) {
     for member in context.state().members(context.event.room).collect::<Vec<_>>() {
         context.changed_for_devices_of(member);
