@@ -1,11 +1,14 @@
-//! Setting up paging, and acknowledging alerts. `notifications/push/pages.rs` sends the pages.
+//! Creates and revokes paging webhooks, sets fallbacks, and acknowledges alerts. It also has the
+//! checks that keep other requests from breaking paging. `notifications/push/pages.rs` sends the
+//! pages.
 //!
-//! A *paging webhook* posts the alerts of a monitoring system. An alert is *open*, and notifies
-//! (*pages*) a user group, until it is acknowledged or resolved. A group can have a *fallback*:
-//! another group that is paged after a delay.
+//! A *paging webhook* posts the alerts of a monitoring system as messages in a room. An alert is
+//! *open*, and notifies (*pages*) a user group, until the monitoring system resolves it or a user
+//! *acknowledges* it with a ✅ reaction. A group can have a *fallback*: another group that is paged
+//! after a delay.
 //!
-//! - `post.rs`: turning a sender's reports into messages and edits
-//! - `status.rs`: who would be paged, and what is broken
+//! - `post.rs` turns the monitoring system's reports into messages and edits.
+//! - `status.rs` says who would be paged, and what is broken.
 
 mod post;
 pub(crate) mod status;
@@ -25,6 +28,7 @@ use crate::chat::message_lookup::MessageLookup;
 use crate::chat::registers;
 use crate::chat::sessions::messages::format::require_format_7;
 use crate::chat::state::ReplicatedState;
+use crate::chat::state::rules::is_archived;
 use crate::text;
 use crate::types::annotation::AnnotationKind;
 use crate::types::attention::ACKNOWLEDGEMENT;
@@ -33,10 +37,12 @@ use crate::types::id::{Mid, RoomId};
 use crate::types::strings::name::fold;
 use crate::wire::session::{ErrorReason, Line};
 
-/// The most paging webhooks that are not revoked. Every server checks each of them all the time.
+/// The maximum number of paging webhooks, not counting revoked ones. It is limited because every
+/// server keeps checking each of them.
 const WEBHOOKS_MAX: usize = 200;
-/// How many alerts are acknowledged between two writes to the disk.
-const ACKNOWLEDGED_PER_STEP: usize = 128;
+/// The maximum number of alerts in one batch of acknowledgements. The next batch waits until this
+/// one is written.
+const ACKNOWLEDGED_PER_BATCH: usize = 128;
 
 /// Looks up a user group, and returns its name in the stored spelling.
 fn group_named(state: &ReplicatedState, name: &str) -> Result<String, Refusal> {
@@ -47,13 +53,13 @@ fn group_named(state: &ReplicatedState, name: &str) -> Result<String, Refusal> {
 }
 
 /// Refuses a change that would keep a paging webhook from working. `is_affected` is called with
-/// each webhook and the group that it pages.
+/// each webhook that is not revoked and the name of the group that it pages.
 fn refuse_if_used(
     state: &ReplicatedState,
     is_affected: impl Fn(&StoredWebhook, &str) -> bool,
 ) -> Result<(), Refusal> {
-    let mut all = StoredWebhook::paging(state);
-    let Some((webhook, _)) = all.find(|(webhook, group)| is_affected(webhook, group)) else {
+    let mut webhooks = StoredWebhook::paging(state);
+    let Some((webhook, _)) = webhooks.find(|(webhook, group)| is_affected(webhook, group)) else {
         return Ok(());
     };
 
@@ -65,28 +71,25 @@ fn refuse_if_used(
     Err((ErrorReason::Conflict, reason))
 }
 
-/// Checks that a room can be deleted or archived.
+/// Checks that no paging webhook posts in a room, so that it can be deleted or archived.
 pub(super) fn check_room_unused(state: &ReplicatedState, room: RoomId) -> Result<(), Refusal> {
     refuse_if_used(state, |webhook, _| webhook.room == room)
 }
 
-/// Checks that a user group can be removed.
+/// Checks that no webhook and no open alert pages a user group, either directly or as a fallback,
+/// so that the group can be removed.
 pub(crate) fn check_group_unused(context: &RequestContext<'_>, name: &str) -> Result<(), Refusal> {
     let state = context.state();
-    let is_this_group = |other: &str| fold(other) == fold(name);
-    let pages_this_group = |group: &str| {
-        is_this_group(group)
-            || state.fallback(group).is_some_and(|fallback| is_this_group(&fallback.group))
+    let is_removed_group = |group: &str| fold(group) == fold(name);
+    let leads_to_removed_group = |paged_group: &str| {
+        is_removed_group(paged_group)
+            || state.fallback(paged_group).is_some_and(|fallback| is_removed_group(&fallback.group))
     };
-    refuse_if_used(state, |_, group| pages_this_group(group))?;
+    refuse_if_used(state, |_, paged_group| leads_to_removed_group(paged_group))?;
 
-    // A revoked webhook's alerts still page.
-    let has_open_alerts = context
-        .pushes()
-        .open_alerts
-        .by_webhook()
-        .keys()
-        .any(|source| pages_this_group(source.group));
+    // Open alerts are checked separately, because they go on paging after their webhook is revoked.
+    let open_alerts = context.pushes().open_alerts.by_webhook();
+    let has_open_alerts = open_alerts.keys().any(|source| leads_to_removed_group(source.group));
     if has_open_alerts {
         let reason = text!(
             "paging-alerts-open",
@@ -108,14 +111,18 @@ pub(crate) fn authorize_acknowledgement(
     let user = context.account();
 
     let fallback = state.fallback(group);
-    let mut groups = [group].into_iter().chain(fallback.as_ref().map(|to| to.group.as_str()));
+    let fallback_group = fallback.as_ref().map(|fallback| fallback.group.as_str());
+    let mut paged_groups = [group].into_iter().chain(fallback_group);
     let is_paged = state.is_member(room, user)
-        && groups.any(|group| state.user_group_members(group).contains(&user));
+        && paged_groups.any(|group| state.user_group_members(group).contains(&user));
+
+    // External members are limited to certain rooms, and visitors have no account.
     let is_full_member = !state.is_external(user) && !state.is_visitor(user);
 
-    // A revoked webhook's room can be archived while its alerts are open.
+    // Nobody can post in an archived room, but it can have open alerts from a revoked webhook.
+    // Membership is enough there.
     let can_post = context.authorize(room, Permission::Say).is_ok()
-        || (crate::chat::state::rules::is_archived(state, room) && state.is_member(room, user));
+        || (is_archived(state, room) && state.is_member(room, user));
     if !user.is_bot() && (is_paged || (is_full_member && can_post)) {
         return Ok(());
     }
@@ -127,6 +134,8 @@ pub(crate) fn authorize_acknowledgement(
     Err((ErrorReason::Forbidden, reason))
 }
 
+/// Checks that the requester can manage the room's webhooks, and is an administrator or one of the
+/// group's *editors*, who are the users that can change it.
 fn authorize_creation(
     request: &CreatePagingWebhook,
     context: &mut RequestContext<'_>,
@@ -171,6 +180,7 @@ impl FeatureHandler for CreatePagingWebhook {
             return Err((ErrorReason::Full, reason));
         }
 
+        // Paging needs every server to support version 7 of the data format.
         require_format_7(context)?;
         super::webhooks::create(&self.webhook, context, Some(&group))
     }
@@ -193,7 +203,9 @@ impl FeatureHandler for RevokePagingWebhook {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if !pay_scan(context) {
+        let is_paid = pay_scan(context);
+        if !is_paid {
+            // The server's rate limit for lists is exhausted. `pay_scan` has sent the refusal.
             return Ok(());
         }
 
@@ -204,7 +216,10 @@ impl FeatureHandler for RevokePagingWebhook {
             return Err((ErrorReason::Unknown, reason));
         };
 
+        // Each webhook has an account of its own, under which it posts.
         context.change(registers::webhook_revocation(webhook.account), &())?;
+        // Once the linked servers have the revocation, the request runs again as a retry, which
+        // responds.
         context.rerun_when_settled();
         Ok(())
     }
@@ -225,6 +240,8 @@ impl FeatureHandler for SetFallback {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let group = group_named(context.state(), &self.group)?;
+
+        // `None` removes the group's fallback.
         let mut fallback = self.fallback.clone();
         if let Some(fallback) = &mut fallback {
             fallback.group = group_named(context.state(), &fallback.group)?;
@@ -255,32 +272,35 @@ pub(crate) fn forget_fallback(
     group: &str,
 ) -> Result<(), Refusal> {
     let register = registers::user_group_fallback(group);
-    if context.state().get(register).flatten().is_some() {
+    // The outer `Option` is `None` if no fallback was ever set, and the inner if it was removed.
+    let has_fallback = context.state().get(register).flatten().is_some();
+    if has_fallback {
         context.change_as(Author::without_session(context.account()), register, &None)?;
     }
     Ok(())
 }
 
-/// The latest state of a room's alerts that may be open. `None` means that some must be read from
-/// disk first, after which the request runs again.
-fn current_alerts(
-    context: &mut RequestContext<'_>,
-    room: RoomId,
-) -> Option<BTreeMap<Identity, Line>> {
-    let open = &context.pushes().open_alerts;
-    let unread: Vec<_> = open.unread_in_room(room).collect();
-    let lines = match &context.lookup {
+/// Returns the current timeline entry of each alert in a room that may be open.
+///
+/// The open alerts are in memory, but those that have just changed must be read from the disk. If
+/// there are any, this starts the read and returns `None`. The request then runs again, with the
+/// result in `context.lookup`.
+fn load_alerts(context: &mut RequestContext<'_>, room: RoomId) -> Option<BTreeMap<Identity, Line>> {
+    let open_alerts = &context.pushes().open_alerts;
+    let to_read: Vec<_> = open_alerts.unread_in_room(room).collect();
+    let from_disk = match &context.lookup {
         MessageLookup::Several(lines) => lines.as_slice(),
-        _ if unread.is_empty() => &[],
+        _ if to_read.is_empty() => &[],
         _ => {
-            context.look_up_all(unread);
+            context.look_up_all(to_read);
             return None;
         }
     };
 
-    let known = open.in_room(room).map(|(message, alert)| (message, alert.line.clone()));
-    let mut alerts: BTreeMap<_, _> = known.into_iter().collect();
-    for line in lines {
+    let in_memory = open_alerts.in_room(room).map(|(message, alert)| (message, alert.line.clone()));
+    let mut alerts: BTreeMap<_, _> = in_memory.collect();
+    // An entry from the disk replaces the one from memory.
+    for line in from_disk {
         if let Some(message) = line.event.subject() {
             alerts.insert(message, line.clone());
         }
@@ -288,9 +308,47 @@ fn current_alerts(
     Some(alerts)
 }
 
+/// Selects the next batch of `alerts` to acknowledge. An empty batch means that none are left.
+///
+/// Alerts that the requester is not allowed to acknowledge are skipped. If only such alerts are
+/// left, this returns the refusal for the last of them.
+fn next_batch(
+    request: &AcknowledgeAlerts,
+    context: &RequestContext<'_>,
+    alerts: BTreeMap<Identity, Line>,
+) -> Result<Vec<Identity>, Refusal> {
+    let mut batch = Vec::new();
+    let mut last_refusal = None;
+    for (message, line) in alerts {
+        // `upto` is the newest message that the user has seen. Later alerts stay open.
+        if line.key() > request.upto {
+            continue;
+        }
+        let details = line.event.details();
+        if details.is_acknowledged_by(context.account()) {
+            continue;
+        }
+        let Some(alert) = details.open_alert() else { continue };
+
+        match authorize_acknowledgement(context, request.room, &alert.group) {
+            Ok(()) => batch.push(message),
+            Err(refusal) => last_refusal = Some(refusal),
+        }
+        if batch.len() == ACKNOWLEDGED_PER_BATCH {
+            break;
+        }
+    }
+
+    match last_refusal {
+        Some(refusal) if batch.is_empty() => Err(refusal),
+        _ => Ok(batch),
+    }
+}
+
 /// Refuses the request while this server may lack alerts that the requester has seen.
 fn require_all_alerts_known(context: &RequestContext<'_>) -> Result<(), Refusal> {
-    // After a restore, what the user saw earlier never arrives.
+    // After a restore from a backup, this server may never catch up with what the requester saw
+    // earlier. So having every replicated event is also enough.
     let may_lack_some = !context.is_caught_up() && !context.has_all_replicated();
     if context.pushes().open_alerts.is_loading() || may_lack_some {
         let reason =
@@ -310,35 +368,17 @@ impl FeatureHandler for AcknowledgeAlerts {
 
     /// Acknowledges one batch of alerts, and runs again until none are left.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let Some(alerts) = current_alerts(context, self.room) else { return Ok(()) };
+        let Some(alerts) = load_alerts(context, self.room) else { return Ok(()) };
 
-        let mut messages = Vec::new();
-        let mut rejection = None;
-        for (message, line) in alerts.into_iter().filter(|(_, line)| line.key() <= self.upto) {
-            let details = line.event.details();
-            let is_new = !details.is_acknowledged_by(context.account());
-            let Some(alert) = details.open_alert().filter(|_| is_new) else { continue };
-            match authorize_acknowledgement(context, self.room, &alert.group) {
-                Ok(()) => messages.push(message),
-                Err(error) => rejection = Some(error),
-            }
-
-            if messages.len() == ACKNOWLEDGED_PER_STEP {
-                break;
-            }
-        }
-
-        if messages.is_empty() {
-            if let Some(refusal) = rejection {
-                return Err(refusal);
-            }
+        let batch = next_batch(self, context, alerts)?;
+        if batch.is_empty() {
             require_all_alerts_known(context)?;
             context.done();
             return Ok(());
         }
 
         context.require_writable_server()?;
-        for message in messages {
+        for message in batch {
             let mid = Mid::at(context.clock_ms(), context.random_bits());
             let reaction = AnnotationKind::Reaction { emoji: ACKNOWLEDGEMENT.into(), added: true };
             context.annotate_as(context.account(), mid, message, reaction)?;

@@ -1,4 +1,11 @@
-//! Who would be paged now, and what keeps a paging webhook from working.
+//! Reports who would be paged now, and what keeps a paging webhook from working.
+//!
+//! A *paging webhook* posts a monitoring system's alerts. While an alert is *open*, it notifies
+//! (*pages*) a user group, and after a delay that group's *fallback* group. The members of the two
+//! groups are the webhook's *team*.
+//!
+//! [`GetPaging`] describes the webhooks that concern one user. [`health`] summarizes all of them,
+//! for the server's own monitoring.
 
 use super::{GetPaging, OnCall, PagingProblem, PagingStatus, PagingWebhook, PagingWebhookFields};
 use crate::chat::access::Permission;
@@ -27,16 +34,18 @@ pub struct PagingHealth {
 }
 
 /// The first problem that keeps a webhook's alerts from paging `group`, if there is any.
+/// `reaches_nobody` says that no member of its team can be reached.
 fn problem(
     state: &ReplicatedState,
     now_ms: u64,
     webhook: &StoredWebhook,
     group: &str,
-    is_unreachable: bool,
+    reaches_nobody: bool,
 ) -> Option<PagingProblem> {
     if webhook.was_revoked(state) {
         Some(PagingProblem::Revoked)
     } else if state.predates_keys(registers::webhook(webhook.account)) {
+        // The cluster's keys were replaced after the webhook was created, so its URL is invalid.
         Some(PagingProblem::OldKeys)
     } else if state.is_deleted(webhook.room) || is_archived(state, webhook.room) {
         Some(PagingProblem::RoomGone)
@@ -44,7 +53,7 @@ fn problem(
         Some(PagingProblem::Paused)
     } else if state.user_group(group).is_none() {
         Some(PagingProblem::GroupGone)
-    } else if is_unreachable {
+    } else if reaches_nobody {
         Some(PagingProblem::NobodyReachable)
     } else {
         None
@@ -63,7 +72,7 @@ pub(crate) fn health(chat: &Chat, now_ms: u64) -> PagingHealth {
         }
     }
 
-    // A revoked webhook's alerts still page.
+    // Open alerts are checked separately, because they go on paging after their webhook is revoked.
     for (source, alerts) in chat.pushes.open_alerts.by_webhook() {
         let team = OnCallTeam::of(chat, now_ms, source.room, source.webhook, source.group);
         health.reaches_nobody |= team.reaches_nobody();
@@ -74,8 +83,34 @@ pub(crate) fn health(chat: &Chat, now_ms: u64) -> PagingHealth {
     health
 }
 
-/// Describes a webhook to a requester with this `rank`. Returns `None` if it is none of their
-/// concern, or if it was revoked and has no open alerts.
+/// Whether a webhook concerns the requester: they are in its team, or they are a full member who
+/// can edit one of its two groups or manage the webhooks of its room.
+fn concerns_requester(
+    context: &RequestContext<'_>,
+    is_full_member: bool,
+    webhook: &StoredWebhook,
+    group: &str,
+    team: &OnCallTeam,
+) -> bool {
+    let user = context.account();
+    if team.everyone().any(|member| member.account == user) {
+        return true;
+    }
+    if !is_full_member {
+        return false;
+    }
+
+    let state = context.state();
+    let can_edit =
+        |group: &str| state.user_group(group).is_some_and(|(_, editors)| editors.contains(&user));
+    can_edit(group)
+        || team.fallback.as_ref().is_some_and(|fallback| can_edit(&fallback.group))
+        || context.authorize(webhook.room, Permission::ManageWebhooks).is_ok()
+}
+
+/// Describes a webhook, which pages `group`, to a requester with this `rank`. Details that they are
+/// not allowed to know are left empty. Returns `None` if the webhook is none of their concern, or
+/// if it was revoked and has no open alerts.
 fn describe(
     context: &RequestContext<'_>,
     rank: ChatRank,
@@ -85,37 +120,32 @@ fn describe(
     let state = context.state();
     let user = context.account();
     let open_in_room = context.pushes().open_alerts.in_room(webhook.room);
-    let open = open_in_room.filter(|(message, _)| message.account == webhook.account).count();
-    if open == 0 && webhook.was_revoked(state) {
+    let open_count = open_in_room.filter(|(message, _)| message.account == webhook.account).count();
+    if open_count == 0 && webhook.was_revoked(state) {
         return None;
     }
 
     let team = context.on_call_team(webhook.room, webhook.account, group);
-    let is_unreachable = team.reaches_nobody();
+    let reaches_nobody = team.reaches_nobody();
     let can_read = context.authorize(webhook.room, Permission::Read).is_ok();
+    // The only lower rank is that of external members, who are limited to certain rooms.
     let is_full_member = rank >= ChatRank::Member;
-
-    let edits =
-        |group: &str| state.user_group(group).is_some_and(|(_, editors)| editors.contains(&user));
-    let is_editor =
-        edits(group) || team.fallback.as_ref().is_some_and(|fallback| edits(&fallback.group));
-    let is_concerned = team.everyone().any(|member| member.account == user)
-        || (is_full_member && is_editor)
-        || (is_full_member && context.authorize(webhook.room, Permission::ManageWebhooks).is_ok());
-    if !(can_read && is_concerned) && rank < ChatRank::Administrator {
+    let is_shown = rank >= ChatRank::Administrator
+        || (can_read && concerns_requester(context, is_full_member, webhook, group, &team));
+    if !is_shown {
         return None;
     }
 
-    // Like the list of groups, other people are not shown to external members.
-    let visible = |members: &[Member]| -> Vec<OnCall> {
+    // An external member can't list user groups, so they see only themselves in the team.
+    let visible_members = |members: &[Member]| -> Vec<OnCall> {
         members
             .iter()
             .filter(|member| can_read && (is_full_member || member.account == user))
             .map(|member| OnCall::new(context.nick_of(member.account), member.reach))
             .collect()
     };
-    let members = visible(&team.members);
-    let fallback_members = visible(&team.fallback_members);
+    let members = visible_members(&team.members);
+    let fallback_members = visible_members(&team.fallback_members);
 
     let described = PagingWebhookFields {
         id: webhook.id(),
@@ -126,8 +156,8 @@ fn describe(
         fallback: team.fallback,
         members,
         fallback_members,
-        open_alerts: u32::try_from(open).unwrap_or(u32::MAX),
-        problem: problem(state, context.clock_ms(), webhook, group, is_unreachable),
+        open_alerts: u32::try_from(open_count).unwrap_or(u32::MAX),
+        problem: problem(state, context.clock_ms(), webhook, group, reaches_nobody),
     };
     Some(described.build())
 }
@@ -141,15 +171,19 @@ impl FeatureHandler for GetPaging {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if !pay_scan(context) {
+        let is_paid = pay_scan(context);
+        if !is_paid {
+            // The server's rate limit for lists is exhausted. `pay_scan` has sent the refusal.
             return Ok(());
         }
 
         let state = context.state();
         let mut status = PagingStatus::default();
+        // ntfy is a push service, by which the requester may receive their own pages.
         status.ntfy = ntfy::status(state, context.pushes(), context.account()).unwrap_or_default();
 
         let rank = context.chat_rank();
+        // This includes revoked webhooks, which may still have open alerts.
         for (webhook, group) in StoredWebhook::ever_paging(state) {
             status.webhooks.extend(describe(context, rank, &webhook, group));
         }
