@@ -48,8 +48,9 @@ use load_client::{ClientReport, LoadClient};
 use processes::Usage;
 use transport::{BenchTransport, Connector};
 
-/// The lowest `--rate`. The interval between messages at a much lower one would overflow.
-const RATE_MIN: f64 = 1e-6;
+/// The valid values of `--rate`. Far outside them, the interval between messages would overflow or
+/// round to zero.
+const RATES: std::ops::RangeInclusive<f64> = 1e-6..=1e8;
 /// Up to this many clients get a socket each. More clients share sockets.
 const OWN_SOCKETS_MAX: usize = 64;
 /// Clients per shared socket. With hundreds, packets wait for seconds in its buffer, and a
@@ -157,8 +158,8 @@ impl Plan {
         if !can_send {
             return usage("the rate or the window must be above 0");
         }
-        if self.rate < RATE_MIN {
-            return usage("the rate must be at least 0.000001 messages a second");
+        if !RATES.contains(&self.rate) {
+            return usage("the rate must be from 0.000001 to 100000000 messages a second");
         }
         if self.members() == 0 || self.members() > self.clients {
             return usage("a room has from 1 member to as many as there are clients");
@@ -473,8 +474,9 @@ mod tests {
     }
 
     #[test]
-    fn rate_whose_interval_would_overflow_is_refused() {
+    fn rate_that_cannot_be_paced_is_refused() {
         assert!(plan("--rate 1e-300").check().is_err());
+        assert!(plan("--rate 1e12").check().is_err());
         assert!(plan("--rate 0.01").check().is_ok());
     }
 
