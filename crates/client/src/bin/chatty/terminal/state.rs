@@ -238,6 +238,8 @@ pub struct FrameLayout {
     pub list_from: usize,
     /// The area of the composer's text.
     pub composer: Rect,
+    /// How many of the composer's rows are scrolled out above that area, in a small window.
+    pub composer_rows_above: u16,
     /// The timeline's height in rows, which is also the most entries that it can show.
     pub timeline_rows: u16,
     /// For each timeline row, from top to bottom, the scroll position that would make it the bottom

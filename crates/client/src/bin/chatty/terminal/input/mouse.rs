@@ -45,7 +45,7 @@ fn on_click(event: MouseEvent, drawn: &FrameLayout, editor: &mut Editor) -> Vec<
     }
 
     let Some((column, row)) = position_within(&drawn.composer, event) else { return Vec::new() };
-    editor.click(column.into(), row.into());
+    editor.click(column.into(), (drawn.composer_rows_above + row).into());
 
     // If a message is selected, give the focus back to the composer.
     vec![UiAction::Selection(SelectionAction::Leave(None))]
@@ -58,6 +58,10 @@ fn actions_for(target: &ClickTarget) -> Vec<UiAction> {
         ClickTarget::Activity => vec![UiAction::Activity(ActivityKey::Toggle)],
         ClickTarget::SwitcherMatch(index) => vec![UiAction::Switcher(SwitcherKey::Click(*index))],
         ClickTarget::Person(account) => open_conversation(ConversationId::Person(*account)),
+        // A link to a message without a server's address means nothing to a browser.
+        ClickTarget::Link(link) if link.starts_with("#message/") => {
+            vec![UiAction::Act(Action::OpenMessage(link.clone()))]
+        }
         ClickTarget::Link(link) => vec![UiAction::Open(link.clone())],
         ClickTarget::Newest => vec![UiAction::Scroll(Scroll::Newest)],
         ClickTarget::FirstUnread => vec![UiAction::Scroll(Scroll::FirstUnread)],
@@ -136,6 +140,25 @@ mod tests {
         assert_eq!(click(43, 2, editor), [UiAction::Open("https://example.org/gale".to_owned())]);
         assert_eq!(click(44, 2, editor), [UiAction::SelectEntry(EntryId(7))]);
         assert_eq!(click(12, 4, editor), [UiAction::Scroll(Scroll::Newest)]);
+    }
+
+    #[test]
+    fn click_on_link_to_message_opens_it_here() {
+        let link = "#message/1/2/3".to_owned();
+        let actions = actions_for(&ClickTarget::Link(link.clone()));
+        assert_eq!(actions, [UiAction::Act(Action::OpenMessage(link))]);
+    }
+
+    #[test]
+    fn click_in_scrolled_composer_counts_the_hidden_rows() {
+        let mut editor = Editor::default();
+        editor.set("1\n2\n3\n4\n5\n6");
+        editor.view(40, 8);
+        let composer = rect(0, 7, 40, 4);
+        let drawn = FrameLayout { composer, composer_rows_above: 2, ..FrameLayout::default() };
+
+        on_mouse(event(MouseEventKind::Down(MouseButton::Left), 0, 7), &drawn, &mut editor);
+        assert_eq!(editor.view(40, 8).1, (0, 2));
     }
 
     #[test]

@@ -66,6 +66,7 @@ pub fn draw_composer(
         canvas.text(text_x, y, width, text, Style::new());
     }
     canvas.drawn.composer = Rect { x: text_x, width, ..area };
+    canvas.drawn.composer_rows_above = first_row;
 
     let cursor_x = text_x + cursor_column.min(width - 1);
     let cursor_y = area.y + cursor_row.saturating_sub(first_row).min(area.height.saturating_sub(1));
