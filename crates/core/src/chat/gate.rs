@@ -1,14 +1,20 @@
 //! The gate: the one place that decides who is acting, and whether a request gets to its handler.
 //!
-//! - Every attach and file ticket passes [`check_credential`], and so does every session when its
-//!   account changes.
-//! - Every request passes [`RequestContext::pass_gate`], with what its feature declares: see
-//!   `declaration.rs`.
-//! - A handler that has to find its rooms first needs a permit for each: see `permit.rs`.
-//! - Pushes, webhooks and links have no session, and ask [`access::check_active`] about their
-//!   account.
+//! A client acts for an account with a [`Credential`], such as a login or an API token. The kind of
+//! that credential is its [`Scope`], which limits what the client can do. This file also has the
+//! roles in the whole chat ([`ChatRank`]), and the checks that handlers make on the user whom a
+//! request is about.
 //!
-//! `tables.rs` describes all of this for `docs/reference/permissions.md`.
+//! - Every attach, and every use of a ticket for a file transfer, passes [`check_credential`]. So
+//!   does a session whenever its account changes: see `gate/sessions.rs`.
+//! - Every request passes [`RequestContext::pass_gate`], which enforces what the request's handler
+//!   declares: see `gate/declaration.rs`.
+//! - A handler that has to find its rooms first needs a *permit* for each, which is a proof that
+//!   access was checked: see `gate/permit.rs`.
+//! - Pushes, webhooks and links such as invitations have no session. They only ask
+//!   [`access::check_active`] whether their account is active, and not suspended for example.
+//!
+//! `gate/tables.rs` generates the tables in `docs/reference` that describe these rules.
 
 #![deny(clippy::wildcard_enum_match_arm)]
 
@@ -43,8 +49,10 @@ use crate::wire::session::ErrorReason;
 /// A role in the chat as a whole. Each has the permissions of the earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum ChatRank {
+    /// An account that can see only its own rooms and the people in them.
     External,
     Member,
+    /// A member who can invite people to the chat.
     Inviter,
     Administrator,
     Owner,
@@ -60,6 +68,7 @@ impl ChatRank {
         } else if state.is_administrator(account) {
             Self::Administrator
         } else if state.rank(RoomId::cluster(), account) >= Rank::Op {
+            // An inviter is stored as a moderator of the cluster's own room.
             Self::Inviter
         } else {
             Self::Member
@@ -67,7 +76,7 @@ impl ChatRank {
     }
 }
 
-/// Who is acting.
+/// Who is acting: an account, and the kind of credential that it uses.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Actor {
     pub(crate) account: AccountId,
@@ -75,13 +84,19 @@ pub(crate) struct Actor {
 }
 
 impl Actor {
-    /// The role that applies with this credential. It is at most `Member` if the scope is limited,
-    /// or if an administrator lacks a login that the chat requires.
+    /// The role that the actor can use with their current credential.
+    ///
+    /// A credential without a full scope, such as an API token, gives at most `Member`. So does the
+    /// account of an administrator who has not registered, if the chat requires a second factor.
     pub(crate) fn rank(self, state: &ReplicatedState) -> ChatRank {
-        let rank = ChatRank::of(state, self.account);
-        let lacks_login =
-            rank == ChatRank::Administrator && state.lacks_required_login(self.account);
-        if lacks_login || !self.scope.is_full() { rank.min(ChatRank::Member) } else { rank }
+        let account_rank = ChatRank::of(state, self.account);
+        let must_register =
+            account_rank == ChatRank::Administrator && state.lacks_required_login(self.account);
+        if must_register || !self.scope.is_full() {
+            account_rank.min(ChatRank::Member)
+        } else {
+            account_rank
+        }
     }
 
     /// Checks that the actor has at least the `required` role. A refusal says what they lack.
@@ -94,11 +109,13 @@ impl Actor {
             return Ok(());
         }
 
+        // The account may have the role and still be unable to use it: see `Self::rank`.
+        let account_has_role = ChatRank::of(state, self.account) >= required;
         let reason = if state.is_external(self.account) {
             text!("external-forbidden", "external members can't do that; ask an administrator")
-        } else if ChatRank::of(state, self.account) >= required && !self.scope.is_full() {
+        } else if account_has_role && !self.scope.is_full() {
             access::limited_login()
-        } else if ChatRank::of(state, self.account) >= required {
+        } else if account_has_role {
             text!(
                 "administrator-must-register",
                 "this chat requires a second factor, so register before you administer it"
@@ -123,20 +140,22 @@ impl Actor {
     }
 }
 
-/// Checks that a credential has not ended, and that its account is active.
+/// Checks that a credential is still valid, and that its account is active.
 pub(crate) fn check_credential(
     state: &ReplicatedState,
     now_ms: u64,
     account: AccountId,
     credential: Credential,
 ) -> Result<(), Refusal> {
-    // A deletion erases the account's credentials, which would give the wrong reason.
+    // Deleting an account erases its credentials, so checking them would give a misleading reason.
+    // `check_active` refuses such an account below.
     if !state.is_account_deleted(account) {
         if let Some(token) = credential.api_token {
             api_tokens::check(state, account, token)?;
         } else if account.is_app() {
             return Err((ErrorReason::BadToken, "an app can only use its own tokens".into()));
         } else if let Err(reason) = state.accepts_token(account, credential.login.as_ref()) {
+            // If a password reset has logged the device out, the user is told that instead.
             let reason = logout_reason(state, account, credential.login.as_ref(), reason);
             return Err((ErrorReason::BadToken, reason));
         }
@@ -150,17 +169,20 @@ impl RequestContext<'_> {
         self.actor().rank(self.state())
     }
 
+    /// Checks that the requester can use this role, or a higher one.
     pub(crate) fn require_rank(&self, rank: ChatRank) -> Result<(), Refusal> {
         self.actor().require(self.state(), rank)
     }
 
-    /// Executes a request, if its declaration allows that.
+    /// Checks the scopes and the permission that a request's handler declares, and then runs the
+    /// handler. `is_retry` says that a change with this request's ID was already applied.
     pub(crate) fn pass_gate(
         &mut self,
         handler: &dyn Handler,
         is_retry: bool,
     ) -> Result<(), Refusal> {
         self.check_scope(handler.scopes())?;
+        // Such a request precedes the attach, so nothing has checked yet that the server is ready.
         if handler.scopes() == Scopes::ANONYMOUS {
             self.require_ready_server()?;
         }
@@ -170,8 +192,9 @@ impl RequestContext<'_> {
                 return Err(refusal);
             }
 
-            // The change may itself have ended the permission, as a transfer does. But any request
-            // can claim to be a retry, so nothing more is executed.
+            // The first attempt may itself have ended the permission, as transferring a room does,
+            // so an error would mislead. But any request can claim to be a retry, so the handler
+            // does not run either.
             self.done();
             return Ok(());
         }
@@ -179,8 +202,10 @@ impl RequestContext<'_> {
         if is_retry { handler.execute_retry(self) } else { handler.execute(self) }
     }
 
-    /// Checks that the requester does not use an administrator's powers on the owner or another
-    /// administrator. A moderator of `room` does not need those powers.
+    /// Checks that the requester may act against `target`, for example by deleting their message.
+    ///
+    /// The owner and the administrators are protected from other administrators. The protection
+    /// does not apply against a moderator of `room`, the room in which the action takes place.
     pub(crate) fn require_authority_over(
         &self,
         target: AccountId,
@@ -188,11 +213,13 @@ impl RequestContext<'_> {
     ) -> Result<(), Refusal> {
         let state = self.state();
         let requester = self.account();
-        if !state.can_administer(target)
-            || target == requester
-            || owner(state) == Some(requester)
-            || room.is_some_and(|room| access::has_room_role(state, room, requester, Rank::Op))
-        {
+        let is_protected = state.can_administer(target) && target != requester;
+        if !is_protected {
+            return Ok(());
+        }
+
+        let moderates = |room| access::has_room_role(state, room, requester, Rank::Op);
+        if owner(state) == Some(requester) || room.is_some_and(moderates) {
             return Ok(());
         }
 
@@ -203,16 +230,18 @@ impl RequestContext<'_> {
         Err((ErrorReason::Forbidden, reason))
     }
 
-    /// Checks that an account is active, and that its kind has an ability.
+    /// Checks that `user` has the kind of account that allows an ability, such as holding a role,
+    /// and has not been removed from the chat.
     pub(crate) fn require_able(&self, user: AccountId, ability: Ability) -> Result<(), Refusal> {
         let kind = self.state().account_kind(user);
         if kind.can(ability) {
-            return self.require_present(user);
+            return self.require_not_removed(user);
         }
         if ability == Ability::LogIn {
             return Err(not_a_person());
         }
 
+        // A *voice* lets a member post in a room where otherwise only moderators can.
         let reason = match kind {
             AccountKind::External => {
                 text!("external-has-no-role", "an external member can't have a role or a voice")
@@ -227,8 +256,9 @@ impl RequestContext<'_> {
         Err((ErrorReason::Forbidden, reason))
     }
 
-    /// Checks that an account was not removed from the chat. Only administrators learn why it was.
-    fn require_present(&self, user: AccountId) -> Result<(), Refusal> {
+    /// Checks that `user` has not been removed from the chat, by a deletion or a suspension for
+    /// example. Only administrators learn that a suspension is the reason.
+    fn require_not_removed(&self, user: AccountId) -> Result<(), Refusal> {
         let state = self.state();
         let now_ms = self.clock_ms();
         if !access::is_removed(state, now_ms, user) {
@@ -245,15 +275,16 @@ impl RequestContext<'_> {
         Err((ErrorReason::Forbidden, reason))
     }
 
-    /// Refuses to lift an app's restriction while the user who is responsible for the app is
-    /// restricted, because the app would stay restricted through them.
+    /// Checks that lifting an app's restriction would have an effect. An app shares the
+    /// restrictions of the person who is responsible for it, so this refuses while `is_restricted`
+    /// is true of that person. An account that is no app or webhook always passes.
     pub(crate) fn require_person_unrestricted(
         &self,
         app: AccountId,
         is_restricted: impl Fn(AccountId) -> bool,
     ) -> Result<(), Refusal> {
-        let Some(person) = self.state().person_behind(app).filter(|person| is_restricted(*person))
-        else {
+        let responsible = self.state().person_behind(app);
+        let Some(person) = responsible.filter(|person| is_restricted(*person)) else {
             return Ok(());
         };
 
@@ -265,17 +296,22 @@ impl RequestContext<'_> {
         Err((ErrorReason::Conflict, reason))
     }
 
-    /// Whether the requester can add or admit a user to a room, as far as that user is concerned.
+    /// Whether `user` is someone whom the requester can add or admit to rooms. This does not check
+    /// the requester's permission in any room.
     pub(crate) fn can_add(&self, user: AccountId) -> bool {
-        let is_blocked = ignores(self.state(), user, self.account()) && !bug!(BlockerAdded);
-        !is_blocked
+        let has_blocked_requester =
+            ignores(self.state(), user, self.account()) && !bug!(BlockerAdded);
+        !has_blocked_requester
             && self.state().account_kind(user).can(Ability::BeAddedToRoom)
             && !access::is_removed(self.state(), self.clock_ms(), user)
     }
 }
 
-/// The refusal for a credential whose `scope` is not among those `allowed` for a request.
+/// The refusal for a credential whose `scope` is not among those `allowed` for a request. `device`
+/// is what this server knows about the kind of the client's device.
 fn outside_scope(scope: Scope, device: DeviceScope, allowed: Scopes) -> Refusal {
+    // Two pieces of advice depend on the request: this one, and "only an app" below. A user's API
+    // token gets neither, and is always told what API tokens can do.
     if allowed == Scopes::ANONYMOUS && scope != Scope::ApiToken {
         return (ErrorReason::Invalid, "send this before attaching, on a new connection".into());
     }
@@ -291,6 +327,7 @@ fn outside_scope(scope: Scope, device: DeviceScope, allowed: Scopes) -> Refusal 
         Scope::Guest | Scope::Login => {
             text!("devices-need-login", "register first, to use your account on other devices")
         }
+        // A device counts as limited until its record reaches this server.
         Scope::Limited if device == DeviceScope::Unknown => text!(
             "login-not-here",
             "this server has not received your login yet; try again later, or log in again"

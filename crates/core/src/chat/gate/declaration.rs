@@ -1,4 +1,14 @@
-//! What every feature declares about its request. Nothing has a default.
+//! The types with which a request's handler declares who may send the request.
+//!
+//! Every [`FeatureHandler`] has a constant `ACCESS` of type [`Access`]. No part of it has a
+//! default, so a check can't be forgotten. For example, this lets users who can pin messages in the
+//! request's room send the request, though not with an API token, and logs nothing:
+//!
+//! ```text
+//! Access::new(Scopes::CHAT, Needs::InRoom(Permission::Pin, |request| request.room), Audit::None)
+//! ```
+//!
+//! The gate enforces a declaration through [`Handler`], which hides the request's type.
 
 use super::ChatRank;
 use crate::bugs::bug;
@@ -10,6 +20,7 @@ use crate::types::audit::AuditAction;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Request;
 
+/// Who may send a request of type `R`, and what the request records in the audit log.
 pub(crate) struct Access<R> {
     pub(super) scopes: Scopes,
     pub(super) needs: Needs<R>,
@@ -22,50 +33,70 @@ impl<R> Access<R> {
     }
 }
 
-/// The scopes that may send a request.
+/// The kinds of credential that may send a request, as a set with one bit for each [`Scope`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Scopes(u16);
 
 impl Scopes {
-    /// Only before the attach.
-    pub(crate) const ANONYMOUS: Self = Self(0).and(Scope::Anonymous);
-    pub(crate) const LOGIN: Self = Self(0).and(Scope::Login);
-    /// For administering, and for managing logins.
-    pub(crate) const FULL: Self = Self::LOGIN.and(Scope::Guest);
-    /// For what would outlast a visitor.
-    pub(crate) const ACCOUNT: Self = Self::FULL.and(Scope::Limited);
-    pub(crate) const CHAT: Self = Self::ACCOUNT.and(Scope::Visitor);
-    /// For what the HTTP API offers.
-    pub(crate) const API: Self = Self::CHAT.and(Scope::ApiToken).and(Scope::Bot);
-    /// For what the HTTP API offers and would outlast a visitor.
-    pub(crate) const LASTING: Self = Self::ACCOUNT.and(Scope::ApiToken).and(Scope::Bot);
-    pub(crate) const BOT: Self = Self(0).and(Scope::Bot);
+    const EMPTY: Self = Self(0);
 
+    /// Only connections that have not attached yet.
+    pub(crate) const ANONYMOUS: Self = Self::EMPTY.and(Scope::Anonymous);
+    /// Only devices that have logged in to a registered account.
+    pub(crate) const LOGIN: Self = Self::EMPTY.and(Scope::Login);
+    /// Logins and guests, which have all powers of their account. Administering the chat and
+    /// managing logins need this.
+    pub(crate) const FULL: Self = Self::LOGIN.and(Scope::Guest);
+    /// Chat clients with an account, including those that use an app password. This is for requests
+    /// whose effect would outlast a visitor, who has no account.
+    pub(crate) const ACCOUNT: Self = Self::FULL.and(Scope::Limited);
+    /// All chat clients, including those of visitors, but no API tokens.
+    pub(crate) const CHAT: Self = Self::ACCOUNT.and(Scope::Visitor);
+    /// Chat clients, and the API tokens of users and apps. This is for what the HTTP API offers.
+    pub(crate) const API: Self = Self::CHAT.and(Scope::ApiToken).and(Scope::Bot);
+    /// Like [`Self::API`] without visitors, for requests whose effect would outlast a visitor.
+    pub(crate) const LASTING: Self = Self::ACCOUNT.and(Scope::ApiToken).and(Scope::Bot);
+    /// Only the API tokens of apps.
+    pub(crate) const BOT: Self = Self::EMPTY.and(Scope::Bot);
+
+    /// This set with `scope` added.
     pub(crate) const fn and(self, scope: Scope) -> Self {
-        Self(self.0 | 1 << scope as u8)
+        Self(self.0 | (1 << scope as u8))
     }
 
     pub(crate) fn contains(self, scope: Scope) -> bool {
-        self.and(scope) == self || (scope == Scope::ApiToken && bug!(ApiTokenUnrestricted))
+        let is_in_set = self.and(scope) == self;
+        is_in_set || (scope == Scope::ApiToken && bug!(ApiTokenUnrestricted))
     }
 }
 
-/// The permission that a request needs.
+/// The permission that a request of type `R` needs.
+///
+/// The fields that are marked as dead code are read only by `tables.rs`, for the documentation.
 pub(crate) enum Needs<R> {
-    /// It concerns only the requester, or what every user may know.
+    /// No permission. The request concerns only the requester, or what every user may know.
     Nothing,
-    /// It contains a link, a password or a code, which its handler verifies.
+    /// A link, a password or a code in the request. The handler verifies it.
     Secret,
+    /// At least this role in the whole chat.
     Rank(ChatRank),
+    /// A permission in a room. The function takes the room's ID from the request.
     InRoom(Permission, fn(&R) -> RoomId),
+    /// A permission in a room. The function takes the room's name or other reference from the
+    /// request.
     InNamedRoom(Permission, fn(&R) -> &str),
-    /// Like `InRoom`, but the two users of a direct conversation have every permission in it.
+    /// Like `InRoom`, but the ID may also be that of a direct conversation. Its two users can
+    /// always read it, and have the other permissions as long as they may write to each other.
     InConversation(Permission, fn(&R) -> RoomId),
-    /// Its room may not exist yet, or has to be found first. What its handler calls requires a permit.
+    /// A permission in a room that may not exist yet, or that the handler has to find first. The
+    /// gate checks nothing, but the functions that the handler calls require a permit: see
+    /// `permit.rs`.
     Permit(#[cfg_attr(not(test), expect(dead_code))] Permission),
-    /// It names no room. It lists or subscribes to what the requester has this permission for.
+    /// A permission in each room of a list or a subscription. The gate checks nothing, and the
+    /// response leaves out the rooms in which the requester lacks the permission.
     Filtered(#[cfg_attr(not(test), expect(dead_code))] Permission),
-    /// It depends on the request. The text is for the manual.
+    /// A rule of the request's own: its description for the manual, and the function that checks
+    /// it.
     Rule(
         #[cfg_attr(not(test), expect(dead_code))] &'static str,
         fn(&R, &mut RequestContext<'_>) -> Result<(), Refusal>,
@@ -78,13 +109,17 @@ pub(crate) enum Audit {
     None,
     /// One entry, of one of these kinds.
     One(&'static [AuditAction]),
-    /// One for each of several effects.
+    /// Several entries of these kinds, one for each effect that the request has.
     Each(&'static [AuditAction]),
 }
 
-/// A [`FeatureHandler`] of any type.
+/// A [`FeatureHandler`] in a form that can be a trait object, which its constants would prevent.
+///
+/// The first three methods apply the handler's [`Access`]. The others call the methods of the same
+/// names, and are documented there.
 pub(crate) trait Handler {
     fn scopes(&self) -> Scopes;
+    /// Checks the request's [`Needs`], unless they are of a kind that is left to the handler.
     fn authorize(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal>;
     fn audit(&self) -> Audit;
     fn cost(&self) -> u64;
@@ -105,12 +140,12 @@ impl<R: FeatureHandler> Handler for R {
         match R::ACCESS.needs {
             Needs::Nothing | Needs::Secret | Needs::Permit(_) | Needs::Filtered(_) => Ok(()),
             Needs::Rank(rank) => context.require_rank(rank),
-            Needs::InRoom(permission, room) => context.authorize(room(self), permission),
-            Needs::InNamedRoom(permission, room) => {
-                context.authorize_named(room(self), permission).map(drop)
+            Needs::InRoom(permission, room_of) => context.authorize(room_of(self), permission),
+            Needs::InNamedRoom(permission, room_of) => {
+                context.authorize_named(room_of(self), permission).map(drop)
             }
-            Needs::InConversation(permission, room) => {
-                context.authorize_conversation(room(self), permission)
+            Needs::InConversation(permission, room_of) => {
+                context.authorize_conversation(room_of(self), permission)
             }
             Needs::Rule(_, check) => check(self, context),
         }
@@ -149,13 +184,15 @@ impl<R: FeatureHandler> Handler for R {
     }
 }
 
-/// The scopes that may send a request. One that this version doesn't know has none.
+/// The scopes that may send a request. The set is empty if this version cannot decode the request.
 pub(crate) fn scopes_of(request: &Request) -> Scopes {
     match request {
+        // These requests have no handler that could declare their scopes.
         Request::Attach(_) | Request::Unattended(_) => Scopes::ANONYMOUS,
         Request::Send(_) | Request::Detach(_) => Scopes::API.and(Scope::PostingBot),
         Request::Ping(_) => Scopes::API.and(Scope::PostingBot).and(Scope::Anonymous),
         Request::Status(_) | Request::Verify(_) => Scopes::CHAT.and(Scope::Anonymous),
+        // These are features, whose handlers declare them.
         Request::Open(_)
         | Request::Close(_)
         | Request::Nick(_)
@@ -167,6 +204,6 @@ pub(crate) fn scopes_of(request: &Request) -> Scopes {
         | Request::Who(_)
         | Request::Mark(_)
         | Request::Keep(_)
-        | Request::Feature(_) => feature(request).map_or(Scopes(0), |handler| handler.scopes()),
+        | Request::Feature(_) => feature(request).map_or(Scopes::EMPTY, |handler| handler.scopes()),
     }
 }

@@ -1,7 +1,11 @@
-//! Proofs of authorisation. The functions that read a conversation or post in it take one instead
-//! of a room's ID.
+//! Permits: proofs that a user's access to a conversation has been checked.
 //!
-//! Only this file can create them, so code that leaves out the check doesn't compile.
+//! A permit is a [`Readable`], a [`Joinable`] or a [`Writable`]. The functions that read, join or
+//! post in a conversation take one instead of a room's ID. Only this file can create permits, so
+//! code that leaves out the check doesn't compile.
+//!
+//! A *conversation* is a room or a direct conversation, and both have a [`RoomId`]. The methods of
+//! [`Chat`] issue permits for any user, and those of [`RequestContext`] for the requester.
 
 use crate::bugs::bug;
 use crate::chat::Chat;
@@ -12,6 +16,9 @@ use crate::chat::state::Refusal;
 use crate::text;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{ErrorReason, Target};
+
+/// An ID that no room has, so that reading it finds nothing.
+const EMPTY_ROOM: RoomId = RoomId::new(0);
 
 /// A conversation that the requester can read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -37,11 +44,13 @@ impl Joinable {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Writable {
     room: RoomId,
+    /// The other user of a direct conversation, or `None` in a room.
     recipient: Option<AccountId>,
 }
 
 impl Writable {
-    /// A webhook's secret is its authorisation.
+    /// The permit to post in a webhook's room. The caller must have checked the webhook's secret,
+    /// which is all the authorisation that a webhook needs.
     pub(crate) const fn of_webhook(webhook: &StoredWebhook) -> Self {
         Self { room: webhook.room, recipient: None }
     }
@@ -55,7 +64,7 @@ impl Writable {
         self.room
     }
 
-    /// The other user of a direct conversation.
+    /// The other user of a direct conversation, or `None` in a room.
     pub(crate) const fn recipient(self) -> Option<AccountId> {
         self.recipient
     }
@@ -73,11 +82,13 @@ impl Chat {
         Ok(Writable { room, recipient: None })
     }
 
+    /// Checks that `author` can send a direct message to `recipient`.
     pub(crate) fn permit_direct(
         &self,
         author: AccountId,
         recipient: AccountId,
     ) -> Result<Writable, Refusal> {
+        // An author from whom the recipient is hidden must not learn that the account existed.
         if self.state.is_account_deleted(recipient) && !self.state.hides_user(author, recipient) {
             return Err((
                 ErrorReason::NoSuchPerson,
@@ -88,7 +99,8 @@ impl Chat {
         Ok(Writable { room: RoomId::direct(author, recipient), recipient: Some(recipient) })
     }
 
-    /// Checks that a user can watch a room, which need not exist yet.
+    /// Checks that a user can watch a room, which means to have it open without joining. The room
+    /// need not exist yet.
     pub(crate) fn permit_watching(
         &self,
         now_ms: u64,
@@ -118,7 +130,7 @@ impl RequestContext<'_> {
         Ok(Readable(room))
     }
 
-    /// Keeps the conversations that the requester can read.
+    /// The permits for those of these conversations that the requester can read.
     pub(crate) fn only_readable(&self, rooms: impl IntoIterator<Item = RoomId>) -> Vec<Readable> {
         let account = self.account();
         let now_ms = self.clock_ms();
@@ -126,13 +138,15 @@ impl RequestContext<'_> {
         rooms.into_iter().filter(may_read).map(Readable).collect()
     }
 
-    /// The requester's direct conversation with a user, whether or not it exists.
+    /// The permit for the requester's direct conversation with `other`, whether or not it exists.
+    /// Users can always read their own direct conversations.
     pub(crate) fn direct_to_read(&self, other: AccountId) -> Readable {
         Readable(RoomId::direct(self.account(), other))
     }
 
-    /// Resolves a room reference for reading, whether or not the room exists. A room hidden from
-    /// the requester resolves to an empty one, like a nonexistent room.
+    /// Checks that the requester can read the room that `room_ref` gives by name or ID. The room
+    /// need not exist. A room that is hidden from the requester reads as empty, like a nonexistent
+    /// one.
     pub(crate) fn room_to_read(&mut self, room_ref: &str) -> Result<Readable, Refusal> {
         if self.actor().scope == Scope::PostingBot {
             return Err((ErrorReason::Forbidden, super::posting_only()));
@@ -141,22 +155,26 @@ impl RequestContext<'_> {
         let (room, name) = self.resolve_room(room_ref)?;
         match self.check_access_of(self.account(), room, Permission::Read) {
             Ok(()) => Ok(Readable(room)),
-            Err(Denied::Unknown) => Ok(Readable(RoomId::new(0))),
+            Err(Denied::Unknown) => Ok(Readable(EMPTY_ROOM)),
             Err(denied) => Err(denied.to_refusal(name, Permission::Read)),
         }
     }
 
-    /// A room that this session has open. It is closed when its user loses access.
+    /// The permit for a room, if the requesting session has it open. That is proof enough, because
+    /// a room is closed when its user loses access.
     pub(crate) fn open_in_session(&self, room: RoomId) -> Option<Readable> {
         self.has_open(room).then_some(Readable(room))
     }
 
+    /// Checks that the requester has `permission` in the existing room that `room_ref` gives by
+    /// name or ID.
     pub(crate) fn room_to_write(
         &mut self,
         room_ref: &str,
         permission: Permission,
     ) -> Result<Writable, Refusal> {
-        Ok(Writable { room: self.authorize_named(room_ref, permission)?, recipient: None })
+        let room = self.authorize_named(room_ref, permission)?;
+        Ok(Writable { room, recipient: None })
     }
 
     /// Checks that the requester can post to a room or a user that exists.
@@ -164,6 +182,7 @@ impl RequestContext<'_> {
         let recipient = match target {
             Target::Room(name) => return self.room_to_write(name, Permission::Say),
             Target::Nick(nick) => self.account_named(nick)?,
+            // A user is known here if they have ever asked for a nickname.
             Target::Account(account) if self.state().wanted_nick(*account).is_some() => *account,
             Target::Account(_) => {
                 return Err((
