@@ -1,4 +1,9 @@
-//! The history of rooms: what is cached, how far users have read, and what expires.
+//! What a server tracks about the history of rooms, apart from the messages themselves.
+//!
+//! - `cache.rs` keeps each room's latest messages in memory, to count the unread ones.
+//! - `positions.rs` keeps the cursors and read times of gateway clients, such as IRC clients.
+//! - `read_markers.rs` shares and stores how far each user has read in a room.
+//! - `retention.rs` makes old messages expire, and erases them.
 
 pub(crate) mod cache;
 pub(crate) mod positions;

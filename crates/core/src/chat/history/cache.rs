@@ -1,19 +1,22 @@
-//! A cache of the recent history of followed rooms, from which unread counts are computed.
+//! A cache of the latest messages of rooms, from which the server computes unread counts.
 //!
-//! A room is loaded from disk when first needed, and then updated as events are persisted. Events
-//! that arrive during the load are applied after it. When a room's latest messages become
-//! uncertain, it is evicted and reloaded on demand.
+//! A caller asks for a room with [`HistoryCache::want`]. If the room is not cached, it is queued,
+//! and [`Chat::load_histories`] reads it from disk. From then on, each message that reaches the
+//! disk updates the cached room. Messages that arrive during the load are applied after it. When
+//! the cache can no longer tell what a room's latest messages are, as after a deletion, it evicts
+//! the room and loads it again on demand.
 //!
 //! A message that servers accepted twice has several keys, and seeing any of them counts as reading
 //! it. The disk returns only the first; the others are known only if they arrived while the room
 //! was cached.
 //!
-//! Message text is not cached, only which highlight words it contains. A word added after a room
-//! was loaded has not been searched for there, so the room is reloaded for a user who has unread
-//! messages in it.
+//! A *highlight word* is a word that a user wants to be notified of. Instead of a message's text,
+//! the cache keeps the numbers of the highlight words in it. Words are numbered in the order in
+//! which the cache learns them. A word that is added after a room was loaded has not been searched
+//! for there, so the room is reloaded if the word's user has unread messages in it.
 //!
-//! - `room_history.rs`: one room's messages, and how many are unread for a user
-//! - `reader.rs`: a user and the settings that determine their unread and mention counts
+//! - `cache/room_history.rs`: one room's messages, and how many are unread for a user
+//! - `cache/reader.rs`: a user and the settings that determine their unread and mention counts
 
 mod reader;
 mod room_history;
@@ -36,48 +39,52 @@ pub(crate) use reader::Reader;
 pub(crate) use room_history::Unread;
 use room_history::{HistoryChange, MESSAGES_MAX, MessageSummary, RoomHistory, summarize};
 
-/// The maximum number of messages cached for a room whose last [`MESSAGES_MAX`] are all from users
-/// that someone ignores. That user's unread messages are further back.
+/// The maximum number of messages cached for a *deep* room. A room becomes deep when its last
+/// [`MESSAGES_MAX`] messages are too few to count someone's unread ones, because that user ignores
+/// some of the authors.
 const DEEP_MESSAGES_MAX: usize = 5 * MESSAGES_MAX;
-/// The maximum number of rooms cached to that depth.
+/// The maximum number of deep rooms.
 const DEEP_MAX: usize = 512;
 /// The maximum number of cached rooms, about 110 MiB if all are full. The least recently used is
 /// evicted.
 const ROOMS_MAX: usize = 8192;
 /// The maximum number of rooms loaded concurrently. Others wait.
-const READS_MAX: usize = 32;
+const LOADS_MAX: usize = 32;
 /// The maximum number of changes buffered while a room loads. If there are more, it is loaded
 /// again.
 const PENDING_CHANGES_MAX: usize = 1024;
 
-/// The recent history of followed rooms.
+/// The latest messages of the rooms that were needed most recently, and the loads in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct HistoryCache {
-    held: BTreeMap<RoomId, RoomHistory>,
-    /// The cached rooms by last use.
+    /// The cached rooms.
+    rooms: BTreeMap<RoomId, RoomHistory>,
+    /// The eviction order: each cached room after its `last_used`, least recently used first.
     order: BTreeSet<(u64, RoomId)>,
-    /// Counts the uses of all rooms. Its value at a room's last use is that room's key in `order`.
-    needs: u64,
+    /// Counts the uses of all rooms. It is the clock from which a room's `last_used` is set.
+    use_counter: u64,
     /// Rooms that are being loaded from disk.
     reading: BTreeMap<RoomId, RoomLoad>,
     /// Rooms waiting to be loaded, without duplicates.
     queue: VecDeque<RoomId>,
     /// The same rooms as in `queue`, for fast lookup.
     queued: BTreeSet<RoomId>,
-    /// Rooms for which up to [`DEEP_MESSAGES_MAX`] messages are cached.
+    /// The deep rooms, for which up to [`DEEP_MESSAGES_MAX`] messages are cached.
     deep: BTreeSet<RoomId>,
-    /// Every highlight word that any user has ever set. Their number is bounded by the stored
-    /// settings.
+    /// Every highlight word that any user has ever set, with its number. The stored settings bound
+    /// how many there are.
     words: HighlightIndex,
 }
 
 /// A room that is being loaded.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct RoomLoad {
+    /// Identifies the disk query, and comes back with its result.
     token: ReadToken,
     /// The changes since the load started, in order.
     changes: Vec<HistoryChange>,
-    /// Whether the result must be discarded.
+    /// Whether the result must be discarded, because the room has changed in a way that `changes`
+    /// does not record.
     is_stale: bool,
     /// The number of the newest highlight word when the load started. All of the room's messages
     /// are searched for the words up to this one.
@@ -88,10 +95,11 @@ impl HistoryCache {
     /// An empty cache with the highlight words stored on disk.
     pub(crate) fn load(loaded: &LoadedState) -> Self {
         let mut cache = Self::default();
-        for (key, value) in &loaded.registers {
-            if let RegisterKey::Feature(registers::SETTINGS, _, about) = key
-                && let Register::Feature { value, by, .. } = value
-                && let Some((setting, _)) = registers::setting(*by, *about).decode(value)
+        for (key, register) in &loaded.registers {
+            // Each setting of a user has a register, whose value also says whether it is on.
+            if let RegisterKey::Feature(registers::SETTINGS, _, subkey) = key
+                && let Register::Feature { value, by: user, .. } = register
+                && let Some((setting, _switch)) = registers::setting(*user, *subkey).decode(value)
             {
                 cache.learn_highlight(&setting);
             }
@@ -99,8 +107,8 @@ impl HistoryCache {
         cache
     }
 
-    /// Handles a changed setting. A highlight word is searched for from now on, even if it was
-    /// removed, because its user may add it again.
+    /// Searches new messages for the highlight word in a changed setting, if it has one. This
+    /// includes a word that was switched off, because its user may add it again.
     pub(crate) fn learn_highlight(&mut self, setting: &Setting) {
         if let Setting::Word(word) = setting {
             self.words.insert(word);
@@ -112,13 +120,16 @@ impl HistoryCache {
         Reader::of(account, settings, &self.words)
     }
 
+    /// A room's latest messages, if they are cached. This does not count as a use of the room.
     pub(crate) fn get(&self, room: RoomId) -> Option<&RoomHistory> {
-        self.held.get(&room)
+        self.rooms.get(&room)
     }
 
-    /// Returns whether a room is cached, and queues it for loading if not. `messages` is the room's
-    /// number of messages: an empty room is cached at once, without a disk read.
-    pub(crate) fn want(&mut self, room: RoomId, messages: u64) -> bool {
+    /// Asks for a room to be cached. Returns true if it is cached now, and false if it is queued or
+    /// being loaded.
+    ///
+    /// `message_count` is the number of messages in the room. An empty room needs no disk read.
+    pub(crate) fn want(&mut self, room: RoomId, message_count: u64) -> bool {
         if self.touch(room) {
             return true;
         }
@@ -127,8 +138,9 @@ impl HistoryCache {
         }
 
         // A queued room must complete its load, which notifies those waiting for it.
-        if messages == 0 && !self.queued.contains(&room) {
-            self.hold(room, RoomHistory { words: self.words.last(), ..RoomHistory::default() });
+        if message_count == 0 && !self.queued.contains(&room) {
+            let last_word_searched = self.words.last();
+            self.insert(room, RoomHistory { last_word_searched, ..RoomHistory::default() });
             return true;
         }
         self.enqueue(room);
@@ -141,9 +153,10 @@ impl HistoryCache {
         }
     }
 
-    /// The next room to load now.
+    /// Takes the next room to load from the queue. Returns `None` if there is none, or if too many
+    /// rooms are being loaded already.
     fn dequeue(&mut self) -> Option<RoomId> {
-        if self.reading.len() >= READS_MAX {
+        if self.reading.len() >= LOADS_MAX {
             return None;
         }
         let room = self.queue.pop_front()?;
@@ -153,99 +166,116 @@ impl HistoryCache {
 
     /// Marks a room as used, and returns whether it is cached.
     fn touch(&mut self, room: RoomId) -> bool {
-        let Some(history) = self.held.get_mut(&room) else { return false };
-        self.order.remove(&(history.needed, room));
-        self.needs += 1;
-        history.needed = self.needs;
-        self.order.insert((self.needs, room));
+        let Some(history) = self.rooms.get_mut(&room) else { return false };
+        self.order.remove(&(history.last_used, room));
+        self.use_counter += 1;
+        history.last_used = self.use_counter;
+        self.order.insert((self.use_counter, room));
         true
     }
 
     /// Caches a room's history. If the cache is full, this evicts the least recently used room.
-    fn hold(&mut self, room: RoomId, history: RoomHistory) {
-        self.held.insert(room, history);
+    fn insert(&mut self, room: RoomId, history: RoomHistory) {
+        self.rooms.insert(room, history);
         self.touch(room);
-        if self.held.len() > ROOMS_MAX
+        if self.rooms.len() > ROOMS_MAX
             && let Some((_, oldest)) = self.order.first().copied()
         {
-            self.forget(oldest);
+            self.evict(oldest);
         }
     }
 
-    fn forget(&mut self, room: RoomId) {
-        if let Some(history) = self.held.remove(&room) {
-            self.order.remove(&(history.needed, room));
+    fn evict(&mut self, room: RoomId) {
+        if let Some(history) = self.rooms.remove(&room) {
+            self.order.remove(&(history.last_used, room));
         }
     }
 
-    /// Applies a message that has reached the disk.
+    /// Updates an event's room, once the event has reached the disk. `outcome` says how the event
+    /// affected the timeline there.
     pub(crate) fn apply(&mut self, entry: &Entry, outcome: Outcome) {
         let room = entry.event.room;
-        if !self.held.contains_key(&room) && !self.reading.contains_key(&room) {
+        if !self.rooms.contains_key(&room) && !self.reading.contains_key(&room) {
             return;
         }
 
         let timeline_entry = Line { origin: entry.log.origin, event: entry.event.clone() };
-        let message_change = |from| {
+        let message_change = |moved_from| {
             let (summary, preview) = summarize(&timeline_entry, &self.words)?;
-            Some(HistoryChange::Message(from, summary, preview))
+            Some(HistoryChange::Message { moved_from, summary, preview })
         };
         let change = match outcome {
             Outcome::New => message_change(None),
             Outcome::Moved { from } => message_change(Some(from)),
-            Outcome::Alias { of } => Some(HistoryChange::Alias(of, timeline_entry.key())),
+            Outcome::Alias { of } => Some(HistoryChange::Alias { of, alias: timeline_entry.key() }),
             Outcome::Expired | Outcome::Deleted | Outcome::NoMessage => None,
         };
-
         let Some(change) = change else { return };
-        if let Some(reading) = self.reading.get_mut(&room) {
-            if reading.changes.len() < PENDING_CHANGES_MAX {
-                reading.changes.push(change);
+
+        if let Some(load) = self.reading.get_mut(&room) {
+            if load.changes.len() < PENDING_CHANGES_MAX {
+                load.changes.push(change);
             } else {
-                reading.is_stale = true;
+                load.is_stale = true;
             }
-        } else if let Some(history) = self.held.get_mut(&room)
-            && !history.apply(change)
-        {
-            // The room's latest messages have become uncertain.
-            self.forget(room);
+        } else if let Some(history) = self.rooms.get_mut(&room) {
+            let is_still_valid = history.apply(change);
+            if !is_still_valid {
+                self.evict(room);
+            }
         }
     }
 
-    /// Applies a room's new retention cutoff.
+    /// Handles a room's new retention cutoff. The room is evicted if a cached message has expired.
     pub(crate) fn apply_cutoff(&mut self, room: RoomId, cutoff_ms: u64) {
-        if let Some(reading) = self.reading.get_mut(&room) {
-            reading.is_stale = true;
-        }
-        let is_gone = |summary: &MessageSummary| is_before_cutoff(summary.mid, cutoff_ms);
-        if self.get(room).is_some_and(|history| history.messages.iter().any(is_gone)) {
-            self.forget(room);
+        self.discard_load(room);
+
+        let is_expired = |summary: &MessageSummary| is_before_cutoff(summary.mid, cutoff_ms);
+        if self.get(room).is_some_and(|history| history.messages.iter().any(is_expired)) {
+            self.evict(room);
         }
     }
 
-    /// Evicts a room in which previously uncounted messages now count. It is reloaded on demand.
+    /// Evicts a room, and discards any load of it that is in progress. The room is loaded again on
+    /// demand.
     pub(crate) fn invalidate(&mut self, room: RoomId) {
-        if let Some(reading) = self.reading.get_mut(&room) {
-            reading.is_stale = true;
-        }
-        self.forget(room);
+        self.discard_load(room);
+        self.evict(room);
     }
 
-    /// Evicts a room if it may hold this message, which was edited or deleted.
+    /// If a room is being loaded, has the result discarded and the load repeated.
+    fn discard_load(&mut self, room: RoomId) {
+        if let Some(load) = self.reading.get_mut(&room) {
+            load.is_stale = true;
+        }
+    }
+
+    /// Invalidates the room of a message that was edited or deleted, if the cache may have that
+    /// message.
     pub(crate) fn invalidate_message(&mut self, message: &Identity) {
-        let holds =
-            |history: &RoomHistory| history.messages.iter().any(|held| held.mid == message.mid);
-        if self.get(message.room).is_none_or(holds) {
+        let may_have_message = match self.get(message.room) {
+            Some(history) => history.messages.iter().any(|summary| summary.mid == message.mid),
+            // A load that is in progress may have read the message already.
+            None => true,
+        };
+        if may_have_message {
             self.invalidate(message.room);
         }
     }
 
-    /// Evicts a room, and caches more of its history from now on.
+    /// Makes a room deep and invalidates it, so that its next load reads more messages. This does
+    /// nothing if the room is deep already, or if too many cached rooms are.
     pub(crate) fn read_deeper(&mut self, room: RoomId) {
         if self.deep.len() >= DEEP_MAX {
-            self.deep.retain(|deep| self.held.contains_key(deep));
+            // Make space by dropping the rooms that are no longer cached.
+            self.deep.retain(|deep_room| self.rooms.contains_key(deep_room));
         }
-        if self.deep.len() < DEEP_MAX && self.deep.insert(room) {
+        if self.deep.len() >= DEEP_MAX {
+            return;
+        }
+
+        let is_newly_deep = self.deep.insert(room);
+        if is_newly_deep {
             self.invalidate(room);
         }
     }
@@ -257,39 +287,47 @@ impl HistoryCache {
 
     /// Whether a disk query belongs to this cache.
     pub(crate) fn expects(&self, token: ReadToken) -> bool {
-        self.room_of(token).is_some()
+        self.room_loaded_by(token).is_some()
     }
 
-    fn room_of(&self, token: ReadToken) -> Option<RoomId> {
+    /// The room that the disk query with this token is loading.
+    fn room_loaded_by(&self, token: ReadToken) -> Option<RoomId> {
         let (room, _) = self.reading.iter().find(|(_, load)| load.token == token)?;
         Some(*room)
     }
 
-    /// Completes a room's load. Returns false if it must be loaded again.
+    /// Caches the history that a room's load has read, with the changes that arrived meanwhile.
+    /// Returns whether the room is cached now. If the history is outdated, the room is queued
+    /// again.
     fn finish_load(&mut self, room: RoomId, mut history: RoomHistory) -> bool {
-        let Some(RoomLoad { changes, is_stale, words, .. }) = self.reading.remove(&room) else {
-            return false;
-        };
-
-        history.words = words;
-        history.capacity = self.depth(room);
-        let is_consistent = !is_stale && changes.into_iter().all(|change| history.apply(change));
-        if is_consistent {
-            self.hold(room, history);
-        } else {
+        let Some(load) = self.reading.remove(&room) else { return false };
+        if load.is_stale {
             self.enqueue(room);
+            return false;
         }
-        is_consistent
+
+        history.last_word_searched = load.words;
+        history.capacity = self.depth(room);
+        for change in load.changes {
+            let is_still_valid = history.apply(change);
+            if !is_still_valid {
+                self.enqueue(room);
+                return false;
+            }
+        }
+
+        self.insert(room, history);
+        true
     }
 
     pub(crate) fn assert_invariants(&self) {
-        assert!(self.held.len() <= ROOMS_MAX, "rooms held over their bound");
-        assert!(self.reading.len() <= READS_MAX, "reads of rooms over their bound");
+        assert!(self.rooms.len() <= ROOMS_MAX, "rooms held over their bound");
+        assert!(self.reading.len() <= LOADS_MAX, "reads of rooms over their bound");
         assert!(self.deep.len() <= DEEP_MAX, "rooms of which more is held over their bound");
-        assert_eq!(self.order.len(), self.held.len(), "each room held has its turn to go");
+        assert_eq!(self.order.len(), self.rooms.len(), "each room held has its turn to go");
         assert_eq!(self.queue.len(), self.queued.len(), "each room is queued once");
 
-        for history in self.held.values() {
+        for history in self.rooms.values() {
             let max = MESSAGES_MAX.max(history.capacity);
             assert!(history.messages.len() <= max, "lines of a room over their bound");
             assert!(
@@ -300,15 +338,18 @@ impl HistoryCache {
     }
 }
 
+// `Chat::tails` is the `HistoryCache`.
 impl Chat {
     /// Starts loading queued rooms, up to the concurrency limit.
     pub(crate) fn load_histories(&mut self, node: &mut Node) {
         while let Some(room) = self.tails.dequeue() {
             let token = self.sessions.read_token();
             let words = self.tails.words.last();
-            let reading = RoomLoad { token, changes: Vec::new(), is_stale: false, words };
-            self.tails.reading.insert(room, reading);
+            let load = RoomLoad { token, changes: Vec::new(), is_stale: false, words };
+            self.tails.reading.insert(room, load);
 
+            // Read the room's newest messages among the events that are on disk now. Later ones
+            // reach the load through `HistoryCache::apply`.
             let within = node.broadcast.durable().clone();
             let limit = u32::try_from(self.tails.depth(room)).unwrap_or(u32::MAX);
             let selection = Selection::RoomBefore { key: Key::MAX, limit };
@@ -317,7 +358,7 @@ impl Chat {
         }
     }
 
-    /// Handles a room's recent history from the disk.
+    /// Handles the result of a room's load, and starts the next loads.
     pub(crate) fn on_history_read(
         &mut self,
         node: &mut Node,
@@ -325,9 +366,10 @@ impl Chat {
         token: ReadToken,
         rows: Rows,
     ) {
-        let Some(room) = self.tails.room_of(token) else { return };
+        let Some(room) = self.tails.room_loaded_by(token) else { return };
         let history = match rows {
             Rows::Page(entries, has_older) => {
+                // A message is withheld, and not counted, until this server knows who may read it.
                 let entries = self.withheld.filter_visible(node, entries);
                 RoomHistory::of(&entries, has_older, &self.tails.words)
             }
@@ -340,7 +382,9 @@ impl Chat {
             _ => RoomHistory::default(),
         };
 
-        if self.tails.finish_load(room, history) {
+        let is_cached = self.tails.finish_load(room, history);
+        if is_cached {
+            // Read markers and conversation lists may have been waiting for this room.
             self.resolve_marks(node, now, room);
             self.on_history_loaded(node, now, room);
         }
