@@ -1,4 +1,5 @@
-//! Incoming webhooks: secret URLs that let another program post in one room.
+//! Incoming webhooks: secret URLs that let another program post in one room. This file handles the
+//! requests that create, list and revoke them.
 //!
 //! A webhook posts as an account of its own, whose ID is a keyed hash of the secret. Disks hold
 //! nothing else of the secret. That account has no token and no membership, so the secret can't be
@@ -8,8 +9,10 @@
 //! or deletes their account, because alerts must not stop unnoticed. But its creator knows the
 //! secret, so it is paused while they are removed from the room or from the chat.
 //!
-//! - `stored.rs`: secrets, registers, and whether a webhook can post
-//! - `post.rs`: the request that posts a message
+//! A *paging* webhook also alerts the members of a user group: see `paging.rs`.
+//!
+//! - `webhooks/stored.rs`: secrets, registers, and whether a webhook can post
+//! - `webhooks/post.rs`: the requests that post a message
 
 pub(crate) mod post;
 pub(crate) mod stored;
@@ -43,13 +46,16 @@ use crate::wire::session::{ErrorReason, validate_nick};
 pub use post::{PostUrgentWebhook, PostWebhook, RetryIds};
 pub(crate) use stored::StoredWebhook;
 
-/// The maximum number of webhooks of an account that work or were created recently.
+/// The maximum number of *counted* webhooks that one user has created. A webhook is counted while
+/// it is active, and in any case for [`RECENT_MS`] after its creation.
 const STORED_PER_ACCOUNT_MAX: usize = 1000;
-/// Once this many are stored, only the cluster's owner can create more.
+/// Once the cluster has this many counted webhooks, only its owner can create more.
 const STORED_MAX: usize = 100_000;
 
-/// Stores a new webhook, which pages `paged_group` if that is given. The response is sent when the
-/// request runs again, by `CreateWebhook::execute_retry`.
+/// Stores a new webhook, which pages the user group `paged_group` if that is given.
+///
+/// This does not send the URLs. The request runs again once the linked servers have the webhook,
+/// and then counts as a retry, so its handler's `execute_retry` responds.
 pub(super) fn create(
     request: &CreateWebhook,
     context: &mut RequestContext<'_>,
@@ -67,6 +73,7 @@ pub(super) fn create(
         )
     })?;
 
+    // An origin is the start of a URL, such as `https://chat.example.com`.
     let (origins, _) = context.listeners().webhook_origins();
     if origins.is_empty() {
         let reason = text!(
@@ -76,14 +83,17 @@ pub(super) fn create(
         );
         return Err((ErrorReason::Forbidden, reason));
     }
+
     if !pay_scan(context) {
+        // The request has been refused as busy.
         return Ok(());
     }
-
     check_capacity(context, request.room)?;
+
     let (_, account) = stored::new_secret(context);
     if let Some(group) = paged_group {
-        // A retry is recognised by the last write, so this earlier one is not tied to the session.
+        // Only the last write may carry the request's ID, by which a retry is recognised. So this
+        // one is written without the session.
         let by = Author::without_session(context.account());
         context.change_as(by, registers::paged_group(account), &group)?;
     }
@@ -113,6 +123,7 @@ impl FeatureHandler for CreateWebhook {
 
     /// Responds with the URLs, once [`create`] has stored the webhook.
     fn execute_retry(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        // The secret is derived from the request's ID, so it is the same as in `create`.
         let (secret, account) = stored::new_secret(context);
         let Some(webhook) = StoredWebhook::find(context.state(), account) else {
             return Err((
@@ -131,6 +142,7 @@ impl FeatureHandler for CreateWebhook {
             warning: if has_failover { None } else { Some(warning.into()) },
         }
         .build();
+
         context.answer(created.to_item());
         context.done();
         Ok(())
@@ -153,6 +165,7 @@ impl FeatureHandler for ListWebhooks {
         if !pay_scan(context) {
             return Ok(());
         }
+
         let active = StoredWebhook::active_in(context.state(), self.room);
         let mut webhooks: Vec<_> = active.map(|webhook| describe(context, &webhook)).collect();
         webhooks.sort_by_key(|info| info.created_ms);
@@ -189,6 +202,7 @@ impl FeatureHandler for RevokeWebhook {
                 context.change(registers::webhook_revocation(webhook.account), &())?;
                 context.rerun_when_settled();
             }
+            // This server has everything that the requester has seen on other servers.
             None if context.is_caught_up() => {
                 let reason = text!(
                     "no-such-webhook",
@@ -196,7 +210,7 @@ impl FeatureHandler for RevokeWebhook {
                 );
                 return Err((ErrorReason::Unknown, reason));
             }
-            // The requester may have seen it on another server.
+            // The requester may have seen the webhook on another server.
             None => {
                 let reason = text!(
                     "syncing-changes",
@@ -209,19 +223,20 @@ impl FeatureHandler for RevokeWebhook {
     }
 }
 
-/// The accounts of these rooms' webhooks that have this name, including revoked ones. `name` must
-/// be case-folded, and may have the suffix: both `alerts` and `alerts~hook` work.
+/// The accounts of the webhooks in `rooms` that have this name, including revoked ones. `name` must
+/// be case-folded, and may end with [`NAME_SUFFIX`]: both `alerts` and `alerts~hook` work.
 pub(crate) fn authors_named(
     state: &ReplicatedState,
     name: &str,
-    within: &BTreeSet<RoomId>,
+    rooms: &BTreeSet<RoomId>,
 ) -> Vec<AccountId> {
     let name = name.strip_suffix(NAME_SUFFIX).unwrap_or(name);
     let named = StoredWebhook::all(state)
-        .filter(|webhook| within.contains(&webhook.room) && fold(&webhook.name) == name);
+        .filter(|webhook| rooms.contains(&webhook.room) && fold(&webhook.name) == name);
     named.map(|webhook| webhook.account).collect()
 }
 
+/// What a room's moderators are shown about a webhook.
 fn describe(context: &RequestContext<'_>, webhook: &StoredWebhook) -> WebhookInfo {
     WebhookInfoFields {
         id: webhook.id(),
@@ -233,7 +248,8 @@ fn describe(context: &RequestContext<'_>, webhook: &StoredWebhook) -> WebhookInf
     .build()
 }
 
-/// Charges for a pass over all webhooks. If this returns false, the request was refused as busy.
+/// Charges a pass over all webhooks to the server's rate limit for lists. Returns false if that is
+/// exhausted. The request has then been refused as busy, and its handler must only return.
 pub(crate) fn pay_scan(context: &mut RequestContext<'_>) -> bool {
     let entries = context.state().features(WEBHOOK, RoomId::cluster()).count();
     context.pay_list(entries)
@@ -243,12 +259,11 @@ pub(crate) fn pay_scan(context: &mut RequestContext<'_>) -> bool {
 fn check_capacity(context: &RequestContext<'_>, room: RoomId) -> Result<(), Refusal> {
     let state = context.state();
     let user = context.account();
-    let is_active_or_recent = |webhook: &StoredWebhook| {
-        (!webhook.is_revoked(state) && !state.is_deleted(webhook.room))
-            || context.clock_ms().saturating_sub(webhook.created_ms(state)) < RECENT_MS
+    let is_counted = |webhook: &StoredWebhook| {
+        let is_active = !webhook.is_revoked(state) && !state.is_deleted(webhook.room);
+        is_active || context.clock_ms().saturating_sub(webhook.created_ms(state)) < RECENT_MS
     };
-    let creators =
-        || StoredWebhook::all(state).filter(is_active_or_recent).map(|webhook| webhook.creator);
+    let counted = || StoredWebhook::all(state).filter(is_counted);
 
     let reason = if StoredWebhook::active_in(state, room).count() >= WEBHOOKS_PER_ROOM_MAX {
         text!(
@@ -256,14 +271,15 @@ fn check_capacity(context: &RequestContext<'_>, room: RoomId) -> Result<(), Refu
             "this room has reached the limit of {max} webhooks; revoke one",
             max = WEBHOOKS_PER_ROOM_MAX
         )
-    } else if creators().filter(|creator| *creator == user).count() >= STORED_PER_ACCOUNT_MAX {
+    } else if counted().filter(|webhook| webhook.creator == user).count() >= STORED_PER_ACCOUNT_MAX
+    {
         text!(
             "limit-own-webhooks",
             "you have reached the limit of {max} active or recent webhooks; ask \
              another moderator to create this one",
             max = STORED_PER_ACCOUNT_MAX
         )
-    } else if creators().count() >= STORED_MAX && owner(state) != Some(user) {
+    } else if counted().count() >= STORED_MAX && owner(state) != Some(user) {
         text!(
             "limit-webhooks",
             "the cluster has reached the limit of {max} webhooks; only its owner can \

@@ -1,4 +1,8 @@
-//! The request that posts a webhook's message. The HTTP gateway sends it for `POST /hooks/SECRET`.
+//! The requests that post a webhook's message, as an ordinary or as an urgent one.
+//!
+//! The HTTP gateway sends them for `POST /hooks/SECRET`. They need no attached session, because the
+//! secret in the request authorises them. A request with an empty text posts nothing, and only
+//! checks the secret.
 
 pub use chatty_protocol::features::room::webhooks::post::{
     PostUrgentWebhook, PostWebhook, RetryIds,
@@ -14,6 +18,7 @@ use crate::chat::registers;
 use crate::types::event::TEXT_BYTES_MAX;
 use crate::types::secret_link::SECRET_BYTES_MAX;
 
+/// Checks a webhook's secret, and posts the request's text unless that is empty.
 fn post_message(
     request: &PostWebhook,
     context: &mut RequestContext<'_>,
@@ -22,8 +27,11 @@ fn post_message(
     let state = context.state();
     let now_ms = context.clock_ms();
     let webhook = StoredWebhook::authenticate(state, context.token_key(), now_ms, &request.secret)?;
+
     if request.text.is_empty() {
-        if state.has(registers::paged_group(webhook.account)) {
+        // The gateway also learns whether this webhook pages, that is, alerts a user group.
+        let is_paging = state.has(registers::paged_group(webhook.account));
+        if is_paging {
             context.answer(WebhookPages::default().to_item());
         }
         context.done();
@@ -35,6 +43,7 @@ fn post_message(
 
 impl FeatureHandler for PostWebhook {
     const ACCESS: Access<Self> = Access::new(Scopes::ANONYMOUS, Needs::Secret, Audit::None);
+    // Costs are measured in messages.
     const COST: u64 = 1;
 
     fn texts(&self) -> Vec<TextField<'_>> {
@@ -45,7 +54,8 @@ impl FeatureHandler for PostWebhook {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        post_message(self, context, false)
+        let is_urgent = false;
+        post_message(self, context, is_urgent)
     }
 }
 
@@ -58,6 +68,7 @@ impl FeatureHandler for PostUrgentWebhook {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        post_message(&self.post, context, true)
+        let is_urgent = true;
+        post_message(&self.post, context, is_urgent)
     }
 }
