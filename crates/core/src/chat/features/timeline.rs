@@ -1,5 +1,15 @@
-//! Features about messages: history, edits, reactions, replies, pins, search, typing, read markers and unread
-//! counts.
+//! The handlers of requests about the messages in a conversation, grouped here by what they do:
+//!
+//! - Sending: `replies`, `urgent`, `tagged`, `files`, and `plans` for scheduled messages and
+//!   reminders.
+//! - Adding to a message: `annotations` for edits, deletions and reactions, `pins`, `polls` and
+//!   `previews`.
+//! - Reading: `history`, `read_messages`, `latest`, `file_list`, `search`, and `compare` for
+//!   checking a client's cache.
+//! - What is unread: `conversations`, `mark_read`, `activity` and `flags`.
+//! - What is never stored: `typing` and `signals`.
+//!
+//! A plain message is not a feature, and `chat/sessions/messages` handles it.
 
 pub mod activity;
 pub mod annotations;

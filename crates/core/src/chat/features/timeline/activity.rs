@@ -1,6 +1,12 @@
-//! A user's Activity: the messages that mention them, and the threads that they follow.
+//! The requests that read a user's *Activity*, which is their list of the messages that mention
+//! them and the threads that they follow.
 //!
-//! An item is unread until the user has seen it, whatever the room's read marker says: see `flags.rs`.
+//! [`WatchActivity`] subscribes to the unread items of that list, [`ListActivity`] returns a page
+//! of it, and [`GetThreads`] summarizes given threads. This file declares who may send these
+//! requests, and `chat/notifications/activity` does the work.
+//!
+//! An item is unread until the user has seen it, whatever the room's read marker says: see
+//! `flags.rs`.
 
 pub use chatty_protocol::features::timeline::activity::{
     ActivityItem, ActivityPage, ActivityUpdate, GetThreads, ITEMS_MAX, ListActivity, MarkedUnread,

@@ -1,10 +1,16 @@
 //! Editing, deleting and reacting to messages, in rooms and direct conversations.
 //!
-//! Each request writes an annotation, which is an event that refers to the message. The request is answered once the
-//! linked servers have the annotation too, so that it survives the loss of this server.
+//! Each request writes an annotation, which is an event that refers to the message. Of competing
+//! annotations, the one with the greatest ID wins.
 //!
-//! A handler first looks up the message with [`find`]. If that needs a disk read, the handler returns without
-//! responding, and runs again when the read is done.
+//! A handler first looks up the message with `find`. If that needs a disk read, the handler
+//! returns without responding, and runs again when the read is done. It ends with `annotate`, which
+//! responds once the linked servers have the annotation too. Before any other write, it calls
+//! `check_annotation`, so that it does not fail halfway.
+//!
+//! An *acknowledgement* is a check mark reaction that confirms an urgent message or an *alert*,
+//! which is the message of a webhook that pages a user group. It has its own rules for who may add
+//! it.
 
 pub use chatty_protocol::features::timeline::annotations::{
     ClearReaction, DeleteMessage, EMOJI_PER_USER_MAX, EditMessage, MessagesStale, REACTIONS_MAX,
@@ -67,7 +73,8 @@ impl FeatureHandler for EditMessage {
     }
 }
 
-/// Replaces a message's text, and responds. The caller must have checked [`authorize_edit`].
+/// Replaces a message's text, and responds. `trailer` is what the edit stores besides the text,
+/// such as an app's buttons. The caller must have checked [`authorize_edit`].
 pub(crate) fn edit(
     context: &mut RequestContext<'_>,
     message: Identity,
@@ -76,22 +83,27 @@ pub(crate) fn edit(
 ) -> Result<(), Refusal> {
     let Some(details) = find(context, message)? else { return Ok(()) };
     let old_text = context.found_text().to_owned();
-    // A poll may have no mark, and is then recognized by its text.
-    let kind = details.extensions.mark().or_else(|| Poll::parse(&old_text).map(|_| Kind::Poll));
-    let text = &edited_text(kind.unwrap_or_default(), &old_text, text)?;
+
+    // A message's mark is its recorded kind. A poll may have none, and is then known by its text.
+    let mark = details.extensions.mark();
+    let kind = mark.or_else(|| Poll::parse(&old_text).map(|_| Kind::Poll)).unwrap_or_default();
+    let new_text = edited_text(kind, &old_text, text)?;
 
     // A file's caption may be empty, so it is validated together with the file's label.
-    let labelled = details.file.map(|file| file.text_with(text));
-    validate_text(labelled.as_deref().unwrap_or(text))
+    let labelled = details.file.map(|file| file.text_with(&new_text));
+    validate_text(labelled.as_deref().unwrap_or(new_text.as_str()))
         .map_err(|reason| (ErrorReason::Invalid, reason))?;
 
     context.check_annotation(message.room)?;
-    previews::on_edit(context, message, &old_text, text)?;
+    previews::on_edit(context, message, &old_text, &new_text)?;
+
+    // The salt keeps the text from being guessed from its hash, once the edit is erased.
     let salt = context.next_salt();
-    context.annotate_with(message, AnnotationKind::Edit { text: text.to_owned(), salt }, trailer)
+    context.annotate_with(message, AnnotationKind::Edit { text: new_text, salt }, trailer)
 }
 
-/// The text to store for an edit of a message of this kind.
+/// The text to store when the user enters `text` as an edit of a message of this kind. Refuses the
+/// kinds that can't be edited.
 fn edited_text(kind: Kind, old_text: &str, text: &str) -> Result<String, Refusal> {
     let reason = match (kind, Content::new(kind, text)) {
         // Only the comment of a forwarded message can change. Its link stays the same.
@@ -144,6 +156,8 @@ impl FeatureHandler for DeleteMessage {
     const COST: u64 = cost::READ;
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
+        // On the run after the disk read: `find` would refuse a deleted message, but deleting it
+        // again succeeds.
         if context.lookup == MessageLookup::Deleted {
             context.done();
             return Ok(());
@@ -160,15 +174,17 @@ impl FeatureHandler for DeleteMessage {
         }
 
         pins::unpin_deleted(context, self.message)?;
-        let root = details.reply.map(|reply| reply.root);
-        context.annotate(self.message, AnnotationKind::Tombstone { root })
+        let thread_root = details.reply.map(|reply| reply.root);
+        context.annotate(self.message, AnnotationKind::Tombstone { root: thread_root })
     }
 }
 
+/// Checks that the requester can react in the conversation, or may be acknowledging a message.
 fn authorize_reaction(request: &React, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
     let room = request.message.room;
 
-    // A recipient who can read an urgent message can acknowledge it. The message has not been looked up yet, so the
+    // A recipient who can read an urgent message can acknowledge it. The message has not been
+    // looked up yet, so the
     // handler checks the permission again if it is not urgent.
     let may_be_acknowledgement = request.add && without_selector(&request.emoji) == ACKNOWLEDGEMENT;
     if may_be_acknowledgement && context.authorize(room, Permission::Read).is_ok() {
@@ -196,39 +212,43 @@ impl FeatureHandler for React {
         check_reaction(&self.emoji).map_err(|error| (ErrorReason::Invalid, error.into()))?;
         let room = self.message.room;
         let account = context.account();
-        // This refusal is held back, because acknowledging a message does not need the permission.
-        let permission = context.authorize_conversation(room, Permission::React);
+        // A refusal is held back for now, because an acknowledgement doesn't need this permission.
+        let react_permission = context.authorize_conversation(room, Permission::React);
 
         let Some(details) = find(context, self.message)? else { return Ok(()) };
-        if permission.is_ok() {
+        if react_permission.is_ok() {
+            // A reaction must not reopen a poll that was closed in an older data format.
             super::polls::renew_closing(context, self.message, &details)?;
         }
 
-        // On an alert, or on a message that is urgent for the requester, a check mark is an acknowledgement.
         let is_check_mark = without_selector(&self.emoji) == ACKNOWLEDGEMENT;
-        let is_urgent = details.attention.is_urgent_for(account);
+        let is_urgent_for_requester = details.attention.is_urgent_for(account);
+
+        // A person's check mark on an alert is an acknowledgement.
         if is_check_mark
             && !account.is_bot()
             && let Some(alert) = details.extensions.alert()
         {
-            // A member who was paged first can still acknowledge after a handover.
-            let was_paged = is_urgent && context.state().is_member(room, account);
+            // A member whom the alert paged can acknowledge it even if they have left the paged
+            // group since.
+            let was_paged = is_urgent_for_requester && context.state().is_member(room, account);
             if self.add && !was_paged {
                 paging::authorize_acknowledgement(context, room, &alert.group)?;
             }
             return write_acknowledgement(self, context);
         }
 
-        if is_check_mark && is_urgent {
-            // A user who can't react writes nothing once the message is acknowledged.
-            if permission.is_err() && !details.awaits_acknowledgement(account) {
+        // So is a check mark on a message that is urgent for the requester.
+        if is_check_mark && is_urgent_for_requester {
+            // A user who can't react writes nothing once they have acknowledged the message.
+            if react_permission.is_err() && !details.awaits_acknowledgement(account) {
                 context.done();
                 return Ok(());
             }
             return write_acknowledgement(self, context);
         }
 
-        permission?;
+        react_permission?;
         let reactions = details.annotations.unwrap_or_default().reactions;
         write_reaction(self, context, &reactions)
     }
@@ -258,8 +278,10 @@ fn write_reaction(
         withdraw_imported_reaction(context, request.message, reaction)?;
     }
 
-    // The annotation is written even if it changes nothing, because an earlier request may still arrive.
+    // An existing reaction's form of the emoji is reused, so that the two are counted together.
     let emoji = existing.map_or(&request.emoji, |reaction| &reaction.emoji).clone();
+    // This is written even if it changes nothing now, because it must win over an earlier request
+    // that may still arrive.
     context.annotate(request.message, AnnotationKind::Reaction { emoji, added: request.add })
 }
 
@@ -321,7 +343,8 @@ fn check_reaction_total(reactions: &[Reaction]) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Withdraws a reaction that the requester made before an import, so that it counts once and they can remove it.
+/// Withdraws this reaction in the name of each of the requester's imported identities that has it.
+/// Otherwise the requester would count twice, and could not remove the reaction.
 fn withdraw_imported_reaction(
     context: &mut RequestContext<'_>,
     message: Identity,
@@ -349,13 +372,15 @@ impl FeatureHandler for ClearReaction {
         vec![TextField { what: "emoji", text: &self.emoji, max: EMOJI_BYTES_MAX }]
     }
 
-    /// A message names only its first reactors, so this runs again until none are left.
+    /// Removes the reaction in the name of each user who made it. A message lists only the first of
+    /// those users, so the request runs again until the reaction is gone.
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Some(details) = find(context, self.message)? else { return Ok(()) };
-        let mut reactions = details.annotations.unwrap_or_default().reactions.into_iter();
-        let Some(Reaction { emoji, users, .. }) = reactions
-            .find(|reaction| without_selector(&reaction.emoji) == without_selector(&self.emoji))
-        else {
+        let reactions = details.annotations.unwrap_or_default().reactions;
+        let is_requested = |reaction: &Reaction| {
+            without_selector(&reaction.emoji) == without_selector(&self.emoji)
+        };
+        let Some(Reaction { emoji, users, .. }) = reactions.into_iter().find(is_requested) else {
             context.done();
             return Ok(());
         };
@@ -370,7 +395,8 @@ impl FeatureHandler for ClearReaction {
         );
 
         for (user, _) in users {
-            // The annotation with the greatest ID wins, so this one must exceed any that the user could have chosen.
+            // The annotation with the greatest ID wins, so this one must exceed any that the user
+            // could have chosen.
             let mid = Mid::at(context.latest_id_ms().saturating_add(1), context.random_bits());
             let removal = AnnotationKind::Reaction { emoji: emoji.clone(), added: false };
             context.annotate_as(user, mid, self.message, removal)?;
@@ -380,18 +406,22 @@ impl FeatureHandler for ClearReaction {
     }
 }
 
-/// An emoji without the variation selector that asks for a colour picture. Keyboards differ in whether they add it.
+/// An emoji without the variation selector that asks for a colour picture. Keyboards differ in
+/// whether they add it.
 fn without_selector(emoji: &str) -> String {
     emoji.replace('\u{fe0f}', "")
 }
 
-/// Looks up the message that a request refers to. `None` means that the request runs again after a
-/// disk read.
+/// Looks up the message that a request refers to, and refuses if it is deleted or missing.
+///
+/// `None` means that a disk read has started. The handler must then return without responding, and
+/// runs again with the result.
 pub(crate) fn find(
     context: &mut RequestContext<'_>,
     message: Identity,
 ) -> Result<Option<MessageDetails>, Refusal> {
     match context.find_message(message) {
+        // `Plans` and `Several` are the results of other kinds of lookup.
         MessageLookup::Unknown | MessageLookup::Plans(_) | MessageLookup::Several(_) => Ok(None),
         MessageLookup::Found(event) => Ok(Some(event.details())),
         MessageLookup::Deleted => {
@@ -401,7 +431,7 @@ pub(crate) fn find(
             ErrorReason::Unknown,
             text!("no-such-message", "that message does not exist, or has expired"),
         )),
-        // The requester may have seen it on another server.
+        // This server is behind, and the requester may have seen the message on another one.
         MessageLookup::Missing => Err((
             ErrorReason::Busy,
             text!("syncing-messages", "this server is still syncing recent messages; try again"),

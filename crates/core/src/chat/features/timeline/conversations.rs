@@ -1,5 +1,8 @@
-//! An account's rooms and direct conversations, with their unread counts. All devices share one
-//! count, derived from one read marker.
+//! The request that subscribes a session to its account's conversations: the rooms and direct
+//! conversations, each with its unread count. All devices of a user see the same counts, because
+//! they share one read marker for each conversation.
+//!
+//! `chat/sessions/delivery/follow.rs` sends the list, and then its changes.
 
 pub use chatty_protocol::features::timeline::conversations::{
     Conversation, ConversationKind, ConversationsUpdate, FollowAccount, LastMessage,
@@ -21,15 +24,22 @@ impl FeatureHandler for FollowAccount {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        if defaults::join_as_newcomer(context) {
+        // A new user first joins the chat's default rooms. The list must include them, so the
+        // request runs again once those joins are on disk.
+        let has_joined_rooms = defaults::join_as_newcomer(context);
+        if has_joined_rooms {
             context.rerun_when_durable();
             return Ok(());
         }
 
         let state = context.state();
         let account = context.account();
-        let entries = state.memberships(account).count() + state.directs(account).count();
-        if context.pay_list(entries) {
+        let conversation_count =
+            state.memberships(account).count() + state.directs(account).count();
+
+        // If the server's rate limit for lists is exhausted, `pay_list` refuses the request itself.
+        let is_paid = context.pay_list(conversation_count);
+        if is_paid {
             context.follow();
         }
         Ok(())
@@ -53,14 +63,18 @@ mod tests {
         let conversations = vec![];
         let gone = vec![room];
         let later = vec![room];
-        let mine = ConversationsUpdate { conversations, gone, read_upto, later };
-        let update = mine.to_raw();
-        assert_eq!(ConversationsUpdate::read(&update), Some(mine));
-        type Before = (Vec<Conversation>, Vec<RoomId>);
-        let (before, _) = postcard::take_from_bytes::<Before>(&update.what).unwrap();
-        assert_eq!(before, (vec![], vec![room]));
-        let payload = postcard::to_allocvec(&before).unwrap();
-        let sent = ConversationsUpdate { gone: vec![room], ..ConversationsUpdate::default() };
-        assert_eq!(ConversationsUpdate::read(&RawUpdate { what: payload, ..update }), Some(sent));
+        let update = ConversationsUpdate { conversations, gone, read_upto, later };
+        let raw = update.to_raw();
+        assert_eq!(ConversationsUpdate::read(&raw), Some(update));
+
+        // An older client reads only the first two fields.
+        type OldUpdate = (Vec<Conversation>, Vec<RoomId>);
+        let (old_update, _) = postcard::take_from_bytes::<OldUpdate>(&raw.what).unwrap();
+        assert_eq!(old_update, (vec![], vec![room]));
+
+        // An older server sends only those two, and the others are then empty.
+        let payload = postcard::to_allocvec(&old_update).unwrap();
+        let expected = ConversationsUpdate { gone: vec![room], ..ConversationsUpdate::default() };
+        assert_eq!(ConversationsUpdate::read(&RawUpdate { what: payload, ..raw }), Some(expected));
     }
 }

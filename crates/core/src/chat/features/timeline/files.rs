@@ -1,7 +1,12 @@
 //! Attachments: sending a file's message, storage limits, and tickets for transferring the bytes.
 //!
-//! A file's bytes travel separately from its message. A *ticket* is a sealed, expiring permission
-//! for one user to transfer one file, and their access is checked again when they use it.
+//! A file's message is sent first, and its bytes travel separately. A *ticket* is a sealed,
+//! expiring permission for one user to transfer one file. [`GetFileTickets`] issues tickets, and
+//! the user's access is checked again whenever one is used.
+//!
+//! Each account has a quota of bytes and of files. Its files are *stranded* if they are in rooms
+//! that it can no longer read, so that it can't delete them. Stranded files get a second quota of
+//! the same size, and only what exceeds that counts against the first.
 
 pub use chatty_protocol::features::timeline::files::{
     CheckUpload, FileAccess, FileSetting, FileTickets, GetFileTickets, SendFile,
@@ -29,15 +34,19 @@ use crate::types::translatable::Arg;
 use crate::wire::session::{ErrorReason, Line, ServerState};
 use crate::wire::transfer::{RefusalCode, TransferRefusal};
 
-/// A new message's file counts as being uploaded for this long, even before a piece has arrived.
-const UPLOAD_STARTS_MS: u64 = 60_000;
+/// A new message's file counts as being uploaded for this long, even before any bytes have arrived.
+const UPLOAD_GRACE_MS: u64 = 60_000;
 /// One account's limit on the number of files is the cluster's limit divided by this.
-const FILE_SHARES: usize = 5;
+const ACCOUNT_FILES_DIVISOR: usize = 5;
 
-/// Checks a file and the text of its message.
+/// Checks a file's description, and that the text of its message starts with the file's label, such
+/// as `[file: NAME, SIZE]`. Clients that don't know attachments show that label.
 pub(super) fn check_attachment(file: &Attachment, text: &str) -> Result<(), Refusal> {
     file.validate().map_err(|error| (ErrorReason::Invalid, error.into()))?;
-    if text != file.text_with(file.caption(text)) {
+
+    // `caption` removes the label if the text has it, and `text_with` always adds it.
+    let labelled_text = file.text_with(file.caption(text));
+    if text != labelled_text {
         return Err((ErrorReason::Invalid, "the text must start with the file's label".into()));
     }
     Ok(())
@@ -68,7 +77,8 @@ impl FeatureHandler for CheckUpload {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         context.check_file_limits(self.size).map_err(|(code, reason)| {
-            // This code makes the client try the other servers.
+            // Only this server's disk may be full. `Storage` makes the client try the other
+            // servers.
             let may_fit_elsewhere =
                 reason.code() == Some("file-disk-full") && context.link_count() > 0;
             let code = if may_fit_elsewhere { ErrorReason::Storage } else { code };
@@ -79,40 +89,52 @@ impl FeatureHandler for CheckUpload {
     }
 }
 
-/// Tells clients whether attachments are turned off. `None` if the size limit was never set.
+/// The update that tells clients whether attachments are turned off, which a size limit of 0 means.
+/// Returns `None` if the size limit was never set.
 pub(crate) fn file_setting(state: &ReplicatedState) -> Option<FileSetting> {
+    // The stored value is in normalized form, so it is compared with that form of 0.
     let is_off = state.cluster_setting(FILE_SIZE) == FILE_SIZE.kind.normalize("0");
     state.was_ever_set(FILE_SIZE).then(|| FileSetting::new(is_off))
 }
 
-/// An account's files that it can't delete, because it can no longer read their rooms.
+/// The number and size of an account's stranded files: those in rooms that it can no longer read.
 pub(crate) fn stranded(chat: &Chat, node: &Node, now: Now, account: AccountId) -> Usage {
     let now_ms = node.clock.client_time_ms(now);
     node.broadcast.files.usage_in(account, |room| !chat.access().may_read(now_ms, account, room))
 }
 
-/// Checks that an account may add a file of this size, which takes `bytes` with its thumbnail.
+/// Checks that an account may add a file.
+///
+/// `file_size` is the size of the file itself, and is compared with the limit for one file.
+/// `stored_bytes` also includes its thumbnail, and is compared with the space that is left.
 pub(crate) fn check_limits(
     node: &Node,
     account: AccountId,
     stranded: Usage,
-    size: u64,
-    bytes: u64,
+    file_size: u64,
+    stored_bytes: u64,
 ) -> Result<(), Refusal> {
     let limits = &node.config.limits;
     let ledger = &node.broadcast.files;
-    let account_limit = limits.account_file_bytes;
-    let cluster_limit = limits.cluster_file_bytes;
+    let account_bytes_max = limits.account_file_bytes;
+    let cluster_bytes_max = limits.cluster_file_bytes;
 
-    // Stranded files have a quota of their own. Without one, leaving rooms would let one account
-    // fill the cluster.
-    let own_allowance = account_limit.saturating_add(stranded.bytes.min(account_limit));
-    let own_left = own_allowance.saturating_sub(ledger.used_bytes(Some(account)));
-    let all_left = cluster_limit.saturating_sub(ledger.used_bytes(None));
+    // Stranded files are excused only up to one further quota. Otherwise one account could fill the
+    // cluster by leaving rooms.
+    let excused_bytes = stranded.bytes.min(account_bytes_max);
+    let account_allowance = account_bytes_max.saturating_add(excused_bytes);
+    let account_bytes_left = account_allowance.saturating_sub(ledger.used_bytes(Some(account)));
+    let cluster_bytes_left = cluster_bytes_max.saturating_sub(ledger.used_bytes(None));
 
-    let files_max = node.files_limit();
-    let own_files_max = files_max.div_ceil(FILE_SHARES);
-    let own_files = ledger.count_of(account).saturating_sub(stranded.files.min(own_files_max));
+    let cluster_files_max = node.files_limit();
+    let account_files_max = cluster_files_max.div_ceil(ACCOUNT_FILES_DIVISOR);
+    let excused_files = stranded.files.min(account_files_max);
+    let account_files = ledger.count_of(account).saturating_sub(excused_files);
+
+    let exceeds_account_bytes = stored_bytes > account_bytes_left;
+    let exceeds_account_files = account_files >= account_files_max;
+    let is_full_of_stranded = (exceeds_account_bytes && stranded.bytes > account_bytes_max)
+        || (exceeds_account_files && stranded.files > account_files_max);
 
     if bug!(FileLimitsIgnored) {
         return Ok(());
@@ -124,22 +146,21 @@ pub(crate) fn check_limits(
         ));
     }
 
-    let problem = if size > limits.file_bytes {
+    let reason = if file_size > limits.file_bytes {
         text!(
             "file-too-large",
             "the file is {size}, but the limit is {limit}; the server operator can raise the limit",
-            size = Arg::Bytes(size),
+            size = Arg::Bytes(file_size),
             limit = Arg::Bytes(limits.file_bytes)
         )
-    } else if (bytes > own_left && stranded.bytes > account_limit)
-        || (own_files >= own_files_max && stranded.files > own_files_max)
-    {
+    } else if is_full_of_stranded {
         text!(
             "file-account-stranded",
             "your files in rooms that you have left fill your storage; ask their moderators to delete some"
         )
-    } else if bytes > own_left {
-        let [size, left, limit] = [size, own_left, account_limit].map(Arg::Bytes);
+    } else if exceeds_account_bytes {
+        let [size, left, limit] =
+            [file_size, account_bytes_left, account_bytes_max].map(Arg::Bytes);
         text!(
             "file-account-full",
             "the file is {size}, but your account has {left} of {limit} left; delete some of your files first",
@@ -147,8 +168,9 @@ pub(crate) fn check_limits(
             left,
             limit
         )
-    } else if bytes > all_left {
-        let [size, left, limit] = [size, all_left, cluster_limit].map(Arg::Bytes);
+    } else if stored_bytes > cluster_bytes_left {
+        let [size, left, limit] =
+            [file_size, cluster_bytes_left, cluster_bytes_max].map(Arg::Bytes);
         text!(
             "file-storage-full",
             "the file is {size}, but the cluster has {left} of {limit} left; the server operator can raise the limit",
@@ -156,29 +178,29 @@ pub(crate) fn check_limits(
             left,
             limit
         )
-    } else if ledger.count() >= files_max {
+    } else if ledger.count() >= cluster_files_max {
         text!(
             "limit-files",
             "the file is {size}, but the cluster has reached the limit of {max} files; delete some first",
-            size = Arg::Bytes(size),
-            max = files_max
+            size = Arg::Bytes(file_size),
+            max = cluster_files_max
         )
-    } else if own_files >= own_files_max && !account.is_imported() {
+    } else if exceeds_account_files && !account.is_imported() {
         text!(
             "limit-own-files",
             "your account has reached the limit of {max} files; delete some first",
-            max = own_files_max
+            max = account_files_max
         )
-    } else if ledger.free_bytes.is_some_and(|free| bytes > free) {
+    } else if ledger.free_bytes.is_some_and(|free| stored_bytes > free) {
         text!(
             "file-disk-full",
             "the file is {size}, but this server's disk is nearly full; ask the server operator to free some space",
-            size = Arg::Bytes(size)
+            size = Arg::Bytes(file_size)
         )
     } else {
         return Ok(());
     };
-    Err((ErrorReason::Full, problem))
+    Err((ErrorReason::Full, reason))
 }
 
 impl FeatureHandler for GetFileTickets {
@@ -199,16 +221,18 @@ impl FeatureHandler for GetFileTickets {
 
         let bearer = context.bearer();
         let now_ms = context.clock_ms();
-        let access = |message: &MessageRef| {
+        let issue_ticket = |message: &MessageRef| {
             let identity = message.in_room(self.room);
-            let state = context.file_state(&identity);
-            let is_new = now_ms.saturating_sub(message.mid.unix_ms()) < UPLOAD_STARTS_MS;
+            let mut file_state = context.file_state(&identity);
+            let is_new = now_ms.saturating_sub(message.mid.unix_ms()) < UPLOAD_GRACE_MS;
+            if is_new && file_state == FileState::Incomplete {
+                file_state = FileState::Uploading;
+            }
 
-            let state = if is_new { state.max(FileState::Uploading) } else { state };
             let ticket = FileTicket::new(bearer, identity, now_ms);
-            FileAccess::new(*message, ticket.seal(context.token_key()), state)
+            FileAccess::new(*message, ticket.seal(context.token_key()), file_state)
         };
-        let tickets = FileTickets::new(self.room, self.messages.iter().map(access).collect());
+        let tickets = FileTickets::new(self.room, self.messages.iter().map(issue_ticket).collect());
         context.respond::<Self>(&tickets);
         Ok(())
     }
@@ -223,45 +247,55 @@ pub(crate) fn authorize_transfer(
     ticket: &FileTicket,
     entry: Option<&Line>,
 ) -> Result<(), TransferRefusal> {
+    // The only other kind of bearer is a server of the cluster, which may transfer any file.
     let Bearer::User(account, login) = ticket.bearer else { return Ok(()) };
     let forbidden = |reason: &str| TransferRefusal::new(RefusalCode::Forbidden, reason);
-    let behind = || TransferRefusal::new(RefusalCode::Unavailable, "this server is catching up");
+    let catching_up =
+        || TransferRefusal::new(RefusalCode::Unavailable, "this server is catching up");
+
     if ticket.expires_ms <= now_ms && !bug!(TicketNeverExpires) {
         return Err(TransferRefusal::new(RefusalCode::Expired, "this link has expired"));
     }
 
     // A server that is behind may not know yet that the user was removed.
     if node.reported_state() == ServerState::CatchingUp && !bug!(StaleServerServesFiles) {
-        return Err(behind());
+        return Err(catching_up());
     }
     if bug!(TicketKeepsAccess) {
         return Ok(());
     }
 
-    let checked = match bug!(TicketKeepsLogin) {
-        true => access::check_active(&chat.state, now_ms, account, Scope::Login),
-        false => check_credential(&chat.state, now_ms, account, Credential::of_ticket(login)),
+    // The ticket ends with the login or API token that asked for it.
+    let credential_check = if bug!(TicketKeepsLogin) {
+        access::check_active(&chat.state, now_ms, account, Scope::Login)
+    } else {
+        check_credential(&chat.state, now_ms, account, Credential::of_ticket(login))
     };
-    if let Err((code, reason)) = checked {
-        return Err(if code == ErrorReason::NotReady { behind() } else { forbidden(&reason) });
+    if let Err((code, reason)) = credential_check {
+        return Err(if code == ErrorReason::NotReady { catching_up() } else { forbidden(&reason) });
     }
 
+    // A conversation without a name is a direct one, or a room that this server doesn't know yet.
     // Tickets for a direct conversation are only issued to its two users, who never lose access.
     let room = ticket.message.room;
-    if chat.state.name(room).is_some()
-        && chat.check_access(now_ms, account, room, Permission::Download).is_err()
-    {
+    let is_known_room = chat.state.name(room).is_some();
+    if is_known_room && chat.check_access(now_ms, account, room, Permission::Download).is_err() {
         return Err(forbidden("you no longer have access to this room's files"));
     }
 
-    match entry {
-        // The disk shows a message before this server has decided whether to withhold it.
-        Some(entry) if !node.broadcast.durable().covers(entry.key().event()) => Err(behind()),
-        Some(entry) if chat.withheld.has(node, entry) && !bug!(WithheldFileServed) => Err(behind()),
-        // The access check above was skipped if this server doesn't know the message's room.
-        Some(entry) if entry.event.kind == Msg::KIND && chat.state.name(room).is_none() => {
-            Err(behind())
-        }
-        _ => Ok(()),
+    let Some(entry) = entry else { return Ok(()) };
+
+    // A message is withheld until this server knows who may read it. A disk read can find a message
+    // before the server has handled it and decided that.
+    let is_undecided = !node.broadcast.durable().covers(entry.key().event());
+    if is_undecided || (chat.withheld.has(node, entry) && !bug!(WithheldFileServed)) {
+        return Err(catching_up());
     }
+
+    // For a message in a room that this server doesn't know, access could not be checked above.
+    let is_room_message = entry.event.kind == Msg::KIND;
+    if is_room_message && !is_known_room {
+        return Err(catching_up());
+    }
+    Ok(())
 }

@@ -1,6 +1,16 @@
-//! What a user has seen, follows, saved or marked as unread. Only they can read these flags.
+//! The requests with which a user records what they have seen, followed, saved or marked as unread.
 //!
-//! Flags are stored on disk with the Activity index (`store/activity.rs`), not in registers.
+//! Two things track what a user has read. A conversation's *read marker* determines its unread
+//! count. The user's *Activity* lists their mentions and followed threads, and each item there
+//! stays unread until a flag says that it was seen.
+//!
+//! - [`SetFlags`] changes the flags of single messages.
+//! - [`MarkAllRead`] marks all of Activity as read, or whole conversations together with their
+//!   items.
+//! - [`MarkPosition`] only advances read markers. `Mark` in `mark_read.rs` also clears Activity.
+//!
+//! Only the user can read their flags. They are stored on disk with the Activity index
+//! (`store/activity.rs`), not in registers.
 
 pub use chatty_protocol::features::timeline::flags::{
     CHANGES_MAX, FlagChange, MarkAllRead, MarkPosition, SetFlags,
@@ -48,6 +58,7 @@ impl FeatureHandler for MarkPosition {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         super::mark_read::check_count(&self.shown)?;
+        // `shown` has the conversation and key of each entry that the client has displayed.
         context.mark(&self.shown)?;
         context.done();
         Ok(())

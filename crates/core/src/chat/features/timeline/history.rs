@@ -1,4 +1,8 @@
-//! Message history: a page of a room or of a direct conversation.
+//! The request for a page of message history, from a room or a direct conversation.
+//!
+//! A page has the newest entries before a given key, so a client scrolls back by passing the oldest
+//! key that it has. A room that doesn't exist, or is hidden from the requester, has an empty
+//! history.
 
 pub use chatty_protocol::features::timeline::history::History;
 
@@ -25,13 +29,17 @@ impl FeatureHandler for History {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        let room = match &self.of {
+        let conversation = match &self.of {
             Target::Room(name) => context.room_to_read(name)?,
             Target::Nick(nick) => context.direct_to_read(context.account_named(nick)?),
             Target::Account(other) => context.direct_to_read(*other),
         };
+
+        // Without a key, the page ends with the newest entry.
+        let before = self.before.unwrap_or(Key::MAX);
         let limit = self.limit.clamp(1, PAGE_LINES_MAX) as usize;
-        context.read_page(room, self.before.unwrap_or(Key::MAX), limit);
+        // The response is sent when the disk read is done.
+        context.read_page(conversation, before, limit);
         Ok(())
     }
 }

@@ -1,5 +1,11 @@
-//! Marks messages as displayed: direct messages stop being pending, a room's read marker advances, and the items in
-//! Activity that the server has up to there are cleared.
+//! The request with which a client reports the timeline entries that it has displayed. That has
+//! three effects:
+//!
+//! - Direct messages among them no longer wait to be delivered.
+//! - The read marker of each room advances, which lowers its unread count.
+//! - Mentions and thread replies up to those entries count as seen in the user's Activity list.
+//!
+//! `MarkPosition` in `flags.rs` has only the first two.
 
 pub use chatty_protocol::features::timeline::mark_read::Mark;
 
@@ -15,14 +21,16 @@ impl FeatureHandler for Mark {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_count(&self.shown)?;
-        let seen = context.mark(&self.shown)?;
-        context.clear_activity_upto(&seen);
+
+        // What an unattended client, such as a script, displays has not been seen by a person.
+        let seen_by_person = context.mark(&self.shown)?;
+        context.clear_activity_upto(&seen_by_person);
         context.done();
         Ok(())
     }
 }
 
-/// Checks the number of markers in a request.
+/// Refuses a request that reports too many entries. `shown` has the conversation and key of each.
 pub(super) fn check_count(shown: &[(RoomId, Key)]) -> Result<(), Refusal> {
     if shown.len() > MARKS_MAX {
         return Err((

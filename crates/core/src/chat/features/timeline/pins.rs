@@ -1,7 +1,9 @@
-//! Pinned messages, which a room's moderators keep visible to everyone.
+//! Pinned messages, which a room's moderators keep visible to everyone. This file handles the
+//! requests that pin, unpin and list them, and builds the updates that describe a room's pins.
 //!
-//! Each message that was ever pinned has a register in its room. The register holds the message's author and a
-//! [`Place`], which is `Up` while the message is pinned and `Down` once it is unpinned.
+//! Each message that was ever pinned has a register in its room, under the message's ID. The
+//! register holds the message's author and a [`Place`], which is `Up` while the message is pinned
+//! and `Down` once it is unpinned.
 
 pub use chatty_protocol::features::timeline::pins::{
     ListPins, PINS_MAX, Pin, PinCount, PinnedMessages, Place,
@@ -25,9 +27,10 @@ use crate::wire::session::ErrorReason;
 // `ListPins` responds with a single page, so all pinned messages must fit in one.
 const _: () = assert!(PINS_MAX * (BODY_BYTES_MAX + EVENT_OVERHEAD_BYTES) <= PAGE_BYTES_MAX);
 
-/// Counts a room's pins.
+/// The update that says how many messages are pinned in a room.
 pub(crate) fn pin_count(state: &ReplicatedState, room: RoomId) -> PinCount {
-    PinCount { room, lines: u16::try_from(pinned(state, room).count()).unwrap_or(u16::MAX) }
+    let count = pinned(state, room).count();
+    PinCount { room, lines: u16::try_from(count).unwrap_or(u16::MAX) }
 }
 
 /// The update that lists a room's pinned messages. Returns `None` if the room has never had a pin.
@@ -46,23 +49,24 @@ impl FeatureHandler for Pin {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let name = context.name_of(self.room)?;
-        let pinned: Vec<Identity> = pinned(context.state(), self.room).collect();
+        let pins: Vec<Identity> = pinned(context.state(), self.room).collect();
         let message = Identity { room: self.room, account: self.author, mid: self.line };
         let wants_pinned = self.place == Place::Up;
-        let is_pinned = match self.place {
-            Place::Up => pinned.contains(&message),
+        let is_pinned = if wants_pinned {
+            pins.contains(&message)
+        } else {
             // Ignore the author, so that a message that no longer exists can also be unpinned.
-            Place::Down => pinned.iter().any(|pin| pin.mid == self.line),
+            pins.iter().any(|pin| pin.mid == message.mid)
         };
 
-        let full = text!(
+        let too_many_pins = text!(
             "limit-pins",
             "{name} has reached the limit of {max} pins; unpin a message first",
             name,
             max = PINS_MAX
         );
-        if wants_pinned && !is_pinned && pinned.len() >= PINS_MAX {
-            return Err((ErrorReason::Full, full));
+        if wants_pinned && !is_pinned && pins.len() >= PINS_MAX {
+            return Err((ErrorReason::Full, too_many_pins));
         }
 
         // Only a server that has caught up can tell that the write is redundant.
@@ -71,8 +75,10 @@ impl FeatureHandler for Pin {
             return Ok(());
         }
 
-        let register = registers::pin(self.room, self.line);
-        context.require_capacity(register, PINS_MAX, full)?;
+        // Registers stay in memory after their messages are unpinned, so they have a limit too.
+        let register = registers::pin(self.room, message.mid);
+        context.require_capacity(register, PINS_MAX, too_many_pins)?;
+
         if wants_pinned {
             match context.find_message(message) {
                 MessageLookup::Found(_) => {}
@@ -101,6 +107,8 @@ pub(super) fn unpin_deleted(
         return Ok(());
     }
 
+    // Only the deletion itself carries the request's ID, by which a retry is recognized. So this is
+    // written without the session.
     let by = Author::without_session(context.account());
     let register = registers::pin(message.room, message.mid);
     context.change_as(by, register, &(message.account, Place::Down)).map(drop)
@@ -119,13 +127,17 @@ impl FeatureHandler for ListPins {
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
-        // The scan includes unpinned entries.
-        let entries = context.state().features(PINS, self.room).count();
-        if !context.pay_list(entries) {
+        // The cost includes the registers of unpinned messages, which are scanned too. If the
+        // server's rate limit for lists is exhausted, `pay_list` refuses the request itself.
+        let register_count = context.state().features(PINS, self.room).count();
+        if !context.pay_list(register_count) {
             return Ok(());
         }
+
         let messages = pinned(context.state(), self.room).collect();
-        context.read_entries(context.readable(self.room)?, messages);
+        let permit = context.readable(self.room)?;
+        // The response is sent when the messages have been read from disk.
+        context.read_entries(permit, messages);
         Ok(())
     }
 }
@@ -148,7 +160,7 @@ fn missing_message(name: &str, context: &RequestContext<'_>) -> Refusal {
     )
 }
 
-/// The pinned messages that are still retained.
+/// A room's pinned messages that are still retained.
 pub(crate) fn pinned(state: &ReplicatedState, room: RoomId) -> impl Iterator<Item = Identity> + '_ {
     state.subjects(PINS, room).filter_map(move |mid| pinned_message(state, room, Mid::new(mid)))
 }

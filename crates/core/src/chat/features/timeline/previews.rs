@@ -1,7 +1,13 @@
-//! Link previews. The server that accepts a message or an edit has its driver fetch the page, once.
+//! Link previews, which show the title and description of the first web page that a message links
+//! to.
 //!
-//! The core does no I/O itself: [`request`] queues a [`PreviewRequest`] for the driver, and
-//! [`store`] writes the result as an annotation of the message.
+//! The server that accepts a message or an edit fetches the page, once. The core does no I/O
+//! itself, so `request` queues a [`PreviewRequest`] for the *driver*, the event loop that runs the
+//! core. The driver passes the fetched page to `store`, which writes it as an annotation of the
+//! message.
+//!
+//! A preview is removed by an annotation without a page. Of a message's previews and removals, the
+//! one with the greatest ID wins, so this file chooses those IDs with care.
 
 pub use chatty_protocol::features::timeline::previews::RemovePreview;
 
@@ -43,23 +49,27 @@ pub struct PreviewRequest {
 /// The link to preview: the first one that doesn't lead to a message or a call, unless it is too
 /// long.
 fn first_link(text: &str) -> Option<String> {
-    let link = |span| match span {
-        // A link to a message is shown as a quotation.
-        Span::Link(link) if !link.contains("#message/") && !link.contains("/#call/") => Some(link),
+    // Clients show a link to a message as a quotation instead.
+    let is_message_or_call = |link: &str| link.contains("#message/") || link.contains("/#call/");
+
+    // Splitting a text into spans also finds mentions, which don't matter here.
+    let no_mentions = MentionMatcher::default();
+    let link = spans(text, &no_mentions).into_iter().find_map(|span| match span {
+        Span::Link(link) if !is_message_or_call(&link) => Some(link),
         _ => None,
-    };
-    spans(text, &MentionMatcher::default())
-        .into_iter()
-        .find_map(link)
-        .filter(|link| link.len() <= LINK_BYTES_MAX)
+    })?;
+    (link.len() <= LINK_BYTES_MAX).then_some(link)
 }
 
+/// Whether previews are switched on, and all servers are new enough to store them. They came in the
+/// same version as `PLANS_USED`.
 fn previews_enabled(node: &Node) -> bool {
     node.settings.stored.switch(LINK_PREVIEWS) == Some(true)
         && node.check_feature(registers::PLANS_USED).is_ok()
 }
 
-/// Asks for the preview of a text that a user has just written.
+/// Queues the fetch of the first link in a text that a user has just written. `cause` is the ID of
+/// the message or edit with that text. The messages of apps and webhooks get no preview.
 pub(crate) fn request(chat: &mut Chat, node: &Node, message: Identity, text: &str, cause: Mid) {
     let is_wanted = previews_enabled(node)
         && !message.account.is_bot()
@@ -69,15 +79,17 @@ pub(crate) fn request(chat: &mut Chat, node: &Node, message: Identity, text: &st
     }
     let Some(link) = first_link(text) else { return };
 
-    let servers =
+    let server_urls =
         node.members().all.iter().filter_map(|server| chat.listeners.web_address(&server.name));
-    let names = [PUBLIC_NAME, PREVIOUS_NAME].map(|setting| chat.state.cluster_setting(setting));
-    let own_addresses = servers.map(str::to_owned).chain(names.into_iter().flatten()).collect();
+    let public_names =
+        [PUBLIC_NAME, PREVIOUS_NAME].map(|setting| chat.state.cluster_setting(setting));
+    let own_addresses =
+        server_urls.map(str::to_owned).chain(public_names.into_iter().flatten()).collect();
     chat.preview_requests.push(PreviewRequest { message, link, own_addresses, cause });
 }
 
-/// Stores a fetched preview. Its ID directly follows that of the message or edit, so that it loses
-/// to any later removal.
+/// Stores a fetched preview in the name of the message's author. If that fails, the message just
+/// has no preview.
 pub(crate) fn store(
     chat: &mut Chat,
     node: &mut Node,
@@ -85,37 +97,49 @@ pub(crate) fn store(
     request: &PreviewRequest,
     page: PagePreview,
 ) {
-    if previews_enabled(node) && node.writable().is_ok() {
-        let mid = Mid::new(request.cause.bits().saturating_add(1));
-        let actor = (request.message.account, mid);
-        let note = (request.message, MessageNote::Preview(Some(page)).to_annotation());
-        _ = chat.append_annotation(node, now, Hlc::default(), actor, note, |_| Vec::new());
+    if !previews_enabled(node) || node.writable().is_err() {
+        return;
     }
+
+    // The preview's ID directly follows that of the message or edit, so that it loses to any later
+    // removal.
+    let mid = Mid::new(request.cause.bits().saturating_add(1));
+    let written_as = (request.message.account, mid);
+    let annotation = (request.message, MessageNote::Preview(Some(page)).to_annotation());
+
+    // No session has seen anything that the preview must follow, and no further bytes come after
+    // it.
+    let nothing_seen = Hlc::default();
+    let no_trailer = |_: usize| Vec::new();
+    _ = chat.append_annotation(node, now, nothing_seen, written_as, annotation, no_trailer);
 }
 
 /// Replaces the preview if an edit changes the first link.
 pub(super) fn on_edit(
     context: &mut RequestContext<'_>,
     message: Identity,
-    before: &str,
-    text: &str,
+    old_text: &str,
+    new_text: &str,
 ) -> Result<(), Refusal> {
-    let old_link = first_link(before);
-    let mid = context.mid.unwrap_or_default();
-    if !context.state().was_ever_set(LINK_PREVIEWS) || old_link == first_link(text) {
+    let old_link = first_link(old_text);
+    // Previews may be switched off now, but if they were ever on, the message may have one.
+    if !context.state().was_ever_set(LINK_PREVIEWS) || old_link == first_link(new_text) {
         return Ok(());
     }
 
+    let edit_mid = context.mid.unwrap_or_default();
     if old_link.is_some() && context.has_feature(registers::PLANS_USED) {
-        // The edit's own ID would make a retry skip the edit.
-        let earlier = Mid::new(mid.bits().saturating_sub(1));
+        // The removal gets the ID just before the edit's. With the same ID, a retry would take the
+        // removal for the edit, and skip the edit.
+        let removal_mid = Mid::new(edit_mid.bits().saturating_sub(1));
         let removal = MessageNote::Preview(None).to_annotation();
-        context.annotate_as(message.account, earlier, message, removal)?;
+        context.annotate_as(message.account, removal_mid, message, removal)?;
     }
-    context.request_preview(message, text, mid);
+    context.request_preview(message, new_text, edit_mid);
     Ok(())
 }
 
+/// Checks that the requester wrote the message, and can still read its conversation.
 fn authorize_removal(
     request: &RemovePreview,
     context: &mut RequestContext<'_>,

@@ -1,9 +1,11 @@
-//! Reads particular messages of a conversation: quotes, threads, links and what follows them.
+//! The request that reads a [`Selection`] of a conversation's messages, such as the messages that
+//! others quote, the replies in a thread, or those that follow a linked message.
+//!
+//! The response is a page, which is sent when the messages have been read from disk.
 
 pub use chatty_protocol::features::timeline::read_messages::{ReadMessages, SELECTED_MAX};
 
-use crate::chat::access::Permission;
-use crate::chat::access::Scope;
+use crate::chat::access::{Permission, Scope};
 use crate::chat::features::{FeatureHandler, Refusal, RequestContext, cost};
 use crate::chat::gate::{Access, Audit, Needs, Scopes};
 use crate::wire::session::ErrorReason;
@@ -24,14 +26,17 @@ impl FeatureHandler for ReadMessages {
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         check_selection(&self.selection)?;
-        context.read_selection(context.readable(self.room)?, self.selection.clone());
+        let permit = context.readable(self.room)?;
+        context.read_selection(permit, self.selection.clone());
         Ok(())
     }
 }
 
-/// Refuses a selection that is too large.
+/// Refuses a selection that lists too many individual messages.
 pub(crate) fn check_selection(selection: &Selection) -> Result<(), Refusal> {
-    if matches!(selection, Selection::These(all) if all.len() > SELECTED_MAX) {
+    if let Selection::These(messages) = selection
+        && messages.len() > SELECTED_MAX
+    {
         return Err((
             ErrorReason::Invalid,
             format!("request at most {SELECTED_MAX} messages at once").into(),

@@ -1,4 +1,7 @@
-//! Searches the messages that the requester may read.
+//! The request that searches the messages that the requester may read.
+//!
+//! This file declares who may send it and how long its fields may be.
+//! `chat/sessions/request/search.rs` runs the search and responds.
 
 pub use chatty_protocol::features::timeline::search::{
     HITS_MAX, QUERY_BYTES_MAX, Search, SearchHit, SearchResults,
@@ -17,6 +20,7 @@ impl FeatureHandler for Search {
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let mut texts = vec![TextField { what: "query", text: &self.query, max: QUERY_BYTES_MAX }];
+        // The search may be limited to one conversation, and to one author.
         if let Some(Target::Room(name) | Target::Nick(name)) = &self.within {
             texts.push(TextField::name(name));
         }

@@ -1,5 +1,11 @@
-//! Typing indicators. They are ephemeral: servers pass them on and store nothing, and each client
-//! hides one after [`TYPING_LASTS`].
+//! Typing indicators. Servers pass them on and store nothing, and each client hides one after
+//! [`TYPING_LASTS`]. An app can send a *status* with its indicator, a text that says what it is
+//! doing.
+//!
+//! The typist's server shows an indicator to its own sessions, and broadcasts it to the other
+//! servers as an ephemeral event. That event names the latest *access changes*, such as bans. A
+//! server that lacks one of them drops the indicator, because it might reach someone who was
+//! removed.
 
 pub use chatty_protocol::features::timeline::typing::{
     StartTyping, TYPING_LASTS, TYPING_REPEAT, Typing,
@@ -14,7 +20,8 @@ use crate::types::id::{AccountId, EventId, RoomId};
 use crate::types::to_bytes;
 use crate::wire::frame::RawEphemeral;
 
-/// The number of its ephemeral event, whose payload is the access changes that it depends on, and then any status.
+/// The number of the ephemeral event that carries an indicator to other servers. Its payload is the
+/// IDs of the access changes, followed by the status if there is one.
 pub(crate) const TYPING_EVENT: u16 = 7;
 
 impl FeatureHandler for StartTyping {
@@ -34,24 +41,34 @@ impl FeatureHandler for StartTyping {
 /// Shows the requester as typing, or with an app's status, and responds.
 pub(crate) fn announce(context: &mut RequestContext<'_>, room: RoomId, status: Option<String>) {
     let account = context.account();
-    let in_room = context.state().direct_with(room, account).is_none().then_some(room);
-    let mut payload = to_bytes(&context.newest_access_changes(in_room));
-    payload.extend(status.iter().flat_map(to_bytes));
+    let is_direct = context.state().direct_with(room, account).is_some();
+    let room_unless_direct = if is_direct { None } else { Some(room) };
+    let access_changes = context.newest_access_changes(room_unless_direct);
+
+    let mut payload = to_bytes(&access_changes);
+    if let Some(status) = &status {
+        payload.extend(to_bytes(status));
+    }
 
     context.broadcast(RawEphemeral { account, room, number: TYPING_EVENT, what: payload });
     context.show_typing(room, status);
     context.done();
 }
 
-/// Shows another server's indicator, unless this one may not know yet who was removed.
+/// Shows an indicator from another server, if this server has all the access changes that it names.
 pub(crate) fn on_remote(chat: &mut Chat, node: &mut Node, event: &RawEphemeral) {
-    let Ok((access, rest)) = postcard::take_from_bytes::<Vec<EventId>>(&event.what) else { return };
-    if chat.withheld.has_all(node, &access) {
-        show(chat, node, event.room, event.account, postcard::from_bytes(rest).ok());
+    let decoded = postcard::take_from_bytes::<Vec<EventId>>(&event.what);
+    let Ok((access_changes, rest)) = decoded else { return };
+
+    if chat.withheld.has_all(node, &access_changes) {
+        // Without a status, no bytes are left, and decoding fails.
+        let status = postcard::from_bytes::<String>(rest).ok();
+        show(chat, node, event.room, event.account, status);
     }
 }
 
-/// Tells the sessions on this server that a user is typing.
+/// Tells this server's sessions in a conversation that `account` is typing. That user's own
+/// sessions are left out, and so are those that have a backlog of unsent items.
 pub(crate) fn show(
     chat: &mut Chat,
     node: &mut Node,

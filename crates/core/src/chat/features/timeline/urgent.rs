@@ -1,4 +1,10 @@
-//! Sending a message that is urgent or stays in its thread, and asking which sites lack a message.
+//! Two requests that urgent messages need.
+//!
+//! [`SendMessage`] is the most general way to send a message. The message can be urgent, have a
+//! file, or be a reply that is shown only in its thread.
+//!
+//! [`GetMissingSites`] tells a sender where their message has not arrived yet. A *site* is a group
+//! of servers at one location, and it has a message as soon as one of those servers does.
 
 use std::collections::BTreeMap;
 
@@ -19,6 +25,7 @@ impl FeatureHandler for SendMessage {
         Needs::Permit(Permission::Say),
         Audit::None,
     );
+    // Costs are measured in messages.
     const COST: u64 = 1;
 
     fn cost(&self) -> u64 {
@@ -27,17 +34,22 @@ impl FeatureHandler for SendMessage {
 
     fn texts(&self) -> Vec<TextField<'_>> {
         let mut texts = message_texts(&self.to, &self.text);
-        let names = self.file.iter().flat_map(|file| [&file.name, &file.media_type]);
-        texts.extend(names.map(|name| TextField::name(name)));
+        if let Some(file) = &self.file {
+            texts.extend([TextField::name(&file.name), TextField::name(&file.media_type)]);
+        }
         texts
     }
 
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let Self { to, text, level, reply, file, is_thread_only, is_urgent, .. } = self.clone();
-        file.iter().try_for_each(|file| check_attachment(file, &text))?;
-        let mut extras = Extras::new(reply, file.map(|file| *file));
+        if let Some(file) = &file {
+            check_attachment(file, &text)?;
+        }
+
+        let mut extras = Extras::new(reply, file.map(|boxed| *boxed));
         extras.is_thread_only = is_thread_only && reply.is_some();
         extras.is_urgent = is_urgent;
+        // The mark says whether the text is meant as a poll, for example.
         extras.kind = self.extensions.mark();
         context.send_message(to, text, level, extras);
         Ok(())
@@ -55,13 +67,16 @@ impl FeatureHandler for GetMissingSites {
     fn execute(&self, context: &mut RequestContext<'_>) -> Result<(), Refusal> {
         let members = context.members();
         let event = self.key.event();
-        let mut has_it: BTreeMap<Option<&ServerName>, bool> = BTreeMap::new();
+
+        // The main site has no name, so its key is `None`.
+        let mut site_has_message: BTreeMap<Option<&ServerName>, bool> = BTreeMap::new();
         for server in &members.all {
-            *has_it.entry(members.site(&server.name)).or_default() |=
-                context.is_on_disk_of(&server.name, event);
+            let site = members.site(&server.name);
+            let server_has_message = context.is_on_disk_of(&server.name, event);
+            *site_has_message.entry(site).or_default() |= server_has_message;
         }
 
-        let missing = has_it.into_iter().filter(|(_, has_it)| !has_it);
+        let missing = site_has_message.into_iter().filter(|(_, has_message)| !has_message);
         let names =
             missing.map(|(site, _)| site.map_or("the main site", ServerName::as_str).to_owned());
         let sites = MissingSites::new(self.key, names.collect());
