@@ -1,21 +1,32 @@
-//! Decides which messages are pushed to which subscriptions, when, and by which server. It also
-//! sends "alerts", which notify connected users through their sessions.
+//! Decides which messages are sent as push notifications, when, and by which server. The driver,
+//! which does the server's I/O, sends each push to a *subscription*: a user's browser, or their
+//! topic at ntfy, a service that notifies phones.
 //!
-//! Every server schedules a push for each new message that may notify a subscriber. The linked
-//! servers are ranked for each account. The first waits [`FIRST_DELAY`], so that a user who is
-//! looking can read the message, then sends the push and tells the others. Each later one waits
-//! [`RANK_DELAY`] longer, and sends only if it has not been told. No server depends on another, so
-//! a push survives any one of them, and goes twice if its sender dies before telling or is cut off.
+//! Every server schedules a push for each new message that may notify a subscriber, and the servers
+//! take turns. For each account, the linked servers are ranked. The first waits [`FIRST_DELAY`], so
+//! that a user who is looking can read the message. It then sends the push, and tells the others in
+//! a *notice*. Each later server waits [`RANK_DELAY`] longer, and sends only if it has no notice.
+//! So a push survives the loss of any server, but goes twice if its sender's notice is lost.
+//!
+//! Other terms:
+//!
+//! - A *round* is one notification of an urgent message, which is repeated until it is
+//!   acknowledged. Round 0 is the message itself.
+//! - A *plan* is a reminder that a user has set, or a message that they have scheduled.
+//! - A *session alert* notifies a connected user through their session.
+//! - A *webhook alert* is a message in which a paging webhook reports a problem. A *page* is an
+//!   urgent notification about webhook alerts, for the people on call.
+//!
+//! The submodules:
 //!
 //! - `interests.rs`: an index of whom a message may notify
-//! - `rules.rs`: whether it does, by push or by alert
+//! - `rules.rs`: whether a message notifies a given user
 //! - `decision.rs`: whether a push that is due is sent
 //! - `pacing.rs`: fewer pushes for a conversation that stays unread
 //! - `notices.rs`: what servers tell each other
-//! - `alerts.rs`: notifying connected sessions, which also works with push turned off
-//! - `reminders.rs`: repeating urgent messages
-//! - `open_alerts.rs`, `on_call.rs` and `pages.rs`: paging the people on call. There, an "alert" is
-//!   a message in which a paging webhook reports a problem.
+//! - `alerts.rs`: session alerts, which also work with push turned off
+//! - `reminders.rs`: the rounds of urgent messages
+//! - `open_alerts.rs`, `on_call.rs` and `pages.rs`: webhook alerts and pages
 
 mod alerts;
 mod decision;
@@ -53,27 +64,27 @@ use crate::types::translatable::Text;
 use crate::wire::frame::RawEphemeral;
 use crate::wire::session::{Line, ServerState};
 
-use alerts::Alerts;
+use alerts::SessionAlerts;
 use decision::Decision;
-
 use notices::{Notice, Notices};
 use open_alerts::OpenAlerts;
 use pages::Pages;
-use reminders::Reminders;
-use rules::{Medium, Message, Recipient};
+use reminders::{FIRST_ROUND, Reminders};
+use rules::{Medium, Message, Plan, Recipient};
 
 pub(super) use interests::Interests;
 pub(super) use rules::is_missed;
 
-/// How long the first-ranked server waits.
+/// How long the first-ranked server waits before it sends a push.
 pub const FIRST_DELAY: Duration = Duration::from_secs(3);
 /// How much longer each server waits than the one ranked before it.
 pub const RANK_DELAY: Duration = Duration::from_secs(10);
-/// Older messages are not pushed, unless they are urgent.
+/// The greatest age at which a message is still pushed, unless it is urgent.
 pub const AGE_MAX_MS: u64 = 3_600_000;
-/// The delay after a first failure. It doubles with each further one.
+/// The delay before a failed push is retried. It doubles with each further failure.
 pub const RETRY_DELAY: Duration = Duration::from_secs(30);
-/// How often a push is considered again while this server lacks the events to decide.
+/// How soon a notification is considered again while this server lacks the events to decide. It is
+/// also the shortest pause that a push service can ask for.
 const RECHECK_DELAY: Duration = Duration::from_secs(1);
 /// The maximum number of messages with scheduled pushes. Further messages are not pushed.
 const MESSAGES_MAX: usize = 10_000;
@@ -89,7 +100,10 @@ const TASKS_PER_TICK: usize = 128;
 /// The maximum number of keys kept for a message that several servers accepted.
 const KEYS_MAX: usize = 5;
 
-/// A server's state for notifications.
+/// A server's state for pushes, session alerts and pages.
+///
+/// A [`Task`] waits in `scheduled` until it is due, and is in `in_flight` while its push is being
+/// sent. If a failed push is to be retried, the task returns to `scheduled`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Pushes {
     /// `None` if push is turned off.
@@ -99,9 +113,13 @@ pub(crate) struct Pushes {
     pub(crate) reminders: Reminders,
     pub(crate) open_alerts: OpenAlerts,
     pages: Pages,
-    alerts: Alerts,
+    session_alerts: SessionAlerts,
+    /// The messages that the tasks refer to. A deleted message is removed at once, and its tasks
+    /// are dropped when they are due.
     messages: BTreeMap<Identity, PendingMessage>,
+    /// The waiting tasks, ordered by the time at which they are due.
     scheduled: BTreeSet<(Time, Task)>,
+    /// The tasks whose pushes are being sent.
     in_flight: BTreeMap<PushId, Task>,
     /// The number of scheduled and in-flight tasks of each account that has any.
     account_tasks: BTreeMap<AccountId, usize>,
@@ -110,8 +128,9 @@ pub(crate) struct Pushes {
     pacing: pacing::Pacing,
     /// The test notifications in flight, and the requests that wait for their outcomes.
     tests: BTreeMap<PushId, Test>,
+    /// The number of the latest [`PushId`]. Tasks, tests and pages share the sequence.
     last_id: u64,
-    /// Nothing is decided before this time.
+    /// No task is decided before this time. It is set while this server is catching up.
     held_until: Time,
 }
 
@@ -125,8 +144,9 @@ pub(crate) struct Test {
 }
 
 impl Test {
+    /// The response to the request: success, or an error that tells the user what to do.
     fn result(&self, outcome: PushOutcome) -> Result<(), Text> {
-        Err(match outcome {
+        let error = match outcome {
             PushOutcome::Accepted => return Ok(()),
             PushOutcome::Gone => text!(
                 "push-gone",
@@ -150,32 +170,37 @@ impl Test {
                 "push-rejected",
                 "the push service rejected it; ask the operator to read the server's log"
             ),
-        })
+        };
+        Err(error)
     }
 }
 
 /// A message that has pushes scheduled or in flight, with its latest edits applied.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct PendingMessage {
-    entry: Line,
-    /// All keys under which it may have been read or pushed.
+    line: Line,
+    /// All keys under which the message may have been read or pushed. It has several if the client
+    /// resent it to other servers.
     keys: Vec<Key>,
-    /// How many tasks refer to it.
-    tasks: usize,
+    /// How many tasks refer to the message.
+    task_count: usize,
 }
 
-/// One message for one subscription.
+/// The job of pushing one message to one subscription.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Task {
-    /// Orders the tasks that are due at the same time.
+    /// The message's key. As the first field, it orders the tasks that are due at the same time.
     key: Key,
     message: Identity,
     recipient: Recipient,
     subscription: SubscriptionId,
+    /// How many attempts have failed so far.
     failures: u32,
 }
 
 impl Pushes {
+    /// Builds the state when the server starts. Scheduled pushes do not survive a restart, but
+    /// urgent messages and webhook alerts are read from the disk again.
     pub(crate) fn load(state: &ReplicatedState, loaded: &LoadedState, now: Time) -> Self {
         let interests = Interests::load(state, loaded);
         let mut pushes = Self { interests, pages: Pages::starting_at(now), ..Self::default() };
@@ -184,18 +209,20 @@ impl Pushes {
         pushes
     }
 
+    /// When [`Self::handle_timeout`] next has something to do.
     pub(crate) fn next_deadline(&self) -> Option<Time> {
-        let parts = [
-            self.next_push(),
+        let deadlines = [
+            self.next_task_due(),
             self.reminders.next_deadline(),
-            self.alerts.next_deadline(),
+            self.session_alerts.next_deadline(),
             self.open_alerts.next_deadline(),
             self.pages.next_deadline(),
         ];
-        parts.into_iter().flatten().min()
+        deadlines.into_iter().flatten().min()
     }
 
-    /// Whether this server would send to a subscription.
+    /// Whether push is turned on, and the subscription's endpoint is one that this server may send
+    /// to.
     pub(crate) fn allows(&self, subscription: &Subscription) -> bool {
         let hosts = self.settings.as_ref().map(|settings| &settings.extra_hosts);
         hosts.is_some_and(|hosts| Endpoint::parse(&subscription.endpoint, hosts).is_ok())
@@ -204,25 +231,27 @@ impl Pushes {
     /// Handles a change to an account's subscriptions.
     pub(crate) fn on_subscribed(&mut self, state: &ReplicatedState, account: AccountId) {
         self.interests.add_subscriber(state, account);
-        self.pages.on_working(account, None);
+        self.pages.forget_all_failures(account);
     }
 
     /// Handles another server's notice.
     pub(crate) fn on_notice(&mut self, now_ms: u64, event: &RawEphemeral) {
         let Ok(notice) = postcard::from_bytes(&event.what) else { return };
         if let Notice::Paged { subscription, .. } | Notice::Working { subscription } = notice {
-            self.pages.on_working(event.account, Some(subscription));
+            // The other server got through to the subscription.
+            self.pages.forget_failures(event.account, subscription);
         }
         self.notices.record(now_ms, event.account, notice);
     }
 
+    /// Handles the result of a disk read of webhook alerts.
     pub(crate) fn on_alerts_read(&mut self, now: Time, rows: Rows) {
         self.open_alerts.on_read(now, rows);
         self.pages.wake(now);
     }
 
-    /// When the next push can be decided, or `None` if none waits or too many are in flight.
-    fn next_push(&self) -> Option<Time> {
+    /// When the next task can be decided, or `None` if none waits or too many are in flight.
+    fn next_task_due(&self) -> Option<Time> {
         if self.in_flight.len() >= IN_FLIGHT_MAX {
             return None;
         }
@@ -230,13 +259,13 @@ impl Pushes {
         Some(self.held_until.max(*due))
     }
 
-    /// The next push for the driver to send.
+    /// Takes the next push for the driver to send.
     pub(crate) fn poll(&mut self) -> Option<Push> {
         self.outbox.pop_front()
     }
 
-    /// Sends a test notification, whose outcome answers the request. Returns false if too many are
-    /// in flight, or if the session already has one.
+    /// Queues a test notification, whose outcome answers the request. Returns `false`, and queues
+    /// nothing, if too many tests are in flight or the session already has one.
     pub(crate) fn send_test(&mut self, test: Test, time_ms: u64, web_address: String) -> bool {
         if self.tests.len() >= IN_FLIGHT_MAX
             || self.tests.values().any(|other| other.session == test.session)
@@ -246,30 +275,26 @@ impl Pushes {
 
         self.last_id += 1;
         let id = PushId(self.last_id);
-        let message = Identity::of_change(AccountId::new(0), Mid::default());
-        let author = "chatty".into();
-        let text = "This is a test notification.".into();
-        self.outbox.push_back(
-            PushFields {
-                id,
-                subscription: test.subscription.clone(),
-                message,
-                room: None,
-                author,
-                text,
-                file: None,
-                time_ms,
-                urgency: Urgency::High,
-                urgent_round: None,
-                is_test: true,
-                occasion: None,
-                author_label: Text::default(),
-                summary: Text::default(),
-                is_call: false,
-                web_address,
-            }
-            .build(),
-        );
+        let push = PushFields {
+            id,
+            subscription: test.subscription.clone(),
+            // A test is about no message, so this is an ID that no message can have.
+            message: Identity::of_change(AccountId::new(0), Mid::default()),
+            room: None,
+            author: "chatty".into(),
+            text: "This is a test notification.".into(),
+            file: None,
+            time_ms,
+            urgency: Urgency::High,
+            urgent_round: None,
+            is_test: true,
+            occasion: None,
+            author_label: Text::default(),
+            summary: Text::default(),
+            is_call: false,
+            web_address,
+        };
+        self.outbox.push_back(push.build());
         self.tests.insert(id, test);
         true
     }
@@ -282,9 +307,9 @@ impl Pushes {
             self.account_tasks.insert(account, left);
         }
 
-        let Some(message) = self.messages.get_mut(&task.message) else { return };
-        message.tasks -= 1;
-        if message.tasks == 0 {
+        let Some(pending) = self.messages.get_mut(&task.message) else { return };
+        pending.task_count -= 1;
+        if pending.task_count == 0 {
             self.messages.remove(&task.message);
         }
     }
@@ -295,8 +320,9 @@ impl Pushes {
         assert!(self.in_flight.len() <= IN_FLIGHT_MAX, "too many pushes are being sent");
 
         let tasks = || self.scheduled.iter().map(|(_, task)| task).chain(self.in_flight.values());
+        // The tasks of a deleted message outlive the message's entry.
         let live = tasks().filter(|task| self.messages.contains_key(&task.message)).count();
-        let counted: usize = self.messages.values().map(|message| message.tasks).sum();
+        let counted: usize = self.messages.values().map(|pending| pending.task_count).sum();
         assert_eq!(live, counted, "each message counts its pushes");
         assert_eq!(
             tasks().count(),
@@ -305,13 +331,14 @@ impl Pushes {
         );
         self.notices.assert_invariants();
         self.reminders.assert_invariants();
-        self.alerts.assert_invariants();
+        self.session_alerts.assert_invariants();
         self.open_alerts.assert_invariants();
         self.pages.assert_invariants();
     }
 }
 
-/// A server's rendezvous hash for an account. The highest ranks first.
+/// A server's score for an account, by rendezvous hashing. The server with the highest score ranks
+/// first.
 pub fn rank_score(account: AccountId, server: &ServerName) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new();
     hasher.update(&account.to_bytes()).update(server.as_str().as_bytes()).finalize().into()
@@ -319,8 +346,8 @@ pub fn rank_score(account: AccountId, server: &ServerName) -> [u8; 32] {
 
 /// How many linked servers rank before this one for an account.
 pub(super) fn rank(node: &Node, account: AccountId) -> u32 {
-    let own = rank_score(account, &node.config.me.slot);
-    node.links.values().filter(|peer| rank_score(account, &peer.slot) > own).count() as u32
+    let own_score = rank_score(account, &node.config.me.slot);
+    node.links.values().filter(|peer| rank_score(account, &peer.slot) > own_score).count() as u32
 }
 
 /// How long this server leaves an account's pushes to the servers that rank before it.
@@ -340,7 +367,7 @@ impl Pushes {
         committed: &Committed,
     ) -> Vec<Effect> {
         for (entry, outcome) in batch.entries.iter().zip(&committed.outcomes) {
-            let Some(message) = entry.event.identity() else { continue };
+            let Some(identity) = entry.event.identity() else { continue };
             let line = Line { origin: entry.log.origin, event: entry.event.clone() };
             if *outcome == Outcome::New && (!line.origin.is_import() || bug!(ImportPushed)) {
                 self.on_new_message(context, node, now, &line, committed);
@@ -348,33 +375,39 @@ impl Pushes {
             }
 
             // Several servers can accept the same message, and each gives it a key of its own.
-            if let Some(pending) = self.messages.get_mut(&message)
+            if let Some(pending) = self.messages.get_mut(&identity)
                 && pending.keys.len() < KEYS_MAX
             {
                 pending.keys.push(line.key());
             }
 
+            // This copy has an earlier key than the known one, so the message moves to it.
             if matches!(outcome, Outcome::Moved { .. }) {
-                self.reminders.moved(&message, line);
+                self.reminders.on_moved(&identity, line);
             }
         }
 
         self.open_alerts.on_persisted(context.state, now.time, batch, committed);
-        let Pushes { messages, reminders, alerts, .. } = self;
-        for (message, annotations) in committed.annotated.iter().filter(|_| !bug!(PushDeleted)) {
-            if annotations.is_deleted {
-                messages.remove(message);
-            } else if let Some(pending) = messages.get_mut(message) {
-                pending.entry = pending.entry.refreshed(annotations);
-            }
-        }
-
-        reminders.refresh(now.time, &committed.annotated);
-        reminders.plan_load(context.state, now.time);
-        alerts.refresh(&committed.annotated);
-        self.due_alerts(context, node, now)
+        self.refresh_messages(committed);
+        self.reminders.refresh(now.time, &committed.annotated);
+        self.reminders.plan_load(context.state, now.time);
+        self.session_alerts.refresh(&committed.annotated);
+        self.take_session_alerts(context, node, now)
     }
 
+    /// Applies a batch's edits, deletions and reactions to the messages that have tasks.
+    fn refresh_messages(&mut self, committed: &Committed) {
+        for (identity, annotations) in committed.annotated.iter().filter(|_| !bug!(PushDeleted)) {
+            if annotations.is_deleted {
+                self.messages.remove(identity);
+            } else if let Some(pending) = self.messages.get_mut(identity) {
+                pending.line = pending.line.refreshed(annotations);
+            }
+        }
+    }
+
+    /// Queues a new message's session alert and schedules its pushes. If the message is urgent,
+    /// this also sets the timer for its next round.
     fn on_new_message(
         &mut self,
         context: &Context<'_>,
@@ -386,20 +419,22 @@ impl Pushes {
         let message = Message::new(line);
         let now_ms = node.clock.client_time_ms(now);
 
-        // A paging webhook's alert reaches the people on call through `pages.rs`. It notifies
-        // everyone else like an ordinary message.
-        let is_alert = line.event.is_alert();
-        let is_urgent = message.details.attention.is_urgent() && !is_alert;
+        // A webhook alert reaches the people on call through `pages.rs`. Here it is only pushed to
+        // everyone else, like an ordinary message.
+        let is_webhook_alert = line.event.is_alert();
+        let is_urgent = message.details.attention.is_urgent() && !is_webhook_alert;
         if message.is_too_old(now_ms, Medium::Push, is_urgent) {
             return;
         }
 
-        let root = message.details.reply.map(|reply| reply.root.in_room(line.event.room));
-        let followers = root.and_then(|root| committed.thread_followers.get(&root));
+        // A reply notifies the followers of its thread. They are sorted for a binary search.
+        let thread_root = message.details.reply.map(|reply| reply.root.in_room(line.event.room));
+        let followers = thread_root.and_then(|root| committed.thread_followers.get(&root));
         let mut followers = followers.cloned().unwrap_or_default();
         followers.sort_unstable();
-        if !is_alert {
-            self.queue_alert(context, now_ms, &message, &followers, 0);
+
+        if !is_webhook_alert {
+            self.queue_session_alert(context, now_ms, &message, &followers, FIRST_ROUND);
         }
 
         // A message that arrives late joins the round that other servers may have pushed already.
@@ -412,13 +447,16 @@ impl Pushes {
             let accounts = self.interests.candidates(context.state, &message, &followers);
             let recipients =
                 accounts.into_iter().map(|account| message.recipient(account, &followers, round));
-            let recipients = recipients.filter(|recipient| !is_alert || recipient.round.is_none());
+            // The users for whom a webhook alert is urgent are paged instead.
+            let recipients =
+                recipients.filter(|recipient| !is_webhook_alert || !recipient.is_urgent());
             self.schedule(context, node, now, &message, recipients);
         }
     }
 
-    /// Schedules the pushes for a user's plan: a reminder that they set, or a scheduled message
-    /// that was not sent. The timestamp of `due` says when the plan was due.
+    /// Schedules the pushes for one of `account`'s plans: a reminder that is due, or a scheduled
+    /// message that could not be sent. `occasion` says which. The timestamp of `due` is the time at
+    /// which the plan became due.
     pub(crate) fn remind(
         &mut self,
         context: &Context<'_>,
@@ -431,7 +469,7 @@ impl Pushes {
             account,
             follows_thread: false,
             round: None,
-            plan: Some((occasion, due.hlc.ms())),
+            plan: Some(Plan { occasion, due_ms: due.hlc.ms() }),
         };
         self.schedule(context, node, now, &Message::new(line), [recipient].into_iter());
     }
@@ -442,71 +480,83 @@ impl Pushes {
         context: &Context<'_>,
         node: &mut Node,
         now: Now,
-        decoded: &Message<'_>,
+        message: &Message<'_>,
         recipients: impl Iterator<Item = Recipient>,
     ) {
-        let entry = decoded.line;
-        let key = decoded.line.key();
-        let Some(message) = entry.identity() else { return };
+        let key = message.line.key();
+        let Some(identity) = message.line.identity() else { return };
         if self.settings.is_none() {
             return;
         }
 
         let mut tasks = Vec::new();
-        let mut paced = Vec::new();
+        let mut paced_tasks = Vec::new();
         for recipient in recipients {
-            let Recipient { account, round, .. } = recipient;
-            let delay = rank_delay(node, account);
-            let tasks_max = ACCOUNT_TASKS_MAX * if round.is_some() { 2 } else { 1 };
-            let is_flooded =
-                self.account_tasks.get(&account).is_some_and(|count| *count >= tasks_max);
-            if is_flooded || (bug!(PushOnlyFirst) && !delay.is_zero()) {
+            let delay = rank_delay(node, recipient.account);
+            if self.is_flooded(recipient) || (bug!(PushOnlyFirst) && !delay.is_zero()) {
                 continue;
             }
 
+            // Only the subscriptions that existed when the notification became due get it, give or
+            // take the clock skew. Otherwise a server that catches up would push messages that the
+            // others handled before the user subscribed.
             let due_ms = match recipient.plan {
-                Some((_, due_ms)) => due_ms,
-                None => reminders::start_ms(key, round.unwrap_or(0)),
+                Some(plan) => plan.due_ms,
+                None => reminders::round_start_ms(key, recipient.round.unwrap_or(FIRST_ROUND)),
             };
-            // A server that catches up must not push what the others saw before the subscription.
-            let latest_ms = due_ms.saturating_add(node.config.timing.max_skew_ms);
-            for (since, subscription) in subscriptions(context.state, account) {
+            let subscribed_by_ms = due_ms.saturating_add(node.config.timing.max_skew_ms);
+
+            for (subscribed_at, subscription) in subscriptions(context.state, recipient.account) {
                 // Only urgent messages are sent to ntfy.
-                if subscription.is_ntfy() && round.is_none() {
+                if subscription.is_ntfy() && !recipient.is_urgent() {
                     continue;
                 }
-                if since.ms() <= latest_ms || bug!(PushBeforeSubscription) {
-                    let task = Task {
-                        key,
-                        message,
-                        recipient,
-                        subscription: subscription.id(),
-                        failures: 0,
-                    };
-                    // Google's service drops a long queue, so `pacing.rs` thins out its pushes.
-                    let is_paced =
-                        subscription.is_at_google() && round.is_none() && recipient.plan.is_none();
-                    let list = if is_paced { &mut paced } else { &mut tasks };
-                    list.push((now.time + FIRST_DELAY + delay, task));
+                if subscribed_at.ms() > subscribed_by_ms && !bug!(PushBeforeSubscription) {
+                    continue;
+                }
+
+                let task = Task {
+                    key,
+                    message: identity,
+                    recipient,
+                    subscription: subscription.id(),
+                    failures: 0,
+                };
+                let send_at = now.time + FIRST_DELAY + delay;
+
+                // Google's service drops a long queue, so `pacing.rs` thins out its pushes.
+                let is_ordinary = !recipient.is_urgent() && recipient.plan.is_none();
+                if subscription.is_at_google() && is_ordinary {
+                    paced_tasks.push((send_at, task));
+                } else {
+                    tasks.push((send_at, task));
                 }
             }
         }
 
         let now_ms = node.clock.client_time_ms(now);
-        for (at, task) in paced {
-            if self.admit(context, now_ms, &task, decoded) {
-                tasks.push((at, task));
+        for (send_at, task) in paced_tasks {
+            let is_admitted = self.pacing.admit(context, &self.interests, now_ms, &task, message);
+            if is_admitted {
+                tasks.push((send_at, task));
             }
         }
-        self.enqueue_tasks(node, message, entry, tasks);
+        self.enqueue_tasks(node, identity, message.line, tasks);
+    }
+
+    /// Whether a recipient already has as many tasks as [`ACCOUNT_TASKS_MAX`] allows.
+    fn is_flooded(&self, recipient: Recipient) -> bool {
+        let tasks_max =
+            if recipient.is_urgent() { 2 * ACCOUNT_TASKS_MAX } else { ACCOUNT_TASKS_MAX };
+        self.account_tasks.get(&recipient.account).is_some_and(|count| *count >= tasks_max)
     }
 
     /// Adds one message's tasks to the schedule. If they exceed a limit, all are dropped.
     fn enqueue_tasks(
         &mut self,
         node: &mut Node,
-        message: Identity,
-        entry: &Line,
+        identity: Identity,
+        line: &Line,
         tasks: Vec<(Time, Task)>,
     ) {
         if tasks.is_empty() {
@@ -522,35 +572,40 @@ impl Pushes {
             return;
         }
 
-        let new = || PendingMessage { entry: entry.clone(), keys: vec![entry.key()], tasks: 0 };
-        let pending = self.messages.entry(message).or_insert_with(new);
-        for (at, task) in tasks {
-            if self.scheduled.insert((at, task)) {
-                pending.tasks += 1;
+        let pending = self.messages.entry(identity).or_insert_with(|| PendingMessage {
+            line: line.clone(),
+            keys: vec![line.key()],
+            task_count: 0,
+        });
+        for (send_at, task) in tasks {
+            let is_new = self.scheduled.insert((send_at, task));
+            if is_new {
+                pending.task_count += 1;
                 *self.account_tasks.entry(task.recipient.account).or_default() += 1;
             }
         }
     }
 
-    /// Handles the reminders, pushes, pages and alerts that are due.
+    /// Handles the rounds, pushes, disk reads, pages and session alerts that are due.
     pub(crate) fn handle_timeout(
         &mut self,
         context: &mut Context<'_>,
         node: &mut Node,
         now: Now,
     ) -> Vec<Effect> {
+        self.reminders.start_read(context.reads, node, now);
         self.start_rounds(context, node, now);
         self.decide_due(context, node, now);
         self.open_alerts.start_read(context.reads, node, now);
         let mut effects = self.check_pages(context, node, now);
-        effects.extend(self.due_alerts(context, node, now));
+        effects.extend(self.take_session_alerts(context, node, now));
         effects
     }
 
     /// Sends, postpones or drops each scheduled push that is due.
     fn decide_due(&mut self, context: &Context<'_>, node: &Node, now: Now) {
         for _ in 0..TASKS_PER_TICK {
-            if self.next_push().is_none_or(|at| at > now.time) {
+            if self.next_task_due().is_none_or(|at| at > now.time) {
                 return;
             }
 
@@ -561,6 +616,7 @@ impl Pushes {
             }
 
             let Some((_, task)) = self.scheduled.pop_first() else { return };
+            // The ID is only used up if the push is sent.
             let id = PushId(self.last_id + 1);
             let decision = self.decide(context, node, node.clock.client_time_ms(now), &task, id);
 
@@ -576,7 +632,7 @@ impl Pushes {
         }
     }
 
-    /// Handles the result of sending a push.
+    /// Handles the result of sending a push, which may be a test, a page or the push of a task.
     pub(crate) fn on_sent(
         &mut self,
         node: &Node,
@@ -592,12 +648,23 @@ impl Pushes {
         }
 
         let Some(task) = self.in_flight.remove(&id) else { return Vec::new() };
+        self.on_task_sent(node, now, task, outcome)
+    }
+
+    /// Ends a task, or schedules it again if a retry may succeed.
+    fn on_task_sent(
+        &mut self,
+        node: &Node,
+        now: Now,
+        task: Task,
+        outcome: PushOutcome,
+    ) -> Vec<Effect> {
         let now_ms = node.clock.client_time_ms(now);
         let account = task.recipient.account;
         let subscription = task.subscription;
 
         let mut effects = Vec::new();
-        let mut retry = None;
+        let mut retry_delay = None;
         match outcome {
             PushOutcome::Accepted => effects = self.announce_accepted(now_ms, &task),
             PushOutcome::RetryAfter(delay) => {
@@ -605,18 +672,20 @@ impl Pushes {
                 let until_ms = now_ms + delay.as_millis() as u64;
                 let notice = Notice::Paused { subscription, until_ms };
                 effects.extend(announce(&mut self.notices, now_ms, account, notice));
-                retry = Some(if bug!(PushRetriesEarly) { RECHECK_DELAY } else { delay });
+                retry_delay = Some(if bug!(PushRetriesEarly) { RECHECK_DELAY } else { delay });
             }
             PushOutcome::Failed if !bug!(PushNotRetried) => {
-                retry = Some(RETRY_DELAY.saturating_mul(2_u32.saturating_pow(task.failures)));
+                retry_delay = Some(RETRY_DELAY.saturating_mul(2_u32.saturating_pow(task.failures)));
             }
             PushOutcome::Gone if !bug!(PushToGone) => {
                 effects.push(Effect::EndSubscription { account, subscription });
             }
+            // Any other outcome, such as a rejection, ends the task.
             _ => {}
         }
 
-        match retry.filter(|delay| delay.as_millis() <= AGE_MAX_MS.into()) {
+        // The delay doubles with each failure, so this limit eventually ends the retries.
+        match retry_delay.filter(|delay| delay.as_millis() <= AGE_MAX_MS.into()) {
             Some(delay) => {
                 let task = Task { failures: task.failures + 1, ..task };
                 self.scheduled.insert((now.time + delay, task));
@@ -633,7 +702,7 @@ impl Pushes {
         let mut effects = vec![Effect::Respond { session, request, result: test.result(outcome) }];
         if outcome == PushOutcome::Accepted {
             let subscription = test.subscription.id();
-            self.pages.on_working(account, Some(subscription));
+            self.pages.forget_failures(account, subscription);
             effects.push(Effect::Broadcast(Notice::Working { subscription }.to_event(account)));
         }
         effects
@@ -645,13 +714,14 @@ impl Pushes {
         let account = recipient.account;
 
         let mut effects = Vec::new();
-        if let Some((_, due_ms)) = recipient.plan {
+        if let Some(Plan { due_ms, .. }) = recipient.plan {
             let notice = Notice::Planned { subscription, message, due_ms };
             effects.extend(announce(&mut self.notices, now_ms, account, notice));
         } else if let Some(round) = recipient.round {
             let notice = Notice::Reminded { subscription, message, time_ms: key.hlc.ms(), round };
             effects.extend(announce(&mut self.notices, now_ms, account, notice));
         } else if let Some(pending) = self.messages.get(&message) {
+            // Other servers may know the message under any of its keys.
             for key in &pending.keys {
                 let notice = Notice::Sent { subscription, room: message.room, key: *key };
                 effects.extend(announce(&mut self.notices, now_ms, account, notice));
@@ -661,7 +731,8 @@ impl Pushes {
     }
 }
 
-/// Records a notice on this server, and returns the effect that sends it to the others.
+/// Records a notice on this server, and returns the effect that sends it to the others. Only a
+/// seeded bug makes the result `None`.
 fn announce(
     notices: &mut Notices,
     now_ms: u64,

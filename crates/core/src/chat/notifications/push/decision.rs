@@ -1,13 +1,16 @@
-//! Whether a push that is due is sent, and what it says.
+//! Decides whether a scheduled push is sent now that it is due, and builds it.
+//!
+//! Seconds or minutes have passed since `push.rs` scheduled the push as a [`Task`]. Meanwhile the
+//! user may have read the message, its author may have deleted it, or another server may have
+//! pushed it. So everything is checked again here, against the current state.
 
 use std::time::Duration;
 
 use chatty_protocol::types::push::PushFields;
 
-use super::Pushes;
 use super::reminders::round_at;
 use super::rules::{Medium, Message, Reason};
-use super::{PendingMessage, RECHECK_DELAY, Task, rank_delay};
+use super::{PendingMessage, Pushes, RECHECK_DELAY, Task, rank_delay};
 use crate::bugs::bug;
 use crate::chat::features::account::push::subscriptions;
 use crate::chat::notifications::Context;
@@ -16,7 +19,7 @@ use crate::node::Node;
 use crate::types::content::Kind;
 use crate::types::push::{Occasion, Push, PushId};
 
-/// How much of a message a push shows.
+/// The most characters of a message that a push shows.
 const SUMMARY_CHARS_MAX: usize = 200;
 
 /// What to do with a push that is due.
@@ -24,10 +27,12 @@ pub(super) enum Decision {
     Send(Box<Push>),
     /// Decide again after this long.
     Wait(Duration),
+    /// The push is no longer needed.
     Drop,
 }
 
 impl Pushes {
+    /// Decides what happens to a task that is due. `id` is the ID that its push gets if it is sent.
     pub(super) fn decide(
         &self,
         context: &Context<'_>,
@@ -40,22 +45,27 @@ impl Pushes {
             return Decision::Drop;
         };
 
-        context.listeners.link_origin(&node.config.me.slot).clone_into(&mut push.web_address);
-        let access = self
-            .messages
-            .get(&task.message)
-            .map(|message| message.entry.event.access_dependencies());
-        if !context.withheld.has_all(node, &access.unwrap_or_default()) && !bug!(PushWithheld) {
+        let web_address = context.listeners.link_origin(&node.config.me.slot);
+        web_address.clone_into(&mut push.web_address);
+
+        // A message names the changes, such as bans, that decide who may read it. The push waits
+        // until all of them are in effect here.
+        let pending = self.messages.get(&task.message);
+        let access_changes =
+            pending.map(|pending| pending.line.event.access_dependencies()).unwrap_or_default();
+        if !context.withheld.has_all(node, &access_changes) && !bug!(PushWithheld) {
             return Decision::Wait(RECHECK_DELAY);
         }
 
+        // If the push service has asked for a pause, the servers take turns again after it.
         match self.notices.pause_left(now_ms, task).filter(|_| !bug!(PushRetriesEarly)) {
-            Some(left) => Decision::Wait(left + rank_delay(node, task.recipient.account)),
+            Some(pause) => Decision::Wait(pause + rank_delay(node, task.recipient.account)),
             None => Decision::Send(Box::new(push)),
         }
     }
 
-    /// The push, unless there is no longer a reason for it.
+    /// Builds a task's push, except for its web address. Returns `None` if there is no longer a
+    /// reason to send it.
     fn wanted_push(
         &self,
         context: &Context<'_>,
@@ -63,10 +73,10 @@ impl Pushes {
         task: &Task,
         id: PushId,
     ) -> Option<Push> {
-        let PendingMessage { entry, keys, .. } = self.messages.get(&task.message)?;
-        let event = &*entry.event;
+        let PendingMessage { line, keys, .. } = self.messages.get(&task.message)?;
+        let event = &*line.event;
         let recipient = task.recipient;
-        let reason = Message::new(entry).notifies(
+        let reason = Message::new(line).notifies(
             context,
             &self.interests,
             now_ms,
@@ -75,43 +85,44 @@ impl Pushes {
             keys,
         )?;
 
+        // An urgent message counts as an ordinary one if the user has silenced urgent messages. A
+        // round is not sent once the next round has begun.
         let urgent_round = recipient.round.filter(|_| reason == Reason::Urgent);
         let is_superseded = urgent_round.is_some_and(|round| round < round_at(now_ms, task.key));
         if is_superseded || self.notices.was_sent(task, keys) {
             return None;
         }
 
-        let mut all =
-            subscriptions(context.state, recipient.account).map(|(_, subscription)| subscription);
-        let subscription = all.find(|subscription| subscription.id() == task.subscription)?;
+        let (_, subscription) = subscriptions(context.state, recipient.account)
+            .find(|(_, subscription)| subscription.id() == task.subscription)?;
+        // Only urgent messages are sent to ntfy.
         if subscription.is_ntfy() && urgent_round.is_none() {
             return None;
         }
 
         let Description { author, room, summary } =
             describe(context, now_ms, recipient.account, event, SUMMARY_CHARS_MAX)?;
-        let occasion = recipient.plan.map(|(occasion, _)| occasion);
-        Some(
-            PushFields {
-                id,
-                subscription,
-                message: task.message,
-                // The user may have lost the room of an unsent message.
-                room: room.filter(|_| occasion != Some(Occasion::NotSent)),
-                author: author.to_string(),
-                author_label: author,
-                text: summary.to_string(),
-                summary,
-                is_call: event.message_kind() == Kind::Call,
-                file: event.details().file,
-                time_ms: recipient.plan.map_or(event.wall_ms, |(_, due_ms)| due_ms),
-                urgency: reason.urgency(),
-                urgent_round,
-                is_test: false,
-                occasion,
-                web_address: String::new(),
-            }
-            .build(),
-        )
+        let occasion = recipient.plan.map(|plan| plan.occasion);
+        let push = PushFields {
+            id,
+            subscription,
+            message: task.message,
+            // If the user's scheduled message could not be sent, they may have lost access to its
+            // room. So the push doesn't name the room.
+            room: room.filter(|_| occasion != Some(Occasion::NotSent)),
+            author: author.to_string(),
+            author_label: author,
+            text: summary.to_string(),
+            summary,
+            is_call: event.message_kind() == Kind::Call,
+            file: event.details().file,
+            time_ms: recipient.plan.map_or(event.wall_ms, |plan| plan.due_ms),
+            urgency: reason.urgency(),
+            urgent_round,
+            is_test: false,
+            occasion,
+            web_address: String::new(),
+        };
+        Some(push.build())
     }
 }

@@ -1,10 +1,15 @@
 //! Notices: what servers tell each other about pushes, mainly so that only one server sends each
-//! push. Notices are repeated to newly linked servers, because a server that catches up receives
-//! messages that the others have already pushed.
+//! push. `push.rs` and `pages.rs` record them, and consult them before they send.
 //!
-//! A notification replaces the previous one of its conversation, so a push also stands for the
-//! earlier messages of that conversation in the same log. Only the latest is remembered. An urgent
-//! message stands alone, and its notices name its round.
+//! Notices are only kept in memory, until they expire. They are repeated to newly linked servers,
+//! because a server that catches up receives messages that the others have already pushed.
+//!
+//! Each notice has a *subject*, which is what it is about, and an *extent*, which is how far it
+//! reaches. Only the notice with the greatest extent is kept for each subject. For example, a
+//! notification replaces the previous one of its conversation on the user's device. So the subject
+//! of an ordinary push is one conversation in one log, and the extent is the message's number in
+//! that log. An urgent message is a subject of its own, and the extent is its *round*: the number
+//! of the repetition.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -20,27 +25,31 @@ use crate::types::push::SubscriptionId;
 use crate::types::time::Key;
 use crate::wire::frame::RawEphemeral;
 
-/// The number of the [`RawEphemeral`] that carries a [`Notice`] about its account.
+/// The type number of the [`RawEphemeral`] that carries a [`Notice`]. The account of that event is
+/// the user whose subscription the notice is about.
 pub(crate) const PUSH_EVENT: u16 = 8;
 
 /// The maximum number of notices. Beyond it, those that expire first are dropped.
 const NOTICES_MAX: usize = 50_000;
 
+/// Something that a server has learnt from the push service of a subscription. All times are Unix
+/// milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) enum Notice {
-    /// The push service has accepted the push for this message.
+    /// The service has accepted the push for the ordinary message with this key.
     Sent { subscription: SubscriptionId, room: RoomId, key: Key },
-    /// The push service asked for no requests until this Unix millisecond.
+    /// The service has asked for no requests before `until_ms`.
     Paused { subscription: SubscriptionId, until_ms: u64 },
-    /// The push service has accepted this round of an urgent message, which was sent at this Unix
-    /// millisecond. Version 0.2.0 can't decode this, and ignores it.
+    /// The service has accepted this round of an urgent message, whose timestamp is `time_ms`.
+    /// Version 0.2.0 can't decode this variant, and ignores it.
     Reminded { subscription: SubscriptionId, message: Identity, time_ms: u64, round: u8 },
-    /// The push service has accepted the push for a plan that was due at this Unix millisecond.
+    /// The service has accepted the push for a user's plan that was due at `due_ms`: a reminder
+    /// that they set, or a scheduled message that could not be sent.
     Planned { subscription: SubscriptionId, message: Identity, due_ms: u64 },
-    /// The push service has accepted a page at this Unix millisecond, for a webhook's alerts in one
-    /// log up to this key.
+    /// At `at_ms`, the service accepted a page about a webhook's alerts. The page covers the alerts
+    /// in the log of `key`, up to that key.
     Paged { subscription: SubscriptionId, webhook: AccountId, key: Key, at_ms: u64 },
-    /// The push service has accepted a test. This notice expires at once.
+    /// The service has accepted a test notification. This notice expires at once.
     Working { subscription: SubscriptionId },
 }
 
@@ -50,10 +59,15 @@ type Subject = (AccountId, SubscriptionId, Scope);
 /// Which of a subscription's pushes a notice is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Scope {
+    /// All of them. This is the scope of a pause.
     Subscription,
+    /// The pushes for the ordinary messages of one conversation in one log.
     Log(RoomId, Origin),
+    /// The rounds of one urgent message.
     Urgent(Identity),
+    /// The pushes for the user's plans about one message.
     Plan(Identity),
+    /// The pages for one webhook's alerts in one log.
     Page(AccountId, Origin),
     Test,
 }
@@ -78,6 +92,7 @@ impl Notice {
         }
     }
 
+    /// The Unix millisecond after which the notice is no longer needed.
     const fn expires_ms(self) -> u64 {
         match self {
             Self::Sent { key, .. } => key.hlc.ms().saturating_add(AGE_MAX_MS),
@@ -102,16 +117,29 @@ impl Notice {
         }
     }
 
+    /// Encodes the notice for the other servers.
     pub(super) fn to_event(self, account: AccountId) -> RawEphemeral {
         let payload = crate::types::to_bytes(&self);
-        RawEphemeral { account, room: RoomId::new(0), number: PUSH_EVENT, what: payload }
+        let no_room = RoomId::new(0);
+        RawEphemeral { account, room: no_room, number: PUSH_EVENT, what: payload }
     }
 }
 
-/// The notices of all servers.
+/// The content of a [`Notice::Paged`].
+#[derive(Clone, Copy)]
+pub(super) struct SentPage {
+    /// The newest alert that the page covered in one log.
+    pub(super) newest_alert: Key,
+    /// When the page was sent, in Unix milliseconds.
+    pub(super) at_ms: u64,
+}
+
+/// The notices that this server has recorded or received.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Notices {
+    /// The notice with the greatest extent for each subject.
     latest: BTreeMap<Subject, Notice>,
+    /// The subjects in `latest`, ordered by [`Notice::expires_ms`].
     by_expiry: BTreeSet<(u64, Subject)>,
 }
 
@@ -126,8 +154,8 @@ impl Notices {
         if let Some(replaced) = self.latest.insert(subject, notice) {
             self.by_expiry.remove(&(replaced.expires_ms(), subject));
         }
-
         self.by_expiry.insert((notice.expires_ms(), subject));
+
         while let Some((expires_ms, subject)) = self.by_expiry.first().copied()
             && (expires_ms < now_ms || self.latest.len() > NOTICES_MAX)
         {
@@ -136,25 +164,30 @@ impl Notices {
         }
     }
 
-    /// For each log, the newest alert of a webhook that a subscription was paged for, and when.
+    /// The latest page that a subscription got about a webhook's alerts, for each log.
     pub(super) fn pages(
         &self,
         account: AccountId,
         subscription: SubscriptionId,
         webhook: AccountId,
-    ) -> impl Iterator<Item = (Key, u64)> {
+    ) -> impl Iterator<Item = SentPage> {
         let subject = |origin| (account, subscription, Scope::Page(webhook, Origin::new(origin)));
-        self.latest.range(subject(0)..=subject(u128::MAX)).filter_map(|(_, notice)| match notice {
-            Notice::Paged { key, at_ms, .. } => Some((*key, *at_ms)),
+        let all_logs = subject(0)..=subject(u128::MAX);
+        self.latest.range(all_logs).filter_map(|(_, notice)| match notice {
+            Notice::Paged { key, at_ms, .. } => {
+                Some(SentPage { newest_alert: *key, at_ms: *at_ms })
+            }
             _ => None,
         })
     }
 
+    /// All notices, encoded for a server that has just linked to this one.
     pub(crate) fn events_for_new_link(&self) -> impl Iterator<Item = RawEphemeral> + '_ {
         let all = self.latest.iter().filter(|_| !bug!(PushNoticesNotRepeated));
         all.map(|((account, ..), notice)| notice.to_event(*account))
     }
 
+    /// The notice with this scope about a task's subscription.
     fn get(&self, task: &Task, scope: Scope) -> Option<Notice> {
         self.latest.get(&(task.recipient.account, task.subscription, scope)).copied()
     }
@@ -165,8 +198,8 @@ impl Notices {
     pub(super) fn was_sent(&self, task: &Task, keys: &[Key]) -> bool {
         let reaches =
             |scope, extent| self.get(task, scope).is_some_and(|notice| notice.extent() >= extent);
-        if let Some((_, due_ms)) = task.recipient.plan {
-            return reaches(Scope::Plan(task.message), due_ms);
+        if let Some(plan) = task.recipient.plan {
+            return reaches(Scope::Plan(task.message), plan.due_ms);
         }
 
         match task.recipient.round {
@@ -178,7 +211,8 @@ impl Notices {
         }
     }
 
-    /// How much longer the task's push service wants no requests.
+    /// The rest of the pause that the task's push service has asked for, or `None` if there is
+    /// none.
     pub(super) fn pause_left(&self, now_ms: u64, task: &Task) -> Option<Duration> {
         let until_ms = self.get(task, Scope::Subscription)?.expires_ms();
         (until_ms > now_ms).then(|| Duration::from_millis(until_ms - now_ms))
@@ -197,6 +231,8 @@ mod tests {
     #[test]
     fn notices_expire_and_are_bounded() {
         let mut notices = Notices::default();
+        // Records a pause of subscription `n` that expires at `100 + n`. Returns the number of
+        // notices and their earliest expiry.
         let mut pause = |now_ms, n: u64| {
             let notice = Notice::Paused { subscription: SubscriptionId(n), until_ms: 100 + n };
             notices.record(now_ms, AccountId::new(1), notice);
@@ -204,7 +240,9 @@ mod tests {
         };
         let last = NOTICES_MAX as u64;
         (0..last).for_each(|n| _ = pause(0, n));
+        // One notice too many displaces the notice that expires first.
         assert_eq!(pause(0, last), (NOTICES_MAX, Some(101)));
+        // By this time, all but the last two notices have expired.
         assert_eq!(pause(100 + last, last + 1), (2, Some(100 + last)));
     }
 }

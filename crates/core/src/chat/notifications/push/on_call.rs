@@ -1,12 +1,15 @@
-//! Works out whom a paging webhook's alerts page now, and whether those people can be reached.
+//! Works out who is on call for a paging webhook, and whether those people can be reached. A paging
+//! webhook posts *alerts*, which report problems. A *page* is an urgent notification about them.
 //!
-//! A webhook pages a user group. That group can have a fallback: a second group, which is paged too
-//! if an alert stays unacknowledged. `pages.rs` sends the pages.
+//! A webhook pages a user group. That group can have a *fallback*: a second group, which is paged
+//! too if an alert stays unacknowledged. `pages.rs` sends the pages to the resulting
+//! [`OnCallTeam`], and the requests that show the state of paging list it.
 
 use chatty_protocol::features::account::settings::Setting;
 use chatty_protocol::features::room::paging::{Fallback, Reach};
 
 use super::Pushes;
+use super::open_alerts::Source;
 use crate::chat::Chat;
 use crate::chat::access::{Permission, Scope, check_active};
 use crate::chat::features::account::notifications::preferences_of;
@@ -28,7 +31,8 @@ pub(crate) struct Member {
 }
 
 impl Member {
-    /// Whether pages are sent to them, even if none may arrive.
+    /// Whether the member should be paged. This can be `true` although they can't be reached, for
+    /// example while their subscriptions keep failing.
     pub(super) const fn is_paged(self) -> bool {
         !matches!(self.reach, Reach::NotInRoom | Reach::Silenced)
     }
@@ -38,21 +42,23 @@ impl Member {
 pub(crate) struct OnCallTeam {
     pub(crate) members: Vec<Member>,
     pub(crate) fallback: Option<Fallback>,
+    /// Empty if the group has no fallback.
     pub(crate) fallback_members: Vec<Member>,
 }
 
-/// What decides whether an alert of one webhook reaches someone.
-struct Rule<'a> {
+/// The state that decides whom one webhook's pages can reach.
+struct TeamLookup<'a> {
     state: &'a ReplicatedState,
     access: &'a LiveAccess<'a>,
     presence: &'a Presence,
     pushes: &'a Pushes,
     now_ms: u64,
+    /// The room in which the webhook posts.
     room: RoomId,
     webhook: AccountId,
 }
 
-impl Rule<'_> {
+impl TeamLookup<'_> {
     /// The best way to reach a user, or the reason why there is none.
     fn reach(&self, account: AccountId) -> Reach {
         let Self { state, now_ms, room, .. } = *self;
@@ -64,6 +70,8 @@ impl Rule<'_> {
             return Reach::NotInRoom;
         }
 
+        // Quiet hours and a muted room only stop pages if the user has chosen to silence urgent
+        // messages too.
         let settings = settings_of(state, account).settings;
         let preferences = preferences_of(state, account);
         let is_quiet = preferences.is_quiet(now_ms) || settings.contains(&Setting::Muted(room));
@@ -80,6 +88,8 @@ impl Rule<'_> {
         let has_subscription = !usable.is_empty();
         usable.retain(|subscription| !self.pushes.pages.is_failing(account, subscription.id()));
 
+        // The ways to reach the user come first, best first. The reasons for having none follow.
+        // ntfy is a third-party service that notifies phones.
         if usable.iter().any(|subscription| subscription.is_ntfy()) {
             Reach::Ntfy
         } else if !usable.is_empty() {
@@ -89,6 +99,7 @@ impl Rule<'_> {
         } else if has_subscription {
             Reach::Failing
         } else if ntfy::is_set_up(state, account) {
+            // The user has set up ntfy, but that subscription can no longer be used.
             Reach::NtfyEnded
         } else {
             Reach::Nothing
@@ -100,6 +111,7 @@ impl Rule<'_> {
         accounts.map(|account| Member { account, reach: self.reach(account) }).collect()
     }
 
+    /// Looks up the members of the group with this name, and of its fallback.
     fn team(&self, group: &str) -> OnCallTeam {
         let fallback = self.state.fallback(group);
         let fallback_members = match &fallback {
@@ -111,6 +123,7 @@ impl Rule<'_> {
 }
 
 impl OnCallTeam {
+    /// The team of a webhook that posts in `room` and pages the user group named `group`.
     pub(crate) fn of(
         chat: &Chat,
         now_ms: u64,
@@ -119,7 +132,8 @@ impl OnCallTeam {
         group: &str,
     ) -> Self {
         let Chat { state, presence, pushes, .. } = chat;
-        Rule { state, access: &chat.access(), presence, pushes, now_ms, room, webhook }.team(group)
+        TeamLookup { state, access: &chat.access(), presence, pushes, now_ms, room, webhook }
+            .team(group)
     }
 
     /// Like [`Self::of`], for a caller that has only borrowed parts of the chat.
@@ -127,13 +141,15 @@ impl OnCallTeam {
         context: &Context<'_>,
         pushes: &Pushes,
         now_ms: u64,
-        source: super::open_alerts::Source<'_>,
+        source: Source<'_>,
     ) -> Self {
         let Context { state, access, presence, .. } = context;
-        let super::open_alerts::Source { room, webhook, group } = source;
-        Rule { state, access, presence, pushes, now_ms, room, webhook }.team(group)
+        let Source { room, webhook, group } = source;
+        TeamLookup { state, access, presence, pushes, now_ms, room, webhook }.team(group)
     }
 
+    /// The members of the group, and then those of its fallback. A user who is in both appears
+    /// twice.
     pub(crate) fn everyone(&self) -> impl Iterator<Item = &Member> {
         self.members.iter().chain(&self.fallback_members)
     }
@@ -143,6 +159,7 @@ impl OnCallTeam {
         self.members.iter().any(|member| member.reach.is_reachable())
     }
 
+    /// Whether nobody can be reached, either in the group or in its fallback.
     pub(crate) fn reaches_nobody(&self) -> bool {
         !self.everyone().any(|member| member.reach.is_reachable())
     }

@@ -1,8 +1,11 @@
-//! Keeps the open alerts in memory, for `pages.rs`. An alert is a message in which a paging webhook
-//! reports a problem. It is open while it is firing and nobody has acknowledged it.
+//! Keeps the open alerts in memory, for `pages.rs` and for the requests about paging. An *alert* is
+//! a message in which a paging webhook reports a problem. The alert is *firing* until the webhook
+//! edits it to say that the problem is resolved. It is *open* while it is firing and nobody has
+//! acknowledged it.
 //!
-//! Alerts are always read from the disk: all of them at the start, and then each one that a batch
-//! has posted or annotated.
+//! The state of an alert is always read from the disk, one read at a time. A *full read* fetches
+//! all open alerts, for example at the start. After that, only the alerts that a batch of events
+//! has posted or annotated are read.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -22,11 +25,14 @@ use crate::wire::session::Line;
 
 /// The most open alerts in memory. Further ones are read when half of these have ended.
 const OPEN_MAX: usize = 4096;
-/// The most messages in one read.
+/// The most changed messages in one read.
 const READ_MAX: usize = 1024;
-/// The delay before a read that has failed is repeated.
+/// The most changed messages that wait to be read. With more, a full read replaces their reads.
+const CHANGED_MAX: usize = 4 * OPEN_MAX;
+/// The delay before a failed read is repeated, or the alerts that were left out are read.
 const REREAD_DELAY: Duration = Duration::from_secs(5);
 
+/// An open alert: its message, and the report that is decoded from that message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct OpenAlert {
     pub(crate) line: Line,
@@ -39,7 +45,7 @@ impl OpenAlert {
     }
 }
 
-/// What the alerts of one webhook have in common.
+/// A paging webhook, with the room in which it posts and the name of the user group that it pages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Source<'a> {
     pub(crate) room: RoomId,
@@ -47,24 +53,34 @@ pub(crate) struct Source<'a> {
     pub(crate) group: &'a str,
 }
 
+/// A disk read in progress.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Reading {
+    token: ReadToken,
+    /// The changed messages that are being read, or `None` for a full read.
+    messages: Option<Vec<Identity>>,
+}
+
+/// The open alerts of all rooms, and the disk reads that keep them current.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct OpenAlerts {
     open: BTreeMap<Identity, OpenAlert>,
-    /// The messages to read again.
+    /// The messages that were posted or annotated, and have yet to be read.
     changed: BTreeSet<Identity>,
-    /// The read in progress, with the messages that it reads, or `None` if it reads all alerts.
-    reading: Option<(ReadToken, Option<Vec<Identity>>)>,
-    /// When the next read starts.
+    reading: Option<Reading>,
+    /// When the next read starts, or `None` if none is planned.
     read_at: Option<Time>,
-    /// Whether all stored alerts have been read. If not, the next read is of all of them.
+    /// Whether a full read has filled `open`. If not, the next read is a full one.
     is_loaded: bool,
-    /// Whether an account has been erased since then, and with it its acknowledgements.
+    /// Whether an account has been erased since the last full read began. That erases its
+    /// acknowledgements, which may reopen alerts, so another full read is needed.
     is_outdated: bool,
     /// Whether some open alerts were left out, because there were too many.
     is_truncated: bool,
 }
 
 impl OpenAlerts {
+    /// When [`Self::start_read`] next has something to do.
     pub(super) fn next_deadline(&self) -> Option<Time> {
         self.read_at.filter(|_| self.reading.is_none())
     }
@@ -75,47 +91,52 @@ impl OpenAlerts {
 
     /// Whether this module started the disk read with this token.
     pub(crate) fn expects(&self, token: ReadToken) -> bool {
-        self.reading.as_ref().is_some_and(|(expected, _)| *expected == token)
+        self.reading.as_ref().is_some_and(|reading| reading.token == token)
     }
 
-    /// Whether the stored alerts are still being read.
+    /// Whether a full read is planned or in progress, so that some open alerts may be missing.
     pub(crate) const fn is_loading(&self) -> bool {
         !self.is_loaded && (self.read_at.is_some() || self.reading.is_some())
     }
 
+    /// The open alerts of one room.
     pub(crate) fn in_room(&self, room: RoomId) -> impl Iterator<Item = (Identity, &OpenAlert)> {
+        // Identities sort by room first, so this is the lowest one that the room can have.
         let first = Identity { room, account: AccountId::new(0), mid: Mid::new(0) };
         let later = self.open.range(first..).map(|(message, alert)| (*message, alert));
         later.take_while(move |(message, _)| message.room == room)
     }
 
-    /// The messages of a room whose latest state [`Self::in_room`] lacks. A request that changes
-    /// alerts must read them from the disk.
+    /// The changed messages of a room that have not been read from the disk yet, so that
+    /// [`Self::in_room`] may be wrong about them. A request that changes alerts must read them
+    /// itself.
     pub(crate) fn unread_in_room(&self, room: RoomId) -> impl Iterator<Item = Identity> {
-        let reading = self.reading.iter().flat_map(|(_, messages)| messages).flatten();
-        self.changed.iter().chain(reading).copied().filter(move |message| message.room == room)
+        let being_read = self.reading.iter().flat_map(|reading| &reading.messages).flatten();
+        self.changed.iter().chain(being_read).copied().filter(move |message| message.room == room)
     }
 
+    /// All open alerts, grouped by the webhook that posted them.
     pub(crate) fn by_webhook(&self) -> BTreeMap<Source<'_>, Vec<&OpenAlert>> {
-        let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        let mut by_source: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (message, alert) in &self.open {
             let group = &alert.content.group;
             let source = Source { room: message.room, webhook: message.account, group };
-            all.entry(source).or_default().push(alert);
+            by_source.entry(source).or_default().push(alert);
         }
-        all
+        by_source
     }
 
-    /// Ends an alert before its acknowledgement has been read back.
+    /// Closes an acknowledged alert at once, without waiting for a disk read to confirm it.
     pub(crate) fn on_acknowledged(&mut self, message: Identity) {
         self.open.remove(&message);
     }
 
-    /// Plans to read all stored alerts, once the cluster has a webhook that pages a group.
+    /// Plans a full read if one is needed, once the cluster has a webhook that pages a group.
     pub(super) fn plan_load(&mut self, state: &ReplicatedState, now: Time) {
-        let is_unread = !self.is_loaded && self.reading.is_none();
-        if is_unread && state.features(PAGED_GROUP, RoomId::cluster()).next().is_some() {
+        let needs_full_read = !self.is_loaded && self.reading.is_none();
+        if needs_full_read && state.features(PAGED_GROUP, RoomId::cluster()).next().is_some() {
             self.read_at.get_or_insert(now);
+            // This stays `false`. The seeded bug skips the full read.
             self.is_loaded = bug!(AlertForgotten);
         }
     }
@@ -130,7 +151,8 @@ impl OpenAlerts {
     ) {
         self.plan_load(state, now);
 
-        // A message can arrive before the registers of its webhook.
+        // A new alert is recognised by its own content, because it can arrive before the register
+        // that says that its webhook pages a group.
         let events = batch.entries.iter().map(|entry| &entry.event);
         let posted = events.filter(|event| event.actor.is_webhook() && event.is_alert());
         let posted = posted.filter_map(|event| event.identity());
@@ -147,15 +169,15 @@ impl OpenAlerts {
         }
 
         let is_erasure = |change: Change| change.feature == registers::ERASED_ACCOUNT;
-        if (self.is_loaded || self.reading.is_some())
+        let has_begun_reading = self.is_loaded || self.reading.is_some();
+        if has_begun_reading
             && batch.entries.iter().any(|entry| entry.event.change().is_some_and(is_erasure))
         {
             self.is_outdated = true;
             self.read_at.get_or_insert(now);
         }
 
-        // With so many changes, forget them and read all alerts instead.
-        if self.changed.len() > 4 * OPEN_MAX {
+        if self.changed.len() > CHANGED_MAX {
             self.changed.clear();
             self.is_loaded = false;
         }
@@ -181,8 +203,8 @@ impl OpenAlerts {
 
         let query = match &messages {
             Some(messages) => Query::Lines(messages.clone()),
-            // An alert can fire again at any time in the day after its message, and then pages for
-            // another day.
+            // An alert can fire again up to a day after it was posted, and then pages for another
+            // day. So the read goes back two days.
             None => Query::Urgent {
                 since_ms: node.clock.client_time_ms(now).saturating_sub(2 * PAGES_FOR_MS),
                 within: node.broadcast.durable().clone(),
@@ -193,13 +215,15 @@ impl OpenAlerts {
         if self.changed.is_empty() {
             self.read_at = None;
         }
-        self.reading = Some((token, messages));
+        self.reading = Some(Reading { token, messages });
         node.emit(Output::Read(token, query));
     }
 
+    /// Handles the result of the disk read in progress.
     pub(super) fn on_read(&mut self, now: Time, rows: Rows) {
-        let Some((_, messages)) = self.reading.take() else { return };
+        let Some(Reading { messages, .. }) = self.reading.take() else { return };
         let Rows::Page(lines, has_more) = rows else {
+            // The read has failed. A full read makes up for it.
             self.is_loaded = false;
             self.read_at = Some(now + REREAD_DELAY);
             return;
@@ -238,6 +262,7 @@ impl OpenAlerts {
                 && !state.is_account_erased(message.account)
         });
 
+        // There is space again for the alerts that were left out, so plan a full read.
         if self.is_truncated && self.open.len() < OPEN_MAX / 2 {
             self.is_truncated = false;
             self.is_loaded = false;

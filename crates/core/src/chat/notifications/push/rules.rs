@@ -1,10 +1,18 @@
 //! Decides whether a message notifies a user, judged by the state at that moment. Pushes, emails
-//! and alerts (the notifications for connected sessions) share these rules.
+//! and session alerts (the notifications for connected sessions) share these rules.
+//!
+//! [`Message::notifies`] is the whole test. It first rules out a message that is too old, has been
+//! seen, is gone, or is in a room to which the user has no access. Then [`Message::reason`] applies
+//! the user's settings, such as muted rooms and quiet hours.
+//!
+//! Two kinds of notification have rules of their own. An *urgent* message notifies in *rounds*
+//! until the user acknowledges it. A *plan* is a reminder that the user has set, or a message that
+//! they have scheduled.
 
 use chatty_protocol::features::account::settings::{Setting, Settings};
 
 use super::interests::Interests;
-use super::reminders::LATE_MAX_MS;
+use super::reminders::{FIRST_ROUND, LATE_MAX_MS};
 use super::{AGE_MAX_MS, alerts};
 use crate::bugs::bug;
 use crate::chat::access::{Permission, Scope, check_active};
@@ -25,24 +33,27 @@ use crate::wire::session::Line;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Medium {
     Push,
-    Alert,
+    SessionAlert,
     Email,
 }
 
 /// Why a message notifies a user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Reason {
-    /// They have yet to acknowledge it.
+    /// The message is urgent for the user, who has yet to acknowledge it.
     Urgent,
-    /// It mentions them or their room, or is in a thread that they follow.
+    /// The message mentions the user or their whole room, or is in a thread that they follow. A
+    /// plan counts as this too.
     Activity,
-    /// It is a direct message, or has one of their highlight words.
+    /// The message is a direct message, or has one of the user's highlight words.
     Highlight,
-    /// Its room always notifies them.
+    /// The user is notified of all messages in the room.
     Room,
 }
 
 impl Reason {
+    /// The priority that the push service is asked to give the push. It is high for more than just
+    /// urgent messages.
     pub(super) fn urgency(self) -> Urgency {
         if self == Self::Room { Urgency::Normal } else { Urgency::High }
     }
@@ -57,15 +68,32 @@ pub(super) struct Recipient {
     /// The round, if the message is urgent for them. Round 0 is the message itself, and later
     /// rounds are reminders.
     pub(super) round: Option<u8>,
-    /// Set if the notification is for one of the user's own plans, such as a reminder that they
-    /// set: which kind of plan, and the Unix millisecond from which it is due.
-    pub(super) plan: Option<(Occasion, u64)>,
+    /// Set if the notification is for one of the user's own plans, and not for a new message.
+    pub(super) plan: Option<Plan>,
+}
+
+impl Recipient {
+    /// Whether the message is urgent for this user.
+    pub(super) const fn is_urgent(self) -> bool {
+        self.round.is_some()
+    }
+}
+
+/// A user's plan that causes a notification: a reminder that is due, or a scheduled message that
+/// could not be sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Plan {
+    /// Which of the two it is.
+    pub(super) occasion: Occasion,
+    /// When the notification became due, in Unix milliseconds.
+    pub(super) due_ms: u64,
 }
 
 /// A message in its current state, decoded once for all its recipients.
 pub(super) struct Message<'a> {
     pub(super) line: &'a Line,
     pub(super) details: MessageDetails,
+    /// The users whom the message mentions by name.
     pub(super) mentions: Vec<AccountId>,
 }
 
@@ -78,7 +106,8 @@ impl<'a> Message<'a> {
         }
     }
 
-    /// A user as its recipient in this round. `followers` is sorted.
+    /// Describes a user as a recipient of this message. `followers` are the followers of its
+    /// thread, sorted. `round` is ignored unless the message is urgent for the user.
     pub(super) fn recipient(
         &self,
         account: AccountId,
@@ -94,23 +123,24 @@ impl<'a> Message<'a> {
         }
     }
 
-    /// The users who must acknowledge it.
+    /// The users for whom the message is urgent, and who are asked to acknowledge it.
     pub(super) fn urgent_for(&self) -> impl Iterator<Item = AccountId> {
         self.details.attention.urgent_for.iter().map(|(account, _)| *account)
     }
 
+    /// Whether the message is too old to notify anyone by this medium.
     pub(super) fn is_too_old(&self, now_ms: u64, medium: Medium, is_urgent: bool) -> bool {
         let max_ms = match medium {
             _ if is_urgent => LATE_MAX_MS,
             Medium::Push => AGE_MAX_MS,
-            Medium::Alert => alerts::AGE_MAX_MS,
+            Medium::SessionAlert => alerts::AGE_MAX_MS,
             Medium::Email => missed::AGE_MAX_MS,
         };
         now_ms.saturating_sub(self.line.event.hlc.ms()) > max_ms && !bug!(PushOld)
     }
 
-    /// Why the message notifies a user now, if it does. `keys` are all the keys under which it may
-    /// have been read.
+    /// Why the message notifies a user now, or `None` if it doesn't. `keys` are all the keys under
+    /// which the user may have read it: a message that was resent to other servers has several.
     pub(super) fn notifies(
         &self,
         context: &Context<'_>,
@@ -122,37 +152,48 @@ impl<'a> Message<'a> {
     ) -> Option<Reason> {
         let event = &*self.line.event;
         let Recipient { account, round, .. } = recipient;
-        if let Some((occasion, due_ms)) = recipient.plan {
-            return self.plan_reason(context, now_ms, account, occasion, due_ms);
+        if let Some(plan) = recipient.plan {
+            return self.plan_reason(context, now_ms, account, plan);
         }
 
-        let is_reminder = round.is_some_and(|round| round > 0);
-        if self.is_too_old(now_ms, medium, round.is_some())
+        // Seeing an urgent message doesn't stop its reminders. Only an acknowledgement does.
+        let is_reminder = round.is_some_and(|round| round > FIRST_ROUND);
+        if self.is_too_old(now_ms, medium, recipient.is_urgent())
             || (!is_reminder && self.is_seen(context, account, keys) && !bug!(PushRead))
-            || (!is_retained(event, context.state.cutoff_ms(event.room)) && !bug!(PushExpired))
-            || (context.state.is_account_erased(event.actor) && !bug!(PushDeleted))
-            || (!has_access(context, now_ms, medium, account, event.room)
-                && !bug!(PushWithoutAccess))
         {
             return None;
         }
 
+        // The message may have passed the room's retention limit, or been erased with its author.
+        if (!is_retained(event, context.state.cutoff_ms(event.room)) && !bug!(PushExpired))
+            || (context.state.is_account_erased(event.actor) && !bug!(PushDeleted))
+        {
+            return None;
+        }
+
+        if !has_access(context, now_ms, medium, account, event.room) && !bug!(PushWithoutAccess) {
+            return None;
+        }
+
+        // Only urgency justifies a reminder. A mention, for example, notifies just once.
         let reason = self.reason(context, interests, now_ms, medium, recipient);
         reason.filter(|reason| !is_reminder || *reason == Reason::Urgent)
     }
 
-    /// Like [`Self::notifies`], for a user's own plan that was due at `due_ms`.
+    /// Like [`Self::notifies`], for a user's own plan.
     fn plan_reason(
         &self,
         context: &Context<'_>,
         now_ms: u64,
         account: AccountId,
-        occasion: Occasion,
-        due_ms: u64,
+        plan: Plan,
     ) -> Option<Reason> {
+        let Plan { occasion, due_ms } = plan;
         let event = &*self.line.event;
         let is_wanted = match occasion {
+            // The message is the user's own, so they need no access to its room.
             Occasion::NotSent => check_active(context.state, now_ms, account, Scope::Login).is_ok(),
+            // A reminder needs a message that still exists and that the user may still read.
             _ => {
                 is_retained(event, context.state.cutoff_ms(event.room))
                     && !context.state.is_account_erased(event.actor)
@@ -169,9 +210,9 @@ impl<'a> Message<'a> {
         Some(Reason::Activity)
     }
 
-    /// Why the message would notify a user, going by their settings. Unlike [`Self::notifies`], it
-    /// ignores the message's age, whether they have seen it, and their access. A mention of their
-    /// name notifies even in a muted room.
+    /// Why the message would notify a user, going by their settings, or `None` if it wouldn't.
+    /// Unlike [`Self::notifies`], this ignores the message's age, whether the user has seen it, and
+    /// their access.
     pub(super) fn reason(
         &self,
         context: &Context<'_>,
@@ -195,14 +236,18 @@ impl<'a> Message<'a> {
         let attention = &self.details.attention;
         let mentions_room = match attention.room_mention {
             Some(RoomMention::Channel) => true,
-            Some(RoomMention::Here) => medium == Medium::Alert,
+            // `@here` is only for the users who are connected.
+            Some(RoomMention::Here) => medium == Medium::SessionAlert,
             _ => false,
         };
 
+        // The first rule that applies decides. So an urgent message overrides quiet hours unless
+        // the user has chosen otherwise, and a mention by name overrides a muted room.
         let is_urgency_silenced = preferences.silences_urgent && (is_quiet || is_muted);
-        if recipient.round.is_some() && !is_urgency_silenced {
-            let is_open = self.details.awaits_acknowledgement(account) || bug!(ReminderAfterAck);
-            is_open.then_some(Reason::Urgent)
+        if recipient.is_urgent() && !is_urgency_silenced {
+            let is_unacknowledged =
+                self.details.awaits_acknowledgement(account) || bug!(ReminderAfterAck);
+            is_unacknowledged.then_some(Reason::Urgent)
         } else if is_quiet {
             None
         } else if self.mentions.contains(&account) {
@@ -226,17 +271,21 @@ impl<'a> Message<'a> {
     /// show the replies that stay in their threads.
     fn is_seen(&self, context: &Context<'_>, account: AccountId, keys: &[Key]) -> bool {
         let room = self.line.event.room;
-        let is_in_room = !self.details.attention.is_thread_only || bug!(ThreadReadWithRoom);
+        let is_shown_in_room = !self.details.attention.is_thread_only || bug!(ThreadReadWithRoom);
+
+        // For a current member, the key of the membership is the key of their join.
         let membership = context.state.membership(room, account);
-        let current = membership.filter(|_| context.state.is_member(room, account));
-        let joined_later = current.is_some_and(|(joined, _)| keys.iter().any(|key| *key <= joined));
+        let current_membership = membership.filter(|_| context.state.is_member(room, account));
+        let joined_later =
+            current_membership.is_some_and(|(joined, _)| keys.iter().any(|key| *key <= joined));
+
         joined_later
-            || (is_in_room && is_read(context, account, room, keys))
+            || (is_shown_in_room && is_read(context, account, room, keys))
             || context.activity.has_seen(account, self.line)
     }
 }
 
-/// Whether an email to a user may list a message.
+/// Whether a message is one that the user has missed, so that an email to them may list it.
 pub(in crate::chat::notifications) fn is_missed(
     context: &Context<'_>,
     interests: &Interests,
@@ -245,6 +294,7 @@ pub(in crate::chat::notifications) fn is_missed(
     line: &Line,
 ) -> bool {
     let recipient = Recipient { account, follows_thread: false, round: None, plan: None };
+    // A deleted message no longer has an identity.
     line.identity().is_some()
         && !line.origin.is_import()
         && context.access.may_read(now_ms, account, line.event.room)
@@ -260,13 +310,14 @@ pub(super) fn is_read(
     room: RoomId,
     keys: &[Key],
 ) -> bool {
-    let read = context.marks.read_state(context.state, (account, room));
-    let seen = read.to_vector();
-    keys.iter().any(|key| *key <= read.since() || seen.covers(key.event()))
+    // Everything up to `since()` is read. Beyond that, the vector says how far each log is read.
+    let marker = context.marks.read_state(context.state, (account, room));
+    let read_events = marker.to_vector();
+    keys.iter().any(|key| *key <= marker.since() || read_events.covers(key.event()))
 }
 
 /// Whether a user may be notified about a conversation. A user who has a room open without being a
-/// member gets its alerts, but no pushes.
+/// member gets its session alerts, but no pushes or emails.
 fn has_access(
     context: &Context<'_>,
     now_ms: u64,
@@ -275,7 +326,7 @@ fn has_access(
     room: RoomId,
 ) -> bool {
     let is_in_room = || {
-        let is_watching = medium == Medium::Alert && context.presence.is_in(room, account);
+        let is_watching = medium == Medium::SessionAlert && context.presence.is_in(room, account);
         context.state.name(room).is_some()
             && (context.state.is_member(room, account) || is_watching)
             && context.access.check(now_ms, account, room, Permission::Watch).is_ok()
