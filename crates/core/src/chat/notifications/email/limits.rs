@@ -1,4 +1,7 @@
-//! How many emails users can cause. Each server counts for itself, in memory.
+//! Rate limits on the emails that requests can cause, such as invitations and password resets.
+//!
+//! A request handler calls `pay_emails` with the [`Limit`]s that apply, before it queues its
+//! emails. Each limit has a token bucket. Every server counts for itself, in memory.
 
 use std::collections::BTreeMap;
 
@@ -11,44 +14,58 @@ use crate::types::id::AccountId;
 use crate::types::token::AddressHash;
 use crate::wire::session::ErrorReason;
 
-/// The maximum number of buckets that are not full. Beyond it, requests are refused.
+/// The maximum number of buckets that are not full. At this number, requests are refused.
 const BUCKETS_MAX: usize = 65_536;
 
+/// The bucket of each limit that has been used. A limit without an entry has a full bucket.
 pub(super) type Buckets = BTreeMap<Limit, TokenBucket>;
 
+/// One rate limit. Each account or address in a variant is counted separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Limit {
-    /// Requests for reset links from one network address.
+    /// "Forgot my password" requests from one network address.
     Forgotten(AddressHash),
-    /// Reset links to one account.
+    /// Password reset links that are sent to one account.
     Resets(AccountId),
+    /// Emails in which one account is asked to confirm a new address.
     Confirmations(AccountId),
-    /// From a user who can invite people to the chat.
+    /// Invitations from one user who can invite people to the chat.
     ChatInvitations(AccountId),
-    /// From any other user.
+    /// Invitations from one user who lacks that permission.
     RoomInvitations(AccountId),
+    /// Invitations that the owner sends to imported identities.
     PersonalInvitations,
-    /// All that users without a role in the chat send to addresses of their choice. Anyone may be able to create accounts.
+    /// All confirmations, and all invitations that count as `RoomInvitations`. These go to
+    /// addresses that ordinary users choose. Anyone may be able to create accounts, so limits for
+    /// each account are not enough.
     Strangers,
 }
 
+/// How many emails a [`Limit`] allows.
+struct Rate {
+    /// How many can be sent at once.
+    burst: u32,
+    /// After the burst, one more is allowed each time that this many seconds have passed.
+    interval_s: u32,
+}
+
 impl Limit {
-    /// How many emails it allows at once, and after how many seconds one more.
-    const fn rate(self) -> (u32, u32) {
+    const fn rate(self) -> Rate {
         match self {
-            Self::Forgotten(_) => (20, 60),
-            Self::Resets(_) => (3, 1200),
-            Self::Confirmations(_) => (5, 3600),
-            Self::ChatInvitations(_) => (500, 60),
-            Self::RoomInvitations(_) => (40, 1800),
-            Self::PersonalInvitations => (5000, 1),
-            Self::Strangers => (1000, 60),
+            Self::Forgotten(_) => Rate { burst: 20, interval_s: 60 },
+            Self::Resets(_) => Rate { burst: 3, interval_s: 1200 },
+            Self::Confirmations(_) => Rate { burst: 5, interval_s: 3600 },
+            Self::ChatInvitations(_) => Rate { burst: 500, interval_s: 60 },
+            Self::RoomInvitations(_) => Rate { burst: 40, interval_s: 1800 },
+            Self::PersonalInvitations => Rate { burst: 5000, interval_s: 1 },
+            Self::Strangers => Rate { burst: 1000, interval_s: 60 },
         }
     }
 }
 
 impl RequestContext<'_> {
-    /// Counts emails against all of these limits, or against none.
+    /// Counts `count` emails against all of these limits. If a limit would be exceeded, or too many
+    /// emails are waiting to be sent, it counts nothing and refuses the request.
     pub(crate) fn pay_emails(&mut self, limits: &[Limit], count: usize) -> Result<(), Refusal> {
         let now = self.now.time;
         let emails = self.emails_mut();
@@ -56,22 +73,30 @@ impl RequestContext<'_> {
             emails.buckets.retain(|_, bucket| !bucket.is_full(now));
         }
 
-        let paid = limits.iter().map(|limit| {
-            let (burst, seconds) = limit.rate();
-            let full = TokenBucket::with_burst(1, burst * seconds);
-            let mut bucket = emails.buckets.get(limit).copied().unwrap_or(full);
-            bucket.take(now, u64::from(seconds) * count as u64).ok().map(|()| (*limit, bucket))
-        });
-
-        let has_room =
+        let has_space =
             emails.buckets.len() < BUCKETS_MAX && emails.letters.len() + count <= LETTERS_MAX;
-        let paid = paid.collect::<Option<Vec<_>>>().filter(|_| has_room).ok_or_else(|| {
-            (
-                ErrorReason::Full,
-                text!("mail-throttled", "Too many emails were requested. Try again later."),
-            )
-        })?;
-        emails.buckets.extend(paid);
+        if !has_space {
+            return Err(throttled());
+        }
+
+        // Charge copies of the buckets, and store them only if every limit allows the emails.
+        let mut charged = Vec::new();
+        for limit in limits {
+            // A bucket can't gain less than one token a second, so an email costs as many tokens
+            // as its interval has seconds.
+            let Rate { burst, interval_s } = limit.rate();
+            let full_bucket = TokenBucket::with_burst(1, burst * interval_s);
+            let cost = u64::from(interval_s) * count as u64;
+
+            let mut bucket = emails.buckets.get(limit).copied().unwrap_or(full_bucket);
+            bucket.take(now, cost).map_err(|_wait_ms| throttled())?;
+            charged.push((*limit, bucket));
+        }
+        emails.buckets.extend(charged);
         Ok(())
     }
+}
+
+fn throttled() -> Refusal {
+    (ErrorReason::Full, text!("mail-throttled", "Too many emails were requested. Try again later."))
 }

@@ -1,9 +1,13 @@
-//! Emails about missed messages.
+//! Sends emails about missed messages: mentions and direct messages that have stayed unread for the
+//! time in the setting `email.delay_seconds`.
 //!
-//! A server only remembers when to check an account. It then reads the unread mentions and direct
-//! messages from its disk, so a restart loses nothing and each retry is current. Servers
-//! [take turns](crate::chat::push), and one that has sent an email records that in a register,
-//! which leaves the later ones nothing to send.
+//! A server only remembers when to *check* an account. A check reads the account's unread mentions
+//! from the disk, then its unread direct messages, and builds one email from both. So a restart
+//! loses nothing and each retry is current. One check runs at a time.
+//!
+//! Servers [take turns](crate::chat::push) to check an account, in the order of their rank for that
+//! account. A server that has sent an email records its messages in the register `sent_emails`,
+//! which leaves the later servers nothing to send.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -35,36 +39,45 @@ use crate::wire::session::Line;
 
 /// The minimum time between two emails to an account.
 const INTERVAL_MS: u64 = 3_600_000;
-/// Older messages are not mailed.
+/// The greatest age at which a message is still mailed.
 pub(in crate::chat::notifications) const AGE_MAX_MS: u64 = 7 * 86_400_000;
 /// How much longer each server waits than the one ranked before it, unless `email.delay_seconds` is
 /// less.
-const TURN_MS: u64 = 60_000;
-/// The most messages that are read of the Activity, and of each direct conversation.
+const RANK_DELAY_MS: u64 = 60_000;
+/// The most messages that a check reads from the account's Activity, which is its list of mentions
+/// and thread replies, and from each direct conversation.
 const READ_MAX: usize = 100;
+/// The most bytes of direct messages that a check reads.
 const READ_BYTES_MAX: usize = 1 << 20;
 /// The most messages that an email shows.
 const LISTED_MAX: usize = 20;
 /// The most characters that an email shows of each message.
 const SUMMARY_CHARS_MAX: usize = 500;
-/// The most logs that an account's record names.
+/// The most logs that an account's `sent_emails` register names.
 const LOGS_MAX: usize = 64;
+/// The failure count of a check that is not a retry.
+const NO_FAILURES: u32 = 0;
+/// How soon an account is checked again while this server withholds messages.
+const RECHECK_DELAY_MS: u64 = RANK_DELAY_MS;
 
 /// The planned checks for missed messages. Each account with an address has at most one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Missed {
     checks: BTreeMap<AccountId, Check>,
-    /// The accounts in `checks`, ordered by [`Check::next`].
+    /// The accounts in `checks`, ordered by [`Check::wake_at`].
     queue: BTreeSet<(Time, AccountId)>,
     reading: Option<Reading>,
 }
 
+/// A planned check of one account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Check {
-    /// When the first server's turn begins.
+    /// When the turn of the first-ranked server begins.
     due: Time,
-    /// When this server considers it next.
-    next: Time,
+    /// When this server next looks at the check. This is `due` at first, and is then moved to this
+    /// server's own turn.
+    wake_at: Time,
+    /// How many earlier attempts to read or send this email have failed.
     failures: u32,
 }
 
@@ -82,16 +95,19 @@ impl Missed {
     /// Plans a check for every account with an address, because plans don't survive a restart.
     pub(super) fn load(state: &ReplicatedState, now: Time) -> Self {
         let mut missed = Self::default();
+        // The last part of each item is the register's writer, which is the account itself.
         for (.., account) in state.features_everywhere(EMAIL).filter(|_| !bug!(EmailForgotten)) {
-            missed.plan(account, now, 0);
+            missed.plan(account, now, NO_FAILURES);
         }
         missed
     }
 
+    /// When the next check needs attention, or `None` if none is planned or one is in progress.
     pub(super) fn next_deadline(&self) -> Option<Time> {
-        self.queue.first().filter(|_| self.reading.is_none()).map(|(next, _)| *next)
+        self.queue.first().filter(|_| self.reading.is_none()).map(|(wake_at, _)| *wake_at)
     }
 
+    /// Whether this module started the disk read with this token.
     pub(super) fn expects(&self, token: ReadToken) -> bool {
         self.reading.as_ref().is_some_and(|reading| reading.token == token)
     }
@@ -102,47 +118,52 @@ impl Missed {
         let planned = self.checks.get(&account).copied();
         if planned.is_none_or(|planned| due < planned.due) {
             let failures = planned.map_or(failures, |planned| planned.failures.max(failures));
-            self.insert(account, Check { due, next: due, failures });
+            self.insert(account, Check { due, wake_at: due, failures });
         }
     }
 
+    /// Stores an account's check, in place of any that it has.
     fn insert(&mut self, account: AccountId, check: Check) {
         if let Some(replaced) = self.checks.insert(account, check) {
-            self.queue.remove(&(replaced.next, account));
+            self.queue.remove(&(replaced.wake_at, account));
         }
-        self.queue.insert((check.next, account));
+        self.queue.insert((check.wake_at, account));
     }
 
-    fn plan_in(&mut self, account: AccountId, now: Now, ms: u64) {
-        self.plan(account, now.time + Duration::from_millis(ms.min(AGE_MAX_MS)), 0);
+    /// Plans a check that is due `wait_ms` from now.
+    fn plan_in(&mut self, account: AccountId, now: Now, wait_ms: u64) {
+        let due = now.time + Duration::from_millis(wait_ms.min(AGE_MAX_MS));
+        self.plan(account, due, NO_FAILURES);
     }
 }
 
 /// How long a message must stay unread before it is mailed.
-fn delay_ms(node: &Node) -> u64 {
-    1000 * node.settings.stored.get_or_default(EMAIL_DELAY).parse().unwrap_or(0_u64)
+fn unread_delay_ms(node: &Node) -> u64 {
+    let seconds: u64 = node.settings.stored.get_or_default(EMAIL_DELAY).parse().unwrap_or(0);
+    1000 * seconds
 }
 
 /// How long this server leaves an account's email to the linked servers that rank before it.
-fn turn_ms(node: &Node, account: AccountId) -> u64 {
+fn rank_delay_ms(node: &Node, account: AccountId) -> u64 {
     if bug!(EmailUnranked) {
         0
     } else {
-        TURN_MS.min(delay_ms(node)) * u64::from(push::rank(node, account))
+        RANK_DELAY_MS.min(unread_delay_ms(node)) * u64::from(push::rank(node, account))
     }
 }
 
-/// The address of an account that wants these emails.
-fn subscriber(state: &ReplicatedState, account: AccountId) -> Option<StoredAddress> {
+/// An account's confirmed address, or `None` if it has none or doesn't want these emails.
+fn subscribed_address(state: &ReplicatedState, account: AccountId) -> Option<StoredAddress> {
     confirmed_address(state, account).filter(|_| email_preferences(state, account).sends_missed)
 }
 
 /// The accounts that may be mailed about a message.
 fn addressees(state: &ReplicatedState, message: &Event) -> Vec<AccountId> {
     let room = message.room;
+    let is_group_conversation = room.is_conversation();
     if let Some(other) = state.direct_with(room, message.actor) {
         vec![other]
-    } else if room.is_conversation()
+    } else if is_group_conversation
         || message.details().attention.room_mention == Some(RoomMention::Channel)
     {
         state.members(room).collect()
@@ -152,12 +173,14 @@ fn addressees(state: &ReplicatedState, message: &Event) -> Vec<AccountId> {
 }
 
 /// The query for an account's unread messages in direct and group conversations.
-fn direct_messages(context: &mut Context<'_>, node: &Node, account: AccountId) -> Query {
+fn direct_messages_query(context: &mut Context<'_>, node: &Node, account: AccountId) -> Query {
     let groups = context.state.memberships(account).filter(|room| room.is_conversation());
-    let read = |room| (room, context.marks.read_state(context.state, (account, room)).to_vector());
+    let with_read_marker =
+        |room| (room, context.marks.read_state(context.state, (account, room)).to_vector());
     Query::Waiting {
         account,
-        rooms: context.state.directs(account).chain(groups).map(read).collect(),
+        rooms: context.state.directs(account).chain(groups).map(with_read_marker).collect(),
+        // Leave out the messages that this server may not show yet.
         within: context.withheld.shown(node.broadcast.durable()),
         limit: READ_MAX,
         bytes_max: READ_BYTES_MAX,
@@ -171,13 +194,13 @@ fn compose(
     node: &Node,
     now_ms: u64,
     account: AccountId,
-    stored: StoredAddress,
+    recipient: StoredAddress,
     lines: &[Line],
 ) -> Draft {
     let preferences = email_preferences(context.state, account);
     let includes_text =
         preferences.includes_text && node.settings.stored.switch(EMAIL_INCLUDE_TEXT) != Some(false);
-    let listed = |line: &Line| {
+    let to_list_entry = |line: &Line| {
         let Description { author, room, summary } =
             describe(context, now_ms, account, &line.event, SUMMARY_CHARS_MAX)?;
         Some(MissedMessage {
@@ -190,14 +213,16 @@ fn compose(
         })
     };
     let content = EmailContent::Missed {
-        messages: lines.iter().take(LISTED_MAX).filter_map(listed).collect(),
+        messages: lines.iter().take(LISTED_MAX).filter_map(to_list_entry).collect(),
         unlisted: lines.len().saturating_sub(LISTED_MAX),
-        unsubscribe: stored.secret(&node.config.token_key, UNSUBSCRIPTIONS, account),
+        unsubscribe: recipient.secret(&node.config.token_key, UNSUBSCRIPTIONS, account),
     };
 
+    // The `Message-ID` is derived from `identity`. So if two servers send an email about the same
+    // messages, the copies have the same ID.
     let messages: BTreeSet<_> = lines.iter().map(Line::identity).collect();
     let identity = to_bytes(&(account, messages));
-    Draft { to: stored.address, language: preferences.language, content, identity }
+    Draft { to: recipient.address, language: preferences.language, content, identity }
 }
 
 impl SentEmails {
@@ -209,7 +234,8 @@ impl SentEmails {
 }
 
 impl Emails {
-    /// Plans checks for new messages, and for users whose quiet hours have changed.
+    /// Plans checks for a batch's new messages. Also plans one for each user who has changed their
+    /// notification preferences, because their quiet hours may have ended.
     pub(in crate::chat) fn on_persisted(
         &mut self,
         state: &ReplicatedState,
@@ -217,6 +243,7 @@ impl Emails {
         now: Now,
         batch: &Batch,
     ) {
+        // Without an SMTP server, email is turned off.
         if node.settings.stored.get(EMAIL_HOST).is_none() {
             return;
         }
@@ -228,8 +255,9 @@ impl Emails {
             }
 
             let event = &entry.event;
-            let (accounts, wait_ms) = if event.identity().is_some() {
-                let due_ms = event.hlc.ms() + delay_ms(node);
+            let is_message = event.identity().is_some();
+            let (accounts, wait_ms) = if is_message {
+                let due_ms = event.hlc.ms() + unread_delay_ms(node);
                 (addressees(state, event), due_ms.saturating_sub(now_ms))
             } else if event.kind == Change::KIND && Change::feature_of(&event.body) == NOTIFICATIONS
             {
@@ -239,32 +267,36 @@ impl Emails {
             };
 
             for account in accounts {
-                if subscriber(state, account).is_some() {
+                if subscribed_address(state, account).is_some() {
                     self.missed.plan_in(account, now, wait_ms);
                 }
             }
         }
     }
 
-    /// Starts the first check, or leaves it to the servers that rank before this one.
+    /// Starts the first check in the queue. If it is not this server's turn yet, the check is
+    /// postponed until it is.
     pub(super) fn check_next(&mut self, context: &mut Context<'_>, node: &mut Node, now: Now) {
         let missed = &mut self.missed;
         let Some((_, account)) = missed.queue.pop_first() else { return };
         let Some(check) = missed.checks.remove(&account) else { return };
-        let turn = check.due + Duration::from_millis(turn_ms(node, account));
-        if now.time < turn {
-            return missed.insert(account, Check { next: turn, ..check });
-        }
-
-        // If an email is being sent, the end of that attempt plans the next check.
-        if subscriber(context.state, account).is_none() || self.is_sending_missed(account) {
+        let turn_at = check.due + Duration::from_millis(rank_delay_ms(node, account));
+        if now.time < turn_at {
+            missed.insert(account, Check { wake_at: turn_at, ..check });
             return;
         }
 
+        // If an email is being sent, the end of that attempt plans the next check.
+        if subscribed_address(context.state, account).is_none() || self.is_sending_missed(account) {
+            return;
+        }
+
+        // The first read fetches the newest unread items of the account's Activity, in all rooms.
         let within = context.withheld.shown(node.broadcast.durable());
         let page =
             Detail::Page { filter: ActivityFilter::Unread, before: Key::MAX, limit: READ_MAX };
-        let query = activity::query(context.state, context.marks, account, None, within, page);
+        let only_room = None;
+        let query = activity::query(context.state, context.marks, account, only_room, within, page);
         let token = context.reads.next_token();
         self.missed.reading =
             Some(Reading { token, account, failures: check.failures, mentions: Vec::new() });
@@ -283,23 +315,26 @@ impl Emails {
         let Some(mut reading) = self.missed.reading.take() else { return };
         let Reading { account, failures, .. } = reading;
         match rows {
+            // The first read is done. Keep its mentions but not its thread replies, and start the
+            // second.
             Rows::Activity(found) => {
                 let items = found.items.into_iter().zip(found.lines);
                 let mentions = items.filter(|(item, _)| item.kind != ActivityKind::Thread);
                 reading.mentions.extend(mentions.map(|(_, line)| line));
                 reading.token = context.reads.next_token();
-                let query = direct_messages(context, node, account);
+                let query = direct_messages_query(context, node, account);
                 node.emit(Output::Read(reading.token, query));
                 self.missed.reading = Some(reading);
             }
+            // The second read is done.
             Rows::Waiting(mut lines, _) => {
                 lines.append(&mut reading.mentions);
-                if let Some((job, draft)) =
-                    self.draft(context, interests, node, now, account, lines)
-                {
+                let email = self.draft_or_postpone(context, interests, node, now, account, lines);
+                if let Some((job, draft)) = email {
                     self.send(context, node, job, failures, draft);
                 }
             }
+            // A read has failed.
             _ => {
                 if let Some(delay) = retry_delay(failures) {
                     self.missed.plan(account, now.time + delay, failures + 1);
@@ -308,9 +343,10 @@ impl Emails {
         }
     }
 
-    /// Builds the email about these messages, if it is time for one. Otherwise plans the next
-    /// check, if one is needed.
-    fn draft(
+    /// Builds the email about those of the unread messages in `lines` that should be mailed.
+    /// Returns `None` if there are none, or if it is too early. Plans another check if any have to
+    /// wait.
+    fn draft_or_postpone(
         &mut self,
         context: &mut Context<'_>,
         interests: &push::Interests,
@@ -321,42 +357,56 @@ impl Emails {
     ) -> Option<(Job, Draft)> {
         let state = context.state;
         let now_ms = node.clock.client_time_ms(now);
-        let stored = subscriber(state, account)?;
-        let sent = state.get(registers::sent_emails(account)).unwrap_or_default();
-        let since_ms = state.written_ms(registers::email_address(account));
-        lines.retain(|line| line.event.hlc.ms() >= since_ms && !sent.covers(line.key()));
+        let recipient = subscribed_address(state, account)?;
 
-        let quiet = preferences_of(state, account);
-        if !lines.is_empty() && quiet.is_quiet(now_ms) {
-            self.missed.plan_in(account, now, quiet.next_change_ms(now_ms)? - now_ms);
+        // Skip the messages from before the address was stored, and those that have been mailed.
+        let sent = state.get(registers::sent_emails(account)).unwrap_or_default();
+        let address_since_ms = state.written_ms(registers::email_address(account));
+        lines.retain(|line| line.event.hlc.ms() >= address_since_ms && !sent.covers(line.key()));
+
+        // During quiet hours, check again when they end. If no end is in sight, plan nothing.
+        let preferences = preferences_of(state, account);
+        if !lines.is_empty() && preferences.is_quiet(now_ms) {
+            let quiet_until_ms = preferences.next_change_ms(now_ms)?;
+            self.missed.plan_in(account, now, quiet_until_ms - now_ms);
             return None;
         }
 
+        // Apply the rules that pushes follow too. A message may be in the results of both reads.
         lines.retain(|line| push::is_missed(context, interests, now_ms, account, line));
         lines.sort_by_key(Line::key);
         lines.dedup_by_key(|line| line.key());
 
-        // Withheld messages wait for access changes that this server lacks, so check again later.
-        let found = lines.len();
+        // A server withholds a message while it lacks a change, such as a ban, that decides who may
+        // read it. Check again later if it withholds any of these messages, or any that the reads
+        // left out. `shown` returns `durable` itself only if nothing is withheld.
+        let missed_count = lines.len();
         let durable = node.broadcast.durable();
         let lines = context.withheld.filter_visible(node, lines);
-        if lines.len() < found || !Arc::ptr_eq(&context.withheld.shown(durable), durable) {
-            self.missed.plan_in(account, now, TURN_MS);
+        if lines.len() < missed_count || !Arc::ptr_eq(&context.withheld.shown(durable), durable) {
+            self.missed.plan_in(account, now, RECHECK_DELAY_MS);
         }
 
+        // The email is due when the oldest message has been unread for long enough, and the
+        // interval since the last email has passed.
         let oldest_ms = lines.first()?.event.hlc.ms();
-        let due_ms = (oldest_ms + delay_ms(node)).max(sent.at_ms + INTERVAL_MS);
+        let due_ms = (oldest_ms + unread_delay_ms(node)).max(sent.at_ms + INTERVAL_MS);
+
         // This check may have been planned for an earlier message, which the user has read since.
-        if now_ms < due_ms + turn_ms(node, account) / 2 {
+        // If it is too early for the remaining messages, plan it anew. A server with a later rank
+        // insists on only half of its delay here.
+        if now_ms < due_ms + rank_delay_ms(node, account) / 2 {
             self.missed.plan_in(account, now, due_ms.saturating_sub(now_ms));
             return None;
         }
 
-        let draft = compose(context, node, now_ms, account, stored, &lines);
+        let draft = compose(context, node, now_ms, account, recipient, &lines);
         Some((Job::Missed(account, lines.iter().map(Line::key).collect()), draft))
     }
 
-    /// Records that these messages need no further attempt by any server.
+    /// Returns the effect that records the messages with these keys as dealt with, so that no
+    /// server mails them again. Their email was either sent or given up. Also plans a check for
+    /// when the account may get its next email.
     pub(super) fn record(
         &mut self,
         state: &ReplicatedState,
@@ -368,11 +418,14 @@ impl Emails {
         let register = registers::sent_emails(account);
         let at_ms = node.clock.client_time_ms(now);
 
-        // Keep the newest key of each log, unless it is too old to be mailed anyway.
+        // Sort the recorded keys and the new ones, newest first.
         let mut newest = [&state.get(register).unwrap_or_default().newest, keys].concat();
         newest.sort_unstable_by(|one, other| other.cmp(one));
-        let mut logs = BTreeSet::new();
-        newest.retain(|key| key.hlc.ms() + AGE_MAX_MS >= at_ms && logs.insert(key.origin));
+
+        // Drop the keys that are too old to be mailed anyway, and keep the first of each log.
+        newest.retain(|key| key.hlc.ms() + AGE_MAX_MS >= at_ms);
+        let mut seen_logs = BTreeSet::new();
+        newest.retain(|key| seen_logs.insert(key.origin));
         newest.truncate(LOGS_MAX);
 
         self.missed.plan_in(account, now, INTERVAL_MS);
