@@ -1,9 +1,12 @@
-//! Away status, broadcast to all servers and never persisted.
+//! Away status: whether a user has said that they are away, and why. It is broadcast to all servers
+//! and never persisted.
 //!
-//! The status belongs to the account. The latest one wins, whichever server received it, and lasts
-//! until the account has no sessions. Each server sends new links the statuses that it received
-//! from clients, including returns, which a disconnected server would have missed. A new link can
-//! also deliver stale events, so each has a timestamp.
+//! The status belongs to the account, not to a session, and lasts until the account has no
+//! sessions. Being back is a status too. Each status has a timestamp, and the latest one wins,
+//! whichever server received it from the client.
+//!
+//! A server may miss a status while a link is down. So on a new link, each server sends the
+//! statuses that it received from its own clients, including those that say that a user is back.
 
 use chatty_protocol::features::members::activity::UserChange;
 use chatty_protocol::features::members::away::AWAY_BYTES_MAX;
@@ -16,18 +19,19 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Now;
 use crate::wire::frame::RawEphemeral;
 
-/// The number of this [`RawEphemeral`]. Its payload is `(u64, Option<String>)`: the start in Unix
-/// milliseconds and the reason, or `None` if the user is back.
+/// The type number of the [`RawEphemeral`] that carries a status. Its payload is `(u64,
+/// Option<String>)`: when the status began, in Unix milliseconds, and the reason for being away.
+/// The reason is `None` if the user is back.
 pub(crate) const AWAY_EVENT: u16 = 2;
 
-/// The away status of each account.
+/// The status of each account. The timestamp in the cache is when the status began.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct AwayStatuses(AccountCache<AwayStatus>);
 
 /// An account's latest status.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct AwayStatus {
-    /// `None` if the user is back.
+    /// Why the user is away, or `None` if they are back.
     reason: Option<String>,
     source: StatusSource,
 }
@@ -40,7 +44,7 @@ enum StatusSource {
 }
 
 impl AwayStatuses {
-    /// Since when a user is away, and why.
+    /// Since when a user has been away, in Unix milliseconds, and why. `None` if they are not away.
     pub(crate) fn of(&self, account: AccountId) -> Option<(u64, &str)> {
         let (since_ms, status) = self.0.get(account)?;
         Some((since_ms, status.reason.as_deref()?))
@@ -52,15 +56,17 @@ impl AwayStatuses {
 
     /// The events to send to a new link.
     pub(crate) fn events_for_new_link(&self) -> Vec<RawEphemeral> {
-        let ours = self.0.iter().filter(|(_, _, status)| status.source == StatusSource::Local);
-        ours.map(|(account, since_ms, status)| {
-            away_event(account, since_ms, status.reason.as_deref())
-        })
-        .collect()
+        self.0
+            .iter()
+            .filter(|(_, _, status)| status.source == StatusSource::Local)
+            .map(|(account, since_ms, status)| {
+                away_event(account, since_ms, status.reason.as_deref())
+            })
+            .collect()
     }
 
-    /// Records a local client's status. Returns the event for the other servers if anything
-    /// changed.
+    /// Records a local client's status, and returns the event for the other servers. Returns `None`
+    /// if the client says that the user is back, but they were not away.
     pub(crate) fn set_local(
         &mut self,
         now_ms: u64,
@@ -74,7 +80,8 @@ impl AwayStatuses {
         let since_ms = match self.0.get(account) {
             // A status repeated after a failover keeps its original start time.
             Some((since_ms, status)) if status.reason == reason => since_ms,
-            // This must supersede the previous status even if that server's clock is ahead.
+            // The new status must supersede the previous one, even if that came from a server whose
+            // clock is ahead.
             Some((since_ms, _)) => now_ms.max(since_ms.saturating_add(1)),
             None => now_ms,
         };
@@ -83,11 +90,14 @@ impl AwayStatuses {
         Some(event)
     }
 
-    /// Records a status that another server received.
+    /// Records a status that another server received, unless a later one is known or its reason is
+    /// too long.
     pub(crate) fn set_remote(&mut self, account: AccountId, since_ms: u64, reason: Option<String>) {
-        let held = self.0.get(account).map(|(held_ms, status)| (held_ms, &status.reason));
-        let is_news = held.is_none_or(|held| held < (since_ms, &reason));
-        if is_news && reason.as_ref().is_none_or(|reason| reason.len() <= AWAY_BYTES_MAX) {
+        // If the timestamps are equal, the reasons break the tie, so that all servers agree.
+        let known = self.0.get(account).map(|(known_ms, status)| (known_ms, &status.reason));
+        let is_newer = known.is_none_or(|known| known < (since_ms, &reason));
+        let is_valid = reason.as_ref().is_none_or(|reason| reason.len() <= AWAY_BYTES_MAX);
+        if is_newer && is_valid {
             self.0.set(account, since_ms, AwayStatus { reason, source: StatusSource::Remote });
         }
     }
@@ -104,7 +114,8 @@ impl AwayStatuses {
 
 fn away_event(account: AccountId, since_ms: u64, reason: Option<&str>) -> RawEphemeral {
     let payload = crate::types::to_bytes(&(since_ms, reason));
-    RawEphemeral { account, room: RoomId::new(0), number: AWAY_EVENT, what: payload }
+    let no_room = RoomId::new(0);
+    RawEphemeral { account, room: no_room, number: AWAY_EVENT, what: payload }
 }
 
 impl Chat {
@@ -116,10 +127,11 @@ impl Chat {
         account: AccountId,
         reason: Option<String>,
     ) {
-        let before = self.away_statuses.reason(account);
-        if let Some(event) = self.away_statuses.set_local(now.wall_ms, account, reason) {
+        let old_reason = self.away_statuses.reason(account);
+        let event = self.away_statuses.set_local(now.wall_ms, account, reason);
+        if let Some(event) = event {
             self.ephemeral_outbox.push(event);
-            self.away_changed(node, now, account, before);
+            self.announce_away_status(node, now, account, old_reason);
         }
     }
 
@@ -132,24 +144,27 @@ impl Chat {
         since_ms: u64,
         reason: Option<String>,
     ) {
-        // Presence is sent first, so a status for an absent user is late, and no disconnect would
-        // ever clear it.
+        // A server sends a user's presence before their status. So if the user is not attached, the
+        // status is stale. It is ignored, because no disconnect would ever clear it.
         if self.presence.is_attached(account) {
-            let before = self.away_statuses.reason(account);
+            let old_reason = self.away_statuses.reason(account);
             self.away_statuses.set_remote(account, since_ms, reason);
-            self.away_changed(node, now, account, before);
+            self.announce_away_status(node, now, account, old_reason);
         }
     }
 
-    fn away_changed(
+    /// Tells this server's clients about an account's status. Those that subscribe to the account
+    /// are refreshed. Gateway sessions, such as IRC clients, are only told if the reason has
+    /// changed.
+    fn announce_away_status(
         &mut self,
         node: &mut Node,
         now: Now,
         account: AccountId,
-        before: Option<String>,
+        old_reason: Option<String>,
     ) {
         self.sessions.subscriptions.account_changed(account);
-        if self.away_statuses.reason(account) != before {
+        if self.away_statuses.reason(account) != old_reason {
             GatewayContext::new(self, node, now).announce(account, UserChange::Away);
         }
     }
@@ -162,7 +177,7 @@ mod tests {
     const PAT: AccountId = AccountId::new(7);
 
     /// Delivers one server's events to another.
-    fn pass_on(events: &[RawEphemeral], to: &mut AwayStatuses) {
+    fn deliver(events: &[RawEphemeral], to: &mut AwayStatuses) {
         for event in events {
             let (since_ms, reason) = postcard::from_bytes(&event.what).unwrap();
             to.set_remote(event.account, since_ms, reason);
@@ -173,13 +188,13 @@ mod tests {
     fn away_status_replicates_with_original_start_time() {
         let mut one = AwayStatuses::default();
         let mut two = AwayStatuses::default();
-        pass_on(one.set_local(5, PAT, Some("tea".into())).as_slice(), &mut two);
+        deliver(one.set_local(5, PAT, Some("tea".into())).as_slice(), &mut two);
         assert_eq!((one.of(PAT), two.of(PAT)), (Some((5, "tea")), Some((5, "tea"))));
         two.set_local(8, PAT, Some("tea".into()));
         assert_eq!(two.of(PAT), Some((5, "tea")), "the status is resent after a failover");
-        pass_on(two.set_local(9, PAT, None).as_slice(), &mut one);
+        deliver(two.set_local(9, PAT, None).as_slice(), &mut one);
         assert_eq!((one.of(PAT), two.of(PAT)), (None, None));
-        assert_eq!(two.set_local(10, PAT, None), None, "no news");
+        assert_eq!(two.set_local(10, PAT, None), None, "the user was already back");
     }
 
     #[test]
@@ -187,18 +202,18 @@ mod tests {
         let mut one = AwayStatuses::default();
         let mut two = AwayStatuses::default();
         one.set_local(5, PAT, Some("tea".into()));
-        pass_on(&one.events_for_new_link(), &mut two);
+        deliver(&one.events_for_new_link(), &mut two);
         // The link is down, and the user returns on the other server.
         two.set_local(9, PAT, None);
-        let ones = one.events_for_new_link();
-        let twos = two.events_for_new_link();
-        pass_on(&ones, &mut two);
-        pass_on(&twos, &mut one);
+        let events_of_one = one.events_for_new_link();
+        let events_of_two = two.events_for_new_link();
+        deliver(&events_of_one, &mut two);
+        deliver(&events_of_two, &mut one);
         assert_eq!((one.of(PAT), two.of(PAT)), (None, None));
         assert_eq!(
             one.events_for_new_link(),
             [],
-            "what was said to another server is told by that one"
+            "only the server that received a status from the client resends it"
         );
     }
 
@@ -208,13 +223,13 @@ mod tests {
         let mut two = AwayStatuses::default();
         one.set_local(5, PAT, Some("tea".into()));
         one.set_local(9, PAT, None);
-        pass_on(&one.events_for_new_link(), &mut two);
+        deliver(&one.events_for_new_link(), &mut two);
         // The link is down, the user goes away again on the other server, and the link recovers.
         two.set_local(8, PAT, Some("soup".into()));
-        let ones = one.events_for_new_link();
-        let twos = two.events_for_new_link();
-        pass_on(&ones, &mut two);
-        pass_on(&twos, &mut one);
+        let events_of_one = one.events_for_new_link();
+        let events_of_two = two.events_for_new_link();
+        deliver(&events_of_one, &mut two);
+        deliver(&events_of_two, &mut one);
         assert_eq!([one.of(PAT), two.of(PAT)], [Some((10, "soup")); 2]);
     }
 
@@ -228,8 +243,8 @@ mod tests {
     fn status_set_on_two_servers_is_sent_by_both() {
         let mut one = AwayStatuses::default();
         let mut two = AwayStatuses::default();
-        pass_on(one.set_local(5, PAT, Some("tea".into())).as_slice(), &mut two);
-        pass_on(two.set_local(8, PAT, Some("tea".into())).as_slice(), &mut one);
+        deliver(one.set_local(5, PAT, Some("tea".into())).as_slice(), &mut two);
+        deliver(two.set_local(8, PAT, Some("tea".into())).as_slice(), &mut one);
         assert_eq!([one.events_for_new_link().len(), two.events_for_new_link().len()], [1, 1]);
     }
 }
