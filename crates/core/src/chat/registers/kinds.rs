@@ -1,8 +1,16 @@
 //! Declares every register: a replicated, typed value that a feature stores.
 //!
-//! Registers are grouped into numbered *kinds*. The `registers!` macro generates a constant for
-//! each kind, and for each register a function that returns its [`TypedKey`]. The comment above the
-//! macro's invocation explains the syntax.
+//! Registers are grouped into numbered *kinds*. Within its kind, a register is identified by a room
+//! and a 128-bit *subject*, such as a user's ID. Registers that belong to no real room are stored
+//! in a pseudo-room: `cluster()` for the whole cluster, or `own(user)` for one account.
+//!
+//! The `registers!` macro generates a constant for each kind, and for each register a function that
+//! returns its [`TypedKey`]. For example, `ban(room, user)` is the key of a register of the kind
+//! `BANS`. The comment above the macro's invocation explains the syntax.
+//!
+//! A register whose value is `()` says something only by having been written. The *markers*, named
+//! `…_used`, are of this sort. A marker is written before the first use of a feature, and keeps the
+//! servers that are too old for the feature out of the cluster (see [`SINCE`]).
 
 use std::collections::BTreeSet;
 
@@ -47,6 +55,7 @@ use crate::types::{annotation, audit, first_sixteen, flag, image, setting_table}
 use chatty_protocol::features::admin::external::External;
 
 macro_rules! registers {
+    // The `@merge` rules turn a merge rule into a function of the value.
     (@merge First) => { |_| Merge::First };
     (@merge Last) => { |_| Merge::Last };
     (@merge $by_value:ident) => { $by_value };
@@ -68,6 +77,7 @@ macro_rules! registers {
             )*
         )*
 
+        /// Every kind of register.
         pub(crate) const ALL: &[RegisterKind] = &[$(
             RegisterKind {
                 number: $kind,
@@ -76,8 +86,9 @@ macro_rules! registers {
             },
         )*];
 
-        /// The first [version](crate::wire::frame::SERVER_MINOR) of servers that enforces each kind of register. Nobody can
-        /// use a feature until all servers have its version, and after its first use older servers are kept out.
+        /// The first [version](crate::wire::frame::SERVER_MINOR) of servers that enforces each kind
+        /// of register. Nobody can use a kind until all servers have its version, and after its
+        /// first use older servers are kept out.
         pub const SINCE: FeatureVersions = FeatureVersions(&[
             $(($kind, $since),)*
             #[cfg(any(test, feature = "kit"))]
@@ -98,6 +109,8 @@ macro_rules! registers {
 // - after the arrow, the type of its value;
 // - the merge rule for concurrent writes: `First`, `Last`, or a function of the value.
 //
+// A `Trailing` field at the end of a value may be absent.
+//
 // A released kind gets no new register: deployed servers would not enforce it, and nothing would
 // keep them out.
 registers! {
@@ -106,28 +119,36 @@ registers! {
         pin(room: RoomId, message: Mid) at (room, message.bits()) => (AccountId, Place), Last;
     }
     SETTINGS = 2 since 3, revokes Nothing, notifies [Author] {
+        /// One of a user's muted rooms, blocked users or highlight words, and whether it is on.
+        /// `hash` is derived from the setting.
         setting(user: AccountId, hash: u128) at (own(user), hash) => (Setting, Switch), Last;
     }
     ROOM = 3 since 3, revokes RoomAccess, notifies [Subscribers] {
         join_policy(room: RoomId) at (room, JOIN_POLICY) => Door, Last;
+        /// Who can discover the room.
         listing(room: RoomId) at (room, LISTING) => Listing, Last;
+        /// Who can post in the room: the strictest restriction, and then each one separately.
         writers(room: RoomId) at (room, WRITERS) => (Writers, Trailing<Posting>), Last;
-        /// One of the names that the room was given.
+        /// One of the names that the room was given. `subkey` is derived from the name.
         room_name(room: RoomId, subkey: u128) at (room, subkey) => &'a str, Last;
-        /// The Unix millisecond up to which the room's messages are deleted with it.
+        /// The room was deleted, with its messages up to this Unix millisecond.
         room_deletion(room: RoomId) at (room, DELETED) => u64, First;
         founder(room: RoomId) at (room, FOUNDER) => AccountId, Last;
     }
     BANS = 4 since 3, revokes RoomAccess, notifies [Subject, Subscribers] {
-        /// When the ban ends (0 is never) and its reason, unless it was lifted.
+        /// The ban's end (0 is never) and reason, or `None` if it was lifted. The trailing field is
+        /// the part of the ban that applies to new accounts.
         ban(room: RoomId, user: AccountId) at (room, user.bits())
             => (Option<(u64, &'a str)>, Trailing<Option<AddressBan>>), Last;
     }
     QUIET = 5 since 3, revokes Nothing, notifies [Subject] {
+        /// Whether the user is barred from posting in the room. The trailing field recognises a
+        /// visitor who reconnects under a new ID.
         read_only(room: RoomId, user: AccountId) at (room, user.bits())
             => (Switch, Trailing<Option<VisitorTrace>>), Last;
     }
     INVITED = 6 since 3, revokes Nothing, notifies [] {
+        /// The user was invited to the room.
         admission(room: RoomId, user: AccountId) at (room, user.bits()) => (), Last;
     }
     // 7 was never used.
@@ -135,22 +156,25 @@ registers! {
         registered_name(user: AccountId) at (own(user), NAME) => &'a str, Last;
         /// The ID of the change that set the password, and the password's hash.
         password(user: AccountId) at (own(user), PASSWORD) => (Mid, &'a str), Last;
+        /// Whether a guest still uses their name, which is released after a long absence.
         guest_usage(user: AccountId) at (own(user), LAST_USED) => GuestUsage, Last;
     }
     DEVICE = 9 since 3, revokes TokensIfFinal, notifies [] {
         device(user: AccountId, id: DeviceId) at (own(user), id.bits()) => DeviceValue, merge_device;
     }
     OWNER = 10 since 3, revokes RoomAccess, notifies [Everyone] {
+        /// One grant of the cluster's ownership. The newest grant names the current owner.
         ownership(id: u128) at (cluster(), id) => Grant, First;
     }
     INVITATION = 11 since 3, revokes Nothing, notifies [] {
         invitation(id: u128) at (cluster(), id) => (Invitation, MadeWith), Last;
     }
     USED = 12 since 3, revokes Nothing, notifies [] {
+        /// The user has used the invitation with this ID.
         invitation_use(id: u128, user: AccountId) at (cluster(), id ^ user.bits()) => (), First;
     }
     SUSPENDED = 13 since 3, revokes RoomAccess, notifies [] {
-        /// The suspension's term and reason.
+        /// The suspension's term and reason. The trailing field is as in `read_only`.
         suspension(user: AccountId) at (cluster(), user.bits())
             => (Term, &'a str, Trailing<Option<VisitorTrace>>), Last;
     }
@@ -161,7 +185,8 @@ registers! {
         invitation_revocation(id: u128) at (cluster(), id) => (), First;
     }
     REVOKED_BEFORE = 16 since 4, revokes Nothing, notifies [] {
-        /// Revokes the earlier invitations of the creator, the room or the cluster with this ID.
+        /// Revokes all earlier invitations in a scope. `scope` is the ID of their creator, of their
+        /// room, or of `cluster()` for all of them.
         invitation_cutoff(scope: u128) at (cluster(), scope) => (), Last;
         /// When the cluster's keys were last replaced, in Unix milliseconds.
         key_replacement() at (cluster(), u128::MAX) => u64, Last;
@@ -170,20 +195,22 @@ registers! {
         chat_name() at (cluster(), 0) => &'a str, Last;
     }
     RESET_LINK = 20 since 4, revokes Nothing, notifies [] {
-        /// The account's newest link.
+        /// The account's newest link for resetting its password.
         reset_link(user: AccountId) at (cluster(), user.bits()) => (StoredLink, MadeWith), Last;
     }
     RESET_CLAIM = 21 since 4, revokes Nothing, notifies [] {
-        /// The attempt that may use the link with this digest.
+        /// The ID of the one attempt that may use a reset link. `link` is the digest of that link.
         reset_claim(user: AccountId, link: u128) at (own(user), link) => Mid, First;
     }
     RESET_RECORD = 22 since 4, revokes Nothing, notifies [] {
-        /// Who made the link that set this password, unless an operator did.
+        /// Who made the reset link with which a password was set, or `None` for an operator.
+        /// `password` is the ID of the change that set it.
         reset_record(user: AccountId, password: Mid) at (own(user), password.bits()) => Option<AccountId>, First;
     }
-    // Not a register: see `types/annotation.rs`.
+    // This number is for changes that write no register: see `types/annotation.rs`.
     ANNOTATION = 23 since 4, revokes Nothing, notifies [] {}
     ANNOTATIONS_USED = 24 since 4, revokes Nothing, notifies [] {
+        /// The marker for edits, deletions, reactions and replies.
         annotations_used() at (cluster(), 0) => (), First;
     }
     ERASED_ACCOUNT = 25 since 4, revokes RoomAccess, notifies [] {
@@ -191,15 +218,19 @@ registers! {
         account_erasure(user: AccountId) at (cluster(), user.bits()) => (), First;
     }
     DELETED_ACCOUNT = 26 since 4, revokes RoomAccess, notifies [] {
+        /// The account was deleted.
         account_deletion(user: AccountId) at (cluster(), user.bits()) => (), First;
     }
     PUSH_SUBSCRIPTION = 27 since 4, revokes Nothing, notifies [Author] {
+        /// One of the user's subscriptions to push notifications, or `None` once it has ended.
         push_subscription(user: AccountId, subkey: u128) at (own(user), subkey) => Option<StoredSubscription>, Last;
     }
     NOTIFY_ALL = 28 since 4, revokes Nothing, notifies [Author] {
+        /// Whether every message in the room notifies the user.
         notify_all(user: AccountId, room: RoomId) at (own(user), room.bits()) => Switch, Last;
     }
     API_TOKEN = 29 since 4, revokes TokensIfFinal, notifies [] {
+        /// One of the user's API tokens, or `None` once it is revoked.
         api_token(user: AccountId, id: ApiTokenId) at (own(user), id.subkey()) => Option<StoredApiToken>, merge_token;
     }
     WEBHOOK = 30 since 4, revokes Nothing, notifies [] {
@@ -210,10 +241,11 @@ registers! {
         webhook_revocation(id: AccountId) at (cluster(), id.bits()) => (), First;
     }
     IMPORTED_USER = 32 since 4, revokes Nothing, notifies [] {
+        /// Who an imported identity was in the other chat.
         imported_user(identity: AccountId) at (own(identity), 0) => IdentityProfile, First;
     }
     IMPORTED_MEMBERS = 33 since 4, revokes Nothing, notifies [] {
-        /// A part of the room's members.
+        /// One part of the list of an imported room's members. `hash` is the hash of that part.
         imported_members(room: RoomId, hash: u128) at (room, hash) => Vec<AccountId>, First;
     }
     // What applies to an imported room until someone changes it.
@@ -222,13 +254,15 @@ registers! {
         imported_topic(room: RoomId) at (room, 1) => &'a str, Last;
     }
     ASSIGNMENT = 35 since 4, revokes RoomAccess, notifies [Everyone] {
-        /// The account that holds the identity. The change doesn't name the previous holder, so everyone is notified.
+        /// The account that has taken over an imported identity. The change doesn't name the
+        /// previous holder, so everyone is notified.
         assignment(identity: AccountId) at (cluster(), identity.bits()) => Option<AccountId>, Last;
     }
     IMPORTS_USED = 36 since 4, revokes Nothing, notifies [] {
         imports_used() at (cluster(), 0) => (), First;
     }
     ROOM_MODES = 38 since 4, revokes RoomAccess, notifies [Members] {
+        /// The password that users need to join the room, if it has one.
         room_key(room: RoomId) at (room, 1) => Option<String>, Last;
         member_limit(room: RoomId) at (room, 2) => Option<u32>, Last;
         topic_locked(room: RoomId) at (room, 3) => bool, Last;
@@ -236,51 +270,64 @@ registers! {
         stepped_down(room: RoomId) at (room, 4) => Option<AccountId>, Last;
     }
     ROOM_MASKS = 39 since 4, revokes RoomAccess, notifies [Members] {
+        /// One entry in one of the room's lists of masks, such as its bans. A mask is an IRC
+        /// pattern that matches users.
         room_mask(room: RoomId, hash: u128) at (room, hash) => StoredMask, Last;
     }
     VOICED = 40 since 4, revokes Nothing, notifies [Subject] {
+        /// Whether the user can post while the room is moderated.
         voiced(room: RoomId, user: AccountId) at (room, user.bits()) => bool, Last;
     }
     DEVICE_CURSOR = 43 since 4, revokes Nothing, notifies [] {
+        /// The cursor that one of the user's gateway clients has left with the cluster.
         device_cursor(user: AccountId, hash: u128) at (own(user), hash) => Position, Last;
     }
     READ_TIME = 44 since 4, revokes Nothing, notifies [] {
+        /// The time up to which the user has read the room, for gateway clients.
         read_time(user: AccountId, room: RoomId) at (own(user), room.bits()) => Position, Last;
     }
     CLUSTER_SETTING = 45 since 5, revokes Nothing, notifies [] {
+        /// The value of one of the cluster's settings, if it is set.
         cluster_setting(setting: setting_table::Setting) at (cluster(), hash(setting.key)) => Option<&'a str>, Last;
     }
     CHECKPOINT = 46 since 5, revokes Nothing, notifies [] {
-        /// The access changes that the checkpoint stands for.
+        /// The access changes, such as bans, that a checkpoint stands for. A message can name the
+        /// checkpoint instead of all of them.
         checkpoint(id: Mid) at (cluster(), id.bits()) => Vec<EventId>, First;
     }
-    // Not a register: see `types/flag.rs`.
+    // This number is for changes that write no register: see `types/flag.rs`.
     FLAG = 47 since 5, revokes Nothing, notifies [] {}
     ACTIVITY_USED = 48 since 5, revokes Nothing, notifies [] {
+        /// The marker for Activity, which is a user's list of mentions and thread replies.
         activity_used() at (cluster(), 0) => (), First;
     }
     NOTIFICATIONS = 49 since 5, revokes Nothing, notifies [Author] {
         notifications(user: AccountId) at (own(user), 0) => NotificationPreferences, Last;
     }
     ROOM_MENTIONS = 50 since 5, revokes Nothing, notifies [Subscribers] {
+        /// Whether mentions of the whole room, such as `@channel`, are restricted.
         room_mentions_restricted(room: RoomId) at (room, 0) => bool, Last;
     }
     PROFILE = 51 since 5, revokes Nothing, notifies [] {
         profile_text(user: AccountId, field: ProfileField) at (own(user), field as u128) => String, Last;
         status(user: AccountId) at (own(user), STATUS_FIELD as u128) => UserStatus, Last;
     }
-    // An image is written with a header, and only the header stays in its register: see `types/image.rs`.
+    // An image is written with a header, and only the header stays in its register. So each image
+    // has one key for writing and one for reading. See `types/image.rs`.
     PHOTO = 52 since 5, revokes Nothing, notifies [] {
+        /// The photo as it is written.
         photo(user: AccountId) at (own(user), 0) => ImageChange<'a>, Last;
-        /// The image's digest.
+        /// The same register as it is read: the image's digest.
         photo_header(user: AccountId) at (own(user), 0) => u128, Last;
     }
     CUSTOM_EMOJI = 53 since 5, revokes Nothing, notifies [] {
+        /// A custom emoji as it is written. `hash` is derived from its name.
         emoji(hash: u128) at (cluster(), hash) => ImageChange<'a>, Last;
-        /// The emoji's name and the image's digest.
+        /// The same register as it is read: the emoji's name and the image's digest.
         emoji_header(hash: u128) at (cluster(), hash) => (String, u128), Last;
     }
     ADDED = 55 since 5, revokes Nothing, notifies [] {
+        /// Someone added the user to the room.
         added(room: RoomId, user: AccountId) at (room, user.bits()) => (), Last;
     }
     ARCHIVED = 56 since 5, revokes Nothing, notifies [Members, Subscribers] {
@@ -293,6 +340,7 @@ registers! {
         favourite(user: AccountId, room: RoomId) at (own(user), room.bits()) => bool, Last;
     }
     GENERATED_NAME = 59 since 5, revokes Nothing, notifies [] {
+        /// The name that was generated for a group that was created without one.
         generated_name(room: RoomId) at (room, 0) => &'a str, First;
     }
     SECOND_FACTOR = 60 since 5, revokes TokensIfSubject(CURRENT), notifies [] {
@@ -300,47 +348,55 @@ registers! {
         second_factor(user: AccountId) at (own(user), CURRENT) => (Mid, Option<StoredFactor>), Last;
     }
     CODE_USE = 61 since 5, revokes Nothing, notifies [Author] {
-        /// The last use of the authenticator app (0), of a recovery code (from 1), or of a wrong code (the highest).
+        /// The last use of a second factor's code. `code` is 0 for the authenticator app, 1 and up
+        /// for the recovery codes, and has its highest value for a wrong code.
         code_use(user: AccountId, code: u128) at (own(user), code) => CodeUse, Last;
     }
     PROVIDER_LINK = 62 since 5, revokes TokensIfSubject(CURRENT), notifies [] {
-        /// The ID of the change, the provider's user (`None` if the change unlinked them), and
-        /// whether the password stays valid.
+        /// The account's link to a user at the single sign-on provider. It holds the ID of the
+        /// change, the provider's user (`None` if the change unlinked them), and whether the
+        /// password stays valid.
         provider_link(user: AccountId) at (own(user), CURRENT) => (Mid, Option<Subject>, bool), Last;
     }
     PROVIDER_STATE = 63 since 5, revokes TokensIfSubject(LAPSED), notifies [Author] {
+        /// The account's last login at the single sign-on provider.
         confirmation(user: AccountId) at (own(user), CONFIRMED) => Confirmation, Last;
+        /// The confirmation has run out, which pauses the account until its next login.
         lapse(user: AccountId) at (own(user), LAPSED) => Lapse, Last;
-        /// Until when the sign-on lasts because the provider is down, in Unix milliseconds.
+        /// The Unix millisecond until which the confirmation is extended because the provider is
+        /// down.
         extension(user: AccountId) at (own(user), EXTENDED) => u64, Last;
     }
     LINKED_ACCOUNT = 64 since 5, revokes Nothing, notifies [] {
-        /// The author of this write is the account that a provider's user has instead of the
-        /// derived one.
+        /// A provider's user normally gets an account whose ID is derived from theirs. If this is
+        /// written, they get the account that wrote it instead.
         linked_account(derived: AccountId) at (cluster(), derived.bits()) => (), First;
     }
     ADMINISTRATOR = 70 since 5, revokes Nothing, notifies [] {
         administrator(user: AccountId) at (cluster(), user.bits()) => bool, Last;
     }
-    // Not a register: see `types/audit.rs`.
+    // This number is for changes that write no register: see `types/audit.rs`.
     AUDIT = 71 since 5, revokes Nothing, notifies [] {}
     AUDIT_USED = 72 since 5, revokes Nothing, notifies [] {
         audit_used() at (cluster(), 0) => (), First;
     }
     IDENTITY_CONTACT = 73 since 5, revokes Nothing, notifies [] {
+        /// An imported identity's contact details, which only the owner sees.
         identity_contact(identity: AccountId) at (own(identity), 0) => IdentityContact, Last;
     }
     PERSONAL_INVITATION = 74 since 5, revokes Nothing, notifies [] {
+        /// An invitation to take over one imported identity.
         personal_invitation(id: u128) at (cluster(), id) => (Invitee, Invitation, MadeWith), First;
     }
     IDENTITY_CLAIM = 75 since 5, revokes Nothing, notifies [] {
-        /// The author of this write is the first user who accepted a personal invitation.
+        /// The author of this write is the first user who accepted a personal invitation, and gets
+        /// its identity. Concurrent invitations for one identity have the same `hash`.
         identity_claim(hash: u128) at (cluster(), hash) => (), First;
     }
     IMPORTED_DIRECT = 78 since 5, revokes Nothing, notifies [Members] {
         /// The room was a direct conversation in the other chat.
         imported_direct(room: RoomId) at (room, 0) => bool, First;
-        /// Someone has posted in it since.
+        /// Someone has posted in that conversation since the import.
         direct_resumed(room: RoomId) at (room, 1) => bool, First;
     }
     PROVIDER_REJECTION = 79 since 6, revokes Nothing, notifies [] {
@@ -356,11 +412,13 @@ registers! {
         app(id: AccountId) at (cluster(), id.bits()) => (AccountId, AppSetup), Last;
     }
     APP_STATE = 82 since 6, revokes Nothing, notifies [] {
+        /// The state of the socket that gets the app's events.
         app_socket(id: AccountId) at (own(id), 0) => AppSocket, Last;
+        /// Why one of the app's requests was last refused.
         app_refusal(id: AccountId) at (own(id), 1) => &'a str, Last;
     }
     PLANS_USED = 83 since 6, revokes Nothing, notifies [] {
-        /// Precedes the first plan, vote or link preview.
+        /// The marker for plans (reminders and scheduled messages), votes and link previews.
         plans_used() at (cluster(), 0) => (), First;
     }
     USER_GROUP = 84 since 6, revokes Nothing, notifies [Everyone] {
@@ -372,58 +430,71 @@ registers! {
         user_group_members(name: &str) at (cluster(), hash(&fold(name))) => Vec<AccountId>, Last;
     }
     EXTERNAL = 86 since 6, revokes RoomAccess, notifies [] {
+        /// The terms of an external member, or `None` if the user is not one.
         external(user: AccountId) at (cluster(), user.bits()) => Option<External>, Last;
     }
     ADMITS_EXTERNAL = 87 since 6, revokes Nothing, notifies [] {
-        /// The newcomers of this invitation, or of this imported identity's, become external members.
+        /// Users who join by this invitation become external members. `id` is the ID of an
+        /// invitation, or of an imported identity for its personal invitations.
         admits_external(id: u128) at (cluster(), id) => (), First;
     }
     // See `state/reports.rs`.
     REPORT = 88 since 6, revokes Nothing, notifies [] {
-        /// The report's route and, until the report is closed, the message's ID and the evidence.
+        /// A user's report of a message. It holds the route, which decides who receives the report,
+        /// and until the report is closed, the message's ID and the evidence.
         report(reporter: AccountId, subkey: u128) at (own(reporter), subkey) => (Route, Option<(Mid, Evidence<'a>)>), Last;
-        /// The start of the same value, for reading.
+        /// The same register, read without the evidence.
         report_header(reporter: AccountId, subkey: u128) at (own(reporter), subkey) => (Route, Option<Mid>), Last;
     }
     EMAIL = 90 since 6, revokes Nothing, notifies [Author] {
+        /// The user's confirmed address, if they have one.
         email_address(user: AccountId) at (own(user), 0) => Option<StoredAddress>, Last;
         /// An address that awaits its confirmation, and the login that requested that.
         pending_email(user: AccountId) at (own(user), 1) => Option<(StoredAddress, LoginClaims)>, Last;
         email_preferences(user: AccountId) at (own(user), 2) => EmailPreferences, Last;
     }
     SENT_EMAILS = 91 since 6, revokes Nothing, notifies [] {
+        /// Which missed messages the user has been mailed about.
         sent_emails(user: AccountId) at (own(user), 0) => SentEmails, Last;
     }
     EXTENSIONS_USED = 92 since 7, revokes Nothing, notifies [] {
-        /// Precedes the first extension, and the first vote or closing with a limit of its own.
+        /// The marker for data format 7. It precedes the first message extension, and the first
+        /// vote or closing of a poll with a limit of its own.
         extensions_used() at (cluster(), 0) => (), First;
     }
     SECTION = 93 since 7, revokes Nothing, notifies [Members, Subscribers] {
+        /// The section under which the room is listed. It is empty if there is none.
         section(room: RoomId) at (room, 0) => &'a str, Last;
     }
     PAGED_GROUP = 94 since 7, revokes Nothing, notifies [] {
-        /// The name of the user group that a webhook pages. It precedes the webhook's own register.
+        /// The name of the user group that a webhook pages. It is written before the `webhook`
+        /// register.
         paged_group(webhook: AccountId) at (cluster(), webhook.bits()) => &'a str, First;
     }
     USER_GROUP_FALLBACK = 95 since 7, revokes Nothing, notifies [] {
+        /// The second group that is paged if this group leaves an alert unacknowledged.
         user_group_fallback(name: &str) at (cluster(), hash(&fold(name))) => Option<Fallback>, Last;
     }
 }
 
-/// The subkey of the status, which follows those of the [`ProfileField`]s.
+/// The subject of the `status` register, which follows the subjects of the [`ProfileField`]s.
 pub(crate) const STATUS_FIELD: u8 = 3;
 
-/// The login with which something was created. It stops being valid when that login ends.
+/// The login with which a link or an invitation was created. The link or invitation stops being
+/// valid when that login ends.
 type MadeWith = Trailing<Option<LoginClaims>>;
-/// A device, with the sources and the approvers of its [`DeviceOrigin`](crate::chat::accounts::DeviceOrigin).
+/// A device's record, followed by the devices that added it and the devices that approved it. See
+/// [`DeviceOrigin`](crate::chat::accounts::DeviceOrigin).
 type DeviceValue = (StoredDevice, Trailing<BTreeSet<DeviceId>>, Trailing<BTreeSet<DeviceId>>);
 
-/// A revocation is final, so that a late retry of the creation can't undo it.
+/// The merge rule of a device's record. A revocation is final, so that a late retry of the creation
+/// can't undo it.
 fn merge_device((device, ..): &DeviceValue) -> Merge {
     if crate::bugs::bug!(TakenBackForNow) { Merge::Last } else { device.access.merge() }
 }
 
-/// Revoking an API token, which writes `None`, is final for the same reason as for a device.
+/// The merge rule of an API token. Revoking one, which writes `None`, is final for the same reason
+/// as for a device.
 const fn merge_token(token: &Option<StoredApiToken>) -> Merge {
     if token.is_some() { Merge::Last } else { Merge::First }
 }
@@ -436,6 +507,7 @@ fn own(account: AccountId) -> RoomId {
     RoomId::own(account)
 }
 
+/// Turns a text into a subject.
 fn hash(text: &str) -> u128 {
     first_sixteen(&blake3::hash(text.as_bytes()))
 }
@@ -448,6 +520,7 @@ const _: () = {
     assert!(PHOTO == image::PHOTO && CUSTOM_EMOJI == image::CUSTOM_EMOJI);
     assert!(DELETED_ACCOUNT == deleted_accounts::DELETED_ACCOUNT);
 
+    // These are the kinds that hold an account's personal data.
     assert!(matches!(
         deleted_accounts::PERSONAL_FEATURES,
         [
