@@ -160,7 +160,8 @@ registers! {
         guest_usage(user: AccountId) at (own(user), LAST_USED) => GuestUsage, Last;
     }
     DEVICE = 9 since 3, revokes TokensIfFinal, notifies [] {
-        device(user: AccountId, id: DeviceId) at (own(user), id.bits()) => DeviceValue, merge_device;
+        device(user: AccountId, id: DeviceId) at (own(user), id.bits())
+            => DeviceValue, merge_device;
     }
     OWNER = 10 since 3, revokes RoomAccess, notifies [Everyone] {
         /// One grant of the cluster's ownership. The newest grant names the current owner.
@@ -205,7 +206,8 @@ registers! {
     RESET_RECORD = 22 since 4, revokes Nothing, notifies [] {
         /// Who made the reset link with which a password was set, or `None` for an operator.
         /// `password` is the ID of the change that set it.
-        reset_record(user: AccountId, password: Mid) at (own(user), password.bits()) => Option<AccountId>, First;
+        reset_record(user: AccountId, password: Mid) at (own(user), password.bits())
+            => Option<AccountId>, First;
     }
     // This number is for changes that write no register: see `types/annotation.rs`.
     ANNOTATION = 23 since 4, revokes Nothing, notifies [] {}
@@ -223,7 +225,8 @@ registers! {
     }
     PUSH_SUBSCRIPTION = 27 since 4, revokes Nothing, notifies [Author] {
         /// One of the user's subscriptions to push notifications, or `None` once it has ended.
-        push_subscription(user: AccountId, subkey: u128) at (own(user), subkey) => Option<StoredSubscription>, Last;
+        push_subscription(user: AccountId, subkey: u128) at (own(user), subkey)
+            => Option<StoredSubscription>, Last;
     }
     NOTIFY_ALL = 28 since 4, revokes Nothing, notifies [Author] {
         /// Whether every message in the room notifies the user.
@@ -231,7 +234,8 @@ registers! {
     }
     API_TOKEN = 29 since 4, revokes TokensIfFinal, notifies [] {
         /// One of the user's API tokens, or `None` once it is revoked.
-        api_token(user: AccountId, id: ApiTokenId) at (own(user), id.subkey()) => Option<StoredApiToken>, merge_token;
+        api_token(user: AccountId, id: ApiTokenId) at (own(user), id.subkey())
+            => Option<StoredApiToken>, merge_token;
     }
     WEBHOOK = 30 since 4, revokes Nothing, notifies [] {
         /// The webhook's room and name.
@@ -288,7 +292,8 @@ registers! {
     }
     CLUSTER_SETTING = 45 since 5, revokes Nothing, notifies [] {
         /// The value of one of the cluster's settings, if it is set.
-        cluster_setting(setting: setting_table::Setting) at (cluster(), hash(setting.key)) => Option<&'a str>, Last;
+        cluster_setting(setting: setting_table::Setting) at (cluster(), hash(setting.key))
+            => Option<&'a str>, Last;
     }
     CHECKPOINT = 46 since 5, revokes Nothing, notifies [] {
         /// The access changes, such as bans, that a checkpoint stands for. A message can name the
@@ -309,7 +314,8 @@ registers! {
         room_mentions_restricted(room: RoomId) at (room, 0) => bool, Last;
     }
     PROFILE = 51 since 5, revokes Nothing, notifies [] {
-        profile_text(user: AccountId, field: ProfileField) at (own(user), field as u128) => String, Last;
+        profile_text(user: AccountId, field: ProfileField) at (own(user), field as u128)
+            => String, Last;
         status(user: AccountId) at (own(user), STATUS_FIELD as u128) => UserStatus, Last;
     }
     // An image is written with a header, and only the header stays in its register. So each image
@@ -356,7 +362,8 @@ registers! {
         /// The account's link to a user at the single sign-on provider. It holds the ID of the
         /// change, the provider's user (`None` if the change unlinked them), and whether the
         /// password stays valid.
-        provider_link(user: AccountId) at (own(user), CURRENT) => (Mid, Option<Subject>, bool), Last;
+        provider_link(user: AccountId) at (own(user), CURRENT)
+            => (Mid, Option<Subject>, bool), Last;
     }
     PROVIDER_STATE = 63 since 5, revokes TokensIfSubject(LAPSED), notifies [Author] {
         /// The account's last login at the single sign-on provider.
@@ -423,7 +430,8 @@ registers! {
     }
     USER_GROUP = 84 since 6, revokes Nothing, notifies [Everyone] {
         /// The group's name and editors, or `None` if the group was removed.
-        user_group(name: &str) at (cluster(), hash(&fold(name))) => Option<(&'a str, Vec<AccountId>)>, Last;
+        user_group(name: &str) at (cluster(), hash(&fold(name)))
+            => Option<(&'a str, Vec<AccountId>)>, Last;
     }
     // Stored apart from the group, so that an editor's change can't undo an administrator's.
     USER_GROUP_MEMBERS = 85 since 6, revokes Nothing, notifies [Everyone] {
@@ -442,15 +450,18 @@ registers! {
     REPORT = 88 since 6, revokes Nothing, notifies [] {
         /// A user's report of a message. It holds the route, which decides who receives the report,
         /// and until the report is closed, the message's ID and the evidence.
-        report(reporter: AccountId, subkey: u128) at (own(reporter), subkey) => (Route, Option<(Mid, Evidence<'a>)>), Last;
+        report(reporter: AccountId, subkey: u128) at (own(reporter), subkey)
+            => (Route, Option<(Mid, Evidence<'a>)>), Last;
         /// The same register, read without the evidence.
-        report_header(reporter: AccountId, subkey: u128) at (own(reporter), subkey) => (Route, Option<Mid>), Last;
+        report_header(reporter: AccountId, subkey: u128) at (own(reporter), subkey)
+            => (Route, Option<Mid>), Last;
     }
     EMAIL = 90 since 6, revokes Nothing, notifies [Author] {
         /// The user's confirmed address, if they have one.
         email_address(user: AccountId) at (own(user), 0) => Option<StoredAddress>, Last;
         /// An address that awaits its confirmation, and the login that requested that.
-        pending_email(user: AccountId) at (own(user), 1) => Option<(StoredAddress, LoginClaims)>, Last;
+        pending_email(user: AccountId) at (own(user), 1)
+            => Option<(StoredAddress, LoginClaims)>, Last;
         email_preferences(user: AccountId) at (own(user), 2) => EmailPreferences, Last;
     }
     SENT_EMAILS = 91 since 6, revokes Nothing, notifies [] {
