@@ -1,16 +1,19 @@
-//! Positions that gateway clients leave with the cluster: each device's cursor, and the time up to
-//! which a user has read each conversation.
+//! Buffers and stores the *positions* that servers keep for gateway clients, such as IRC clients,
+//! which have no state of their own. There are two kinds:
+//! - A device's *cursor*: the events that it has received. A reconnect replays the rest.
+//! - A *read time*: the time up to which a user has read a conversation.
 //!
-//! They change often, and every write stays on every disk. So like read markers, they are broadcast
-//! and buffered on all servers, and one server writes each after
-//! [`Timing::marks_wait`](crate::config::Timing). Of two values, the later one wins.
+//! Each position has a register. Positions change often, and every write stays on every disk. So
+//! like read markers, they are first only broadcast, and buffered on all servers. One server writes
+//! each after [`Timing::marks_wait`](crate::config::Timing). Of two values, the one with the later
+//! time wins.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::bugs::bug;
 use crate::chat::author::Author;
-use crate::chat::history::read_markers::staggered_deadline;
+use crate::chat::history::read_markers::{FULL_WAIT, staggered_deadline};
 use crate::chat::registers::values::Position;
 use crate::chat::registers::{DEVICE_CURSOR, READ_TIME, TypedKey};
 use crate::chat::state::ReplicatedState;
@@ -21,27 +24,29 @@ use crate::types::time::{Now, Time};
 use crate::types::{first_sixteen, to_bytes};
 use crate::wire::frame::RawEphemeral;
 
-/// The number of the [`RawEphemeral`] that carries a position. Its room is the position's subkey.
+/// The number of the [`RawEphemeral`] that carries a position to the other servers.
 pub(crate) const POSITION_EVENT: u16 = 27;
 
 /// The most devices of an account that have a cursor.
 const CURSORS_MAX: usize = 100;
 /// The most conversations of an account that have a read time.
 const READ_TIMES_MAX: usize = 10_000;
-/// The most buffered positions. Beyond it, local ones are written at once and remote ones are ignored.
+/// The most buffered positions. Beyond it, this server's own are written at once, and those from
+/// other servers are ignored.
 const BUFFERED_MAX: usize = 20_000;
-/// How long a read time waits if no other server has it.
+/// How long a read time waits to be written while no other server is linked to buffer it too.
 const UNSHARED_WAIT: Duration = Duration::from_secs(60);
-/// How long a position stays buffered after a write, or until a write is tried again.
+/// How long after an attempt to write a position it is looked at again. It is then dropped from the
+/// buffer if it is on disk, and otherwise written again.
 const WRITE_WAIT: Duration = Duration::from_secs(10);
 
-/// Whose position it is, and in what.
+/// Identifies a position: an account's cursor for one device, or its read time in one conversation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct PositionKey {
     pub(crate) account: AccountId,
-    /// The kind of its register.
+    /// The kind of its register: [`DEVICE_CURSOR`] or [`READ_TIME`].
     pub(crate) kind: u16,
-    /// The subkey of its register.
+    /// The subkey of its register: a hash of the device's name, or the conversation's ID.
     pub(crate) about: u128,
 }
 
@@ -69,19 +74,23 @@ impl PositionKey {
         state.get(self.register())
     }
 
-    /// Whether it has a register, or the account can have another.
-    fn fits(self, state: &ReplicatedState) -> bool {
-        let own = RoomId::own(self.account);
+    /// Whether the position is within its account's limit: it has a register already, or the
+    /// account can have another of its kind.
+    fn is_within_limit(self, state: &ReplicatedState) -> bool {
+        // An account's registers are filed under a pseudo-room of its own.
+        let own_room = RoomId::own(self.account);
         let max = if self.kind == DEVICE_CURSOR { CURSORS_MAX } else { READ_TIMES_MAX };
-        state.has(self.register()) || state.features(self.kind, own).count() < max
+        state.has(self.register()) || state.features(self.kind, own_room).count() < max
     }
 }
 
+/// A position in the buffer.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Buffered {
     position: Position,
-    /// When it is written or dropped.
+    /// When the position is written, or dropped if it is on disk by then.
     due: Time,
+    /// Whether this server has written the position, and only waits for it to reach the disk.
     is_written: bool,
 }
 
@@ -89,6 +98,7 @@ struct Buffered {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Positions {
     buffered: BTreeMap<PositionKey, Buffered>,
+    /// The keys of `buffered`, ordered by [`Buffered::due`].
     deadlines: BTreeSet<(Time, PositionKey)>,
 }
 
@@ -108,20 +118,23 @@ impl Positions {
         let [first, last] =
             [0, u128::MAX].map(|bits| PositionKey::read_time(account, RoomId::new(bits)));
         let buffered = self.buffered.range(first..=last).map(|(key, _)| key.about);
-        let stored = state.features(READ_TIME, RoomId::own(account)).map(|(about, ..)| about);
+        let stored = state.features(READ_TIME, RoomId::own(account)).map(|(subkey, ..)| subkey);
         buffered.chain(stored).map(RoomId::new)
     }
 
-    /// Buffers a position, without postponing its write. Returns false if the buffer is full.
-    fn hold(&mut self, key: PositionKey, position: Position, due: Time) -> bool {
-        let before = self.take(key);
-        if before.is_none() && self.buffered.len() >= BUFFERED_MAX {
+    /// Buffers a position, to be written at `due` at the latest. Returns false if the buffer is
+    /// full.
+    fn try_buffer(&mut self, key: PositionKey, position: Position, due: Time) -> bool {
+        let previous = self.take(key);
+        if previous.is_none() && self.buffered.len() >= BUFFERED_MAX {
             return false;
         }
 
-        let due = before
-            .filter(|buffered| !buffered.is_written)
-            .map_or(due, |buffered| buffered.due.min(due));
+        // A newer value does not postpone a write that is still to come.
+        let due = match previous {
+            Some(previous) if !previous.is_written => previous.due.min(due),
+            _ => due,
+        };
         self.put(key, Buffered { position, due, is_written: false });
         true
     }
@@ -137,7 +150,16 @@ impl Positions {
         Some(buffered)
     }
 
-    /// Makes every position due, because this server may stop soon.
+    /// Removes the position with the earliest deadline from the buffer, if that deadline has come.
+    fn take_due(&mut self, now: Time) -> Option<(PositionKey, Position)> {
+        let (due, key) = self.deadlines.first().copied()?;
+        if due > now {
+            return None;
+        }
+        self.take(key).map(|buffered| (key, buffered.position))
+    }
+
+    /// Makes every unwritten position due at once, because this server may stop soon.
     pub(crate) fn write_soon(&mut self) {
         for (key, buffered) in std::mem::take(self).buffered {
             let due = if buffered.is_written { buffered.due } else { Time::default() };
@@ -145,8 +167,9 @@ impl Positions {
         }
     }
 
+    /// The events that give a newly linked server all buffered positions.
     pub(crate) fn events_for_new_link(&self) -> impl Iterator<Item = RawEphemeral> + '_ {
-        self.buffered.iter().map(|(key, buffered)| event(*key, &buffered.position))
+        self.buffered.iter().map(|(key, buffered)| position_event(*key, &buffered.position))
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Time> {
@@ -159,13 +182,16 @@ impl Positions {
     }
 }
 
-fn event(key: PositionKey, position: &Position) -> RawEphemeral {
+/// The ephemeral event that carries a position. Its `room` field holds the position's subkey, which
+/// for a cursor is not a room.
+fn position_event(key: PositionKey, position: &Position) -> RawEphemeral {
     let room = RoomId::new(key.about);
     let payload = to_bytes(&(key.kind, position));
     RawEphemeral { account: key.account, room, number: POSITION_EVENT, what: payload }
 }
 
-/// Replaces a position by a later one. Returns false if the account has too many.
+/// Broadcasts and buffers a new value of a position, for a client of this server. Returns false,
+/// and does nothing, if the account has too many positions of that kind.
 pub(crate) fn save(
     chat: &mut Chat,
     node: &mut Node,
@@ -173,27 +199,35 @@ pub(crate) fn save(
     key: PositionKey,
     position: Position,
 ) -> bool {
-    if !key.fits(&chat.state) {
+    if !key.is_within_limit(&chat.state) {
         return false;
     }
     if !bug!(CursorNotShared) {
-        chat.ephemeral_outbox.push(event(key, &position));
+        chat.ephemeral_outbox.push(position_event(key, &position));
     }
-    let is_shared = !node.links.is_empty();
 
-    // Without a cursor nothing is replayed, whereas an old one only makes messages repeat.
-    let due = if key.kind == DEVICE_CURSOR && !(is_shared && key.stored(&chat.state).is_some()) {
-        now.time
-    } else {
-        staggered_deadline(node, now, if is_shared { Duration::MAX } else { UNSHARED_WAIT })
-    };
-    if !chat.positions.hold(key, position.clone(), due) {
+    let due = write_deadline(&chat.state, node, now, key);
+    let is_buffered = chat.positions.try_buffer(key, position.clone(), due);
+    if !is_buffered {
         write(chat, node, now, key, &position);
     }
     true
 }
 
-/// Handles a position from another server, and returns it if it is later than the known one.
+/// When to write a position that a client of this server has just saved.
+fn write_deadline(state: &ReplicatedState, node: &Node, now: Now, key: PositionKey) -> Time {
+    let is_shared = !node.links.is_empty();
+
+    // A cursor is written at once if no other server buffers it, or if it is the device's first.
+    // Without a stored cursor nothing is replayed, whereas an old one only makes messages repeat.
+    if key.kind == DEVICE_CURSOR && (!is_shared || key.stored(state).is_none()) {
+        return now.time;
+    }
+    staggered_deadline(node, now, if is_shared { FULL_WAIT } else { UNSHARED_WAIT })
+}
+
+/// Buffers a position that another server has broadcast. Returns its key and its time in Unix
+/// milliseconds, or `None` if it is invalid or no later than the known value.
 pub(crate) fn on_remote(
     chat: &mut Chat,
     node: &Node,
@@ -210,16 +244,13 @@ pub(crate) fn on_remote(
         return None;
     }
 
-    chat.positions.hold(key, position, staggered_deadline(node, now, Duration::MAX));
+    chat.positions.try_buffer(key, position, staggered_deadline(node, now, FULL_WAIT));
     Some((key, time_ms))
 }
 
 /// Writes the positions that are due, and drops those that are on disk.
 pub(crate) fn write_due(chat: &mut Chat, node: &mut Node, now: Now) {
-    while let Some((_, key)) =
-        chat.positions.deadlines.first().filter(|deadline| deadline.0 <= now.time).copied()
-        && let Some(Buffered { position, .. }) = chat.positions.take(key)
-    {
+    while let Some((key, position)) = chat.positions.take_due(now.time) {
         let is_stored =
             key.stored(&chat.state).is_some_and(|stored| stored.time_ms >= position.time_ms);
         if !is_stored && can_store(&chat.state, key) {
@@ -229,12 +260,16 @@ pub(crate) fn write_due(chat: &mut Chat, node: &mut Node, now: Now) {
     }
 }
 
-/// Whether a position may go to disk. Those of a visitor, present or gone, never do.
+/// Whether a position may go to disk: its account must exist and be within its limit. The positions
+/// of a visitor, who has no stored account, never do.
 fn can_store(state: &ReplicatedState, key: PositionKey) -> bool {
+    // A visitor who has left is no longer known as a visitor, but has no nickname either.
     let has_account = state.wanted_nick(key.account).is_some() && !state.is_visitor(key.account);
-    has_account && !state.is_account_deleted(key.account) && key.fits(state)
+    has_account && !state.is_account_deleted(key.account) && key.is_within_limit(state)
 }
 
+/// Writes a position to its register. Returns false if it may not be stored, or the write is
+/// refused.
 fn write(
     chat: &mut Chat,
     node: &mut Node,
@@ -242,8 +277,8 @@ fn write(
     key: PositionKey,
     position: &Position,
 ) -> bool {
-    let by = Author::without_session(key.account);
+    let author = Author::without_session(key.account);
 
     can_store(&chat.state, key)
-        && chat.write_change(node, now, by, key.register(), position).is_ok()
+        && chat.write_change(node, now, author, key.register(), position).is_ok()
 }

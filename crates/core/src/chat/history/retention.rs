@@ -1,19 +1,21 @@
 //! Message retention: sets each room's cutoff from its policy, and erases what is older.
 //!
-//! A *cutoff* (or floor) is a time. Messages whose *IDs* predate it are gone, whatever their
-//! timestamps, so that all copies of a message that was accepted twice expire together. A cutoff is
-//! an ordinary event, so all servers converge on it without agreeing on clocks.
+//! A policy limits the age of a room's messages, their number, or both. A *cutoff* is a time.
+//! Messages whose *IDs* predate it are gone, whatever their timestamps, so that all copies of a
+//! message that was accepted twice expire together. A cutoff is an ordinary event (`Floor`), so all
+//! servers converge on it without agreeing on clocks.
 //!
-//! 1. One server at a time sets a room's cutoff: the first by rendezvous hash (Thaler and
-//!    Ravishankar, 1998) among the linked ones, if its clock is right and it has caught up with a
-//!    majority. Older messages are hidden from then on.
-//! 2. Once the cutoff is on a majority of disks, a *sweep* erases those messages. Any earlier, the
-//!    cutoff could be lost with its disk, leaving a message erased here but shown elsewhere.
+//! 1. A *periodic check* goes through the rooms and advances their cutoffs. Older messages are
+//!    hidden from then on. For a limit on their number, it first *counts* them on disk, in steps.
+//!    Only one server does this for each room: see [`Chat::is_cutoff_setter`].
+//! 2. Once a cutoff is replicated, each server *adopts* it, and a *sweep* erases those messages.
+//!    Any earlier, the cutoff could be lost with its disk, leaving a message erased here but shown
+//!    elsewhere.
 //!
-//! A *compaction* erases superseded register writes (`store/compaction.rs`). It runs with each
-//! periodic check of the rooms, and as soon as a deletion is replicated. A deleted room's topic,
-//! key and section, and an expired status, are replaced by empty ones, so that they are compacted
-//! too.
+//! A *compaction* erases deleted messages and superseded register writes (`store/compaction.rs`).
+//! It runs with each periodic check, and as soon as a deletion is replicated. The periodic check
+//! also *clears* expired statuses, and the topics, keys and sections of deleted rooms: it replaces
+//! them by empty values, so that compaction erases the old ones.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -39,71 +41,81 @@ use crate::types::time::{Hlc, Key, Now, Time};
 use crate::types::translatable::Text;
 use crate::types::vector::Vector;
 
-/// How often to check whether pending cutoffs have reached a majority.
+/// How often to check whether pending cutoffs and deletions are replicated.
 const REPLICATION_CHECK: Duration = Duration::from_secs(1);
 
-/// How often to check whether this server has caught up.
+/// How often a postponed periodic check tests whether this server has caught up.
 const CATCH_UP_CHECK: Duration = Duration::from_millis(250);
 
-/// A cutoff by age only advances in steps of the age divided by this, and not for every message.
+/// A cutoff by age advances only by more than the maximum age divided by this, so that few cutoffs
+/// are written. With 64 days, for example, it advances about once a day.
 const STEPS_PER_AGE: u64 = 64;
+
+/// The `step_ms` for [`Chat::set_cutoff`] that accepts any advance.
+const NO_MINIMUM_STEP: u64 = 0;
 
 /// A room may exceed its message limit by the limit divided by this, before it is trimmed.
 const SLACK_DIVISOR: u64 = 16;
 
-/// The progress of retention work.
+/// The author of the events that no user causes, such as cutoffs.
+const NOBODY: AccountId = AccountId::new(0);
+/// The ID of those events, where they need none.
+const NO_MID: Mid = Mid::new(0);
+
+/// This server's progress with the periodic check, the sweep and the compaction.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct RetentionState {
-    /// When the rooms are checked again.
+    /// When the next periodic check begins.
     check_at: Time,
-    /// When to check again whether cutoffs are replicated.
+    /// When to look again whether cutoffs and deletions are replicated. `None` if none is waiting.
     replication_check_at: Option<Time>,
-    /// Whether the check waits for this server to catch up.
+    /// Whether the periodic check waits for this server to catch up.
     is_postponed: bool,
-    /// What each linked server held when the check was last postponed.
+    /// The events that each linked server held when the periodic check was last postponed.
     awaited: BTreeMap<ServerName, Vector>,
-    /// Rooms still to be checked.
-    rooms: VecDeque<RoomId>,
-    /// The pending disk query that counts a room's messages, to find the cutoff for its limit.
-    reading: Option<(ReadToken, RoomId)>,
+    /// The rooms that the current periodic check has not reached yet.
+    unchecked_rooms: VecDeque<RoomId>,
+    /// The disk query in progress that counts a room's messages, and that room.
+    counting: Option<(ReadToken, RoomId)>,
     /// Whether a message changed position since a count began, so that it may be counted twice.
     pub(crate) moved: bool,
-    /// Cutoffs that are on a majority of disks.
-    cutoffs: RetentionCutoffs,
-    /// Whether messages before those cutoffs are being erased.
-    sweeping: bool,
-    /// Whether superseded register writes are being erased.
-    compacting: bool,
+    /// The replicated cutoffs for which a sweep has started.
+    adopted_cutoffs: RetentionCutoffs,
+    is_sweeping: bool,
+    is_compacting: bool,
     /// Whether another compaction follows the current one, which may have passed newer deletions.
     compact_again: bool,
-    /// The newest deletion in each log whose messages are not erased yet.
-    deletions: Vector,
+    /// The newest deletion in each log that still waits for a compaction.
+    pending_deletions: Vector,
 }
 
 impl RetentionState {
-    /// Resumes the erasures that a restart may have interrupted.
+    /// The state at startup. It resumes the erasures that a restart may have interrupted.
     pub(crate) fn new(node: &Node, state: &ReplicatedState, now: Now) -> Self {
-        let has_remains = state.cutoffs().any(|(room, ..)| needs_clearing(state, room));
-        let wait = if has_remains { REPLICATION_CHECK } else { node.config.timing.floor_period };
+        // Deleting a room sets its cutoff, so every deleted room is among these.
+        let has_room_to_clear = state.cutoffs().any(|(room, ..)| needs_clearing(state, room));
+        let check_period = node.config.timing.floor_period;
+        let first_wait = if has_room_to_clear { REPLICATION_CHECK } else { check_period };
         Self {
-            check_at: now.time + wait,
+            check_at: now.time + first_wait,
             replication_check_at: Some(now.time + REPLICATION_CHECK),
             is_postponed: false,
             awaited: BTreeMap::new(),
-            rooms: VecDeque::new(),
-            reading: None,
+            unchecked_rooms: VecDeque::new(),
+            counting: None,
             moved: false,
-            cutoffs: Arc::new(BTreeMap::new()),
-            sweeping: false,
-            compacting: false,
+            adopted_cutoffs: Arc::new(BTreeMap::new()),
+            is_sweeping: false,
+            is_compacting: false,
             compact_again: false,
-            deletions: node.broadcast.durable().iter().collect(),
+            // Any event on disk may be a deletion whose compaction was interrupted.
+            pending_deletions: node.broadcast.durable().iter().collect(),
         }
     }
 
-    /// Whether a disk query belongs to a count.
+    /// Whether the disk query with this token is a step of a count.
     pub(crate) fn expects(&self, token: ReadToken) -> bool {
-        self.reading.is_some_and(|(pending_token, _)| pending_token == token)
+        self.counting.is_some_and(|(pending_token, _)| pending_token == token)
     }
 
     /// Makes the periodic check due.
@@ -111,43 +123,37 @@ impl RetentionState {
         self.check_at = now.time;
     }
 
+    /// Whether a periodic check is postponed or under way.
     pub(crate) fn is_checking(&self) -> bool {
-        self.is_postponed || self.reading.is_some() || !self.rooms.is_empty()
+        self.is_postponed || self.counting.is_some() || !self.unchecked_rooms.is_empty()
     }
 
-    /// Postpones the check while this server could set cutoffs by outdated policies, and returns
-    /// whether it did. A busy server always lacks its peers' newest events, so it is enough to have
-    /// the events that they held at the previous attempt.
-    fn postpone(&mut self, node: &Node, now: Now) -> bool {
-        let broadcast = &node.broadcast;
-        let mut held: BTreeMap<ServerName, Vector> = BTreeMap::new();
-        for (link, peer) in node.links.iter() {
-            if broadcast.has_announced(*link) {
-                let events: Vector = broadcast
-                    .held_by(*link)
-                    .filter(|(log, _)| !broadcast.is_forked(*log))
-                    .collect();
-                held.insert(peer.slot.clone(), events.without_imports());
-            }
-        }
+    /// Postpones the periodic check if this server lacks events of its peers, and so could set
+    /// cutoffs by outdated policies. The result is in `is_postponed`.
+    fn postpone_if_behind(&mut self, node: &Node, now: Now) {
+        let held_now = events_of_linked_servers(node);
+        let held_before = std::mem::take(&mut self.awaited);
 
-        let awaited = std::mem::take(&mut self.awaited);
+        // A busy server always lacks its peers' newest events, so it is enough to have those that
+        // they held at the previous attempt.
+        let has_all = |events: &Vector| node.broadcast.durable().covers_all(events);
         let is_caught_up = node.members().is_quorum(|server| {
-            let mut targets = held.get(server).into_iter().chain(awaited.get(server));
             *server == node.members().me
-                || targets.any(|events| broadcast.durable().covers_all(events))
+                || held_now.get(server).is_some_and(has_all)
+                || held_before.get(server).is_some_and(has_all)
         });
-        self.is_postponed = !is_caught_up && node.has_quorum() && node.refuses_writes().is_none();
 
+        // A server that has no quorum or can't write sets no cutoffs, so it need not wait.
+        self.is_postponed = !is_caught_up && node.has_quorum() && node.refuses_writes().is_none();
         if self.is_postponed {
-            self.awaited = held;
+            self.awaited = held_now;
             self.check_at = now.time + CATCH_UP_CHECK;
         }
-        self.is_postponed
     }
 
+    /// Whether a sweep or a compaction is under way.
     pub(crate) const fn is_erasing(&self) -> bool {
-        self.sweeping || self.compacting
+        self.is_sweeping || self.is_compacting
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Time> {
@@ -155,40 +161,63 @@ impl RetentionState {
     }
 }
 
+/// The events that each linked server holds, if it has announced them all. Import logs are left
+/// out, and so are forked logs, which can't be copied.
+fn events_of_linked_servers(node: &Node) -> BTreeMap<ServerName, Vector> {
+    let broadcast = &node.broadcast;
+    let mut by_server = BTreeMap::new();
+    for (link, peer) in node.links.iter() {
+        if broadcast.has_announced(*link) {
+            let server_name = peer.slot.clone();
+            let events: Vector =
+                broadcast.held_by(*link).filter(|(log, _)| !broadcast.is_forked(*log)).collect();
+            by_server.insert(server_name, events.without_imports());
+        }
+    }
+    by_server
+}
+
 impl Chat {
     /// Does the retention work that is due.
     pub(crate) fn retention_timeout(&mut self, node: &mut Node, now: Now) {
         if self.retention.replication_check_at.is_some_and(|at| at <= now.time) {
-            self.adopt_replicated_cutoffs(node, now);
+            self.erase_replicated(node, now);
         }
-        if self.retention.check_at <= now.time && !self.retention.postpone(node, now) {
-            self.run_periodic_check(node, now);
+        if self.retention.check_at <= now.time {
+            self.retention.postpone_if_behind(node, now);
+            if !self.retention.is_postponed {
+                self.run_periodic_check(node, now);
+            }
         }
     }
 
     /// Advances the cutoffs, clears what else has expired, and starts a compaction.
     fn run_periodic_check(&mut self, node: &mut Node, now: Now) {
         self.retention.check_at = now.time + node.config.timing.floor_period;
-        self.retention.rooms = self.state.sums().map(|(room, _)| room).collect();
+        let rooms_with_messages = self.state.sums().map(|(room, _)| room);
+        self.retention.unchecked_rooms = rooms_with_messages.collect();
         self.check_rooms(node, now);
+
+        // The audit log is stored like a room, and expires by a rule of its own.
         if let Some(cutoff_ms) = audit::due_cutoff_ms(&self.state, node, now)
             && self.is_cutoff_setter(node, now, AUDIT_ROOM)
         {
-            self.set_cutoff(node, now, AUDIT_ROOM, cutoff_ms, 0);
+            self.set_cutoff(node, now, AUDIT_ROOM, cutoff_ms, NO_MINIMUM_STEP);
         }
 
-        self.free_names(node, now);
+        self.free_names(node, now); // those of guests who have long been absent
         clear_deleted_rooms(self, node, now);
         clear_expired_statuses(self, node, now);
         reports::close_expired(self, node, now);
 
-        if !self.retention.compacting {
-            self.retention.compacting = true;
+        if !self.retention.is_compacting {
+            self.retention.is_compacting = true;
             node.broadcast.compact(None);
         }
     }
 
-    /// Handles a cutoff that has reached this disk.
+    /// Handles a cutoff that has reached this disk, by scheduling a check of whether it is
+    /// replicated.
     pub(crate) fn on_cutoff(&mut self, now: Now) {
         self.retention.replication_check_at.get_or_insert(now.time + REPLICATION_CHECK);
     }
@@ -202,61 +231,70 @@ impl Chat {
 
     /// Schedules a compaction for when this deletion is replicated.
     pub(crate) fn erase_when_replicated(&mut self, now: Now, deletion: EventId) {
-        self.retention.deletions.raise(deletion.log, deletion.seq);
+        self.retention.pending_deletions.raise(deletion.log, deletion.seq);
         self.retention.replication_check_at.get_or_insert(now.time + REPLICATION_CHECK);
     }
 
-    /// Starts a compaction if a deletion has reached a majority.
-    fn erase_deleted(&mut self, node: &mut Node) {
-        let RetentionState { deletions, compacting, .. } = &mut self.retention;
+    /// Starts a compaction if a pending deletion is replicated, unless one is under way.
+    fn compact_if_deletion_replicated(&mut self, node: &mut Node) {
+        let retention = &mut self.retention;
         let is_unreplicated = |(log, seq): &(_, u64)| node.broadcast.replicated_upto(*log) < *seq;
-        let waiting: Vector = deletions.iter().filter(is_unreplicated).collect();
-        if waiting != *deletions && !*compacting {
-            *compacting = true;
-            *deletions = waiting;
+        let unreplicated: Vector =
+            retention.pending_deletions.iter().filter(is_unreplicated).collect();
+
+        let is_any_replicated = unreplicated != retention.pending_deletions;
+        if is_any_replicated && !retention.is_compacting {
+            retention.is_compacting = true;
+            retention.pending_deletions = unreplicated;
             node.broadcast.compact(None);
         }
     }
 
-    /// Adopts the cutoffs that have reached a majority, and erases what precedes them.
-    fn adopt_replicated_cutoffs(&mut self, node: &mut Node, now: Now) {
-        let mut cutoffs = (*self.retention.cutoffs).clone();
-        self.erase_deleted(node);
-        let mut waiting = !self.retention.deletions.is_empty();
-        for (room, ms, key) in self.state.cutoffs() {
-            let event = key.event();
-            if cutoffs.get(&room).is_some_and(|held| *held >= ms) {
+    /// Starts a compaction for newly replicated deletions, and a sweep for newly replicated
+    /// cutoffs. If any of either must still wait, it schedules itself again.
+    fn erase_replicated(&mut self, node: &mut Node, now: Now) {
+        self.compact_if_deletion_replicated(node);
+        let mut must_check_again = !self.retention.pending_deletions.is_empty();
+
+        let mut replicated_cutoffs = (*self.retention.adopted_cutoffs).clone();
+        for (room, cutoff_ms, key) in self.state.cutoffs() {
+            if replicated_cutoffs.get(&room).is_some_and(|adopted_ms| *adopted_ms >= cutoff_ms) {
                 continue;
             }
 
+            let event = key.event();
             if node.broadcast.replicated_upto(event.log) >= event.seq {
-                cutoffs.insert(room, ms);
+                replicated_cutoffs.insert(room, cutoff_ms);
             } else {
-                waiting = true;
+                must_check_again = true;
             }
         }
 
-        if cutoffs != *self.retention.cutoffs {
-            if self.retention.sweeping {
-                waiting = true; // another sweep follows the one that is under way
+        if replicated_cutoffs != *self.retention.adopted_cutoffs {
+            if self.retention.is_sweeping {
+                must_check_again = true; // another sweep follows the one that is under way
             } else {
-                self.retention.cutoffs = Arc::new(cutoffs);
-                self.retention.sweeping = true;
-                node.broadcast.sweep(self.retention.cutoffs.clone(), None);
+                self.retention.adopted_cutoffs = Arc::new(replicated_cutoffs);
+                self.retention.is_sweeping = true;
+                node.broadcast.sweep(self.retention.adopted_cutoffs.clone(), None);
             }
         }
-        self.retention.replication_check_at = waiting.then(|| now.time + REPLICATION_CHECK);
+        self.retention.replication_check_at =
+            must_check_again.then(|| now.time + REPLICATION_CHECK);
     }
 
-    /// Handles a completed sweep step.
+    /// Handles a completed step of the sweep: starts the next where it stopped, or ends the sweep.
     pub(crate) fn on_swept(&mut self, node: &mut Node, swept: Swept) {
         match swept {
-            Swept::Upto(last) => node.broadcast.sweep(self.retention.cutoffs.clone(), Some(last)),
-            Swept::All => self.retention.sweeping = false,
+            Swept::Upto(last) => {
+                node.broadcast.sweep(self.retention.adopted_cutoffs.clone(), Some(last))
+            }
+            Swept::All => self.retention.is_sweeping = false,
         }
     }
 
-    /// Handles a completed compaction step.
+    /// Handles a completed step of the compaction: starts the next where it stopped, or ends the
+    /// compaction.
     pub(crate) fn on_compacted(&mut self, node: &mut Node, compacted: Compacted) {
         match compacted {
             Compacted::Upto(last) => node.broadcast.compact(Some(last)),
@@ -264,37 +302,40 @@ impl Chat {
                 self.retention.compact_again = false;
                 node.broadcast.compact(None);
             }
-            Compacted::All => self.retention.compacting = false,
+            Compacted::All => self.retention.is_compacting = false,
         }
     }
 
-    /// Checks the remaining rooms until one needs a disk query.
+    /// Advances the cutoffs of the unchecked rooms, until one needs its messages counted.
+    /// [`Self::retention_read`] continues after that count.
     fn check_rooms(&mut self, node: &mut Node, now: Now) {
-        if self.retention.reading.is_some() {
+        if self.retention.counting.is_some() {
             return;
         }
-        while let Some(room) = self.retention.rooms.pop_front() {
+        while let Some(room) = self.retention.unchecked_rooms.pop_front() {
             let policy = self.retention_of(node, room);
             if policy.is_for_ever() || !self.is_cutoff_setter(node, now, room) {
                 continue;
             }
 
-            let Retention { age_ms, messages } = policy;
+            // A limit of 0 means that there is none.
+            let Retention { age_ms, messages: message_limit } = policy;
             if age_ms > 0 {
                 let now_ms = node.clock.client_time_ms(now);
-                let cutoff = if self.state.is_deleted(room) {
+                let cutoff_ms = if self.state.is_deleted(room) {
                     now_ms
                 } else {
                     spare_backdated(node.expired_upto_ms(now.time, now_ms, age_ms), age_ms)
                 };
-                self.set_cutoff(node, now, room, cutoff, age_ms / STEPS_PER_AGE);
+                self.set_cutoff(node, now, room, cutoff_ms, age_ms / STEPS_PER_AGE);
             }
 
-            let limit_with_slack = messages.saturating_add(messages / SLACK_DIVISOR);
-            if messages > 0 && self.state.sum(room).messages > limit_with_slack {
+            let limit_with_slack = message_limit.saturating_add(message_limit / SLACK_DIVISOR);
+            if message_limit > 0 && self.state.sum(room).messages > limit_with_slack {
                 self.retention.moved = false;
-                let ahead_ms = node.config.timing.max_skew_ms;
-                return self.count(node, room, RetentionCount::new(messages, ahead_ms));
+                let count = RetentionCount::new(message_limit, node.config.timing.max_skew_ms);
+                self.start_count_step(node, room, count);
+                return;
             }
         }
     }
@@ -302,35 +343,38 @@ impl Chat {
     /// The retention policy that applies to a room. A deleted room retains nothing.
     pub(crate) fn retention_of(&self, node: &Node, room: RoomId) -> Retention {
         if self.state.is_deleted(room) {
-            // Messages that arrived after the deletion are from users who did not know of it.
+            // The shortest possible age, because 0 means no limit. It also removes the messages
+            // that arrived after the deletion, from users who did not know of it.
             return Retention { age_ms: 1, messages: 0 };
         }
-        let keep = self.state.retention(room).unwrap_or_else(|| node.default_retention());
-        Retention { messages: keep.messages.min(KEEP_MESSAGES_MAX), ..keep }
+        let policy = self.state.retention(room).unwrap_or_else(|| node.default_retention());
+        Retention { messages: policy.messages.min(KEEP_MESSAGES_MAX), ..policy }
     }
 
-    /// Queries the disk to count the next part of a room.
-    fn count(&mut self, node: &mut Node, room: RoomId, count: RetentionCount) {
+    /// Queries the disk to count the next part of a room's messages. `count` is the progress so
+    /// far.
+    fn start_count_step(&mut self, node: &mut Node, room: RoomId, count: RetentionCount) {
         let token = self.sessions.read_token();
-        self.retention.reading = Some((token, room));
+        self.retention.counting = Some((token, room));
         node.emit(Output::Read(token, Query::Count { room, count }));
     }
 
-    /// Handles the result of a counting step.
+    /// Handles the result of a step of a count. It starts the next step, or else sets the room's
+    /// cutoff and goes on to the unchecked rooms.
     pub(crate) fn retention_read(&mut self, node: &mut Node, now: Now, rows: Rows) {
-        let Some((_, room)) = self.retention.reading.take() else { return };
+        let Some((_, room)) = self.retention.counting.take() else { return };
         match rows {
-            // Discard the count if the clock or links failed meanwhile, this run turned out to be
-            // cloned, the room's limit changed, or messages moved. The room is counted again in an
-            // hour.
-            Rows::Counted(count)
-                if self.retention.moved
-                    || !self.is_cutoff_setter(node, now, room)
-                    || self.retention_of(node, room).messages != count.keep => {}
-            Rows::Counted(count) if !count.is_finished => return self.count(node, room, count),
+            // The next periodic check counts the room again.
+            Rows::Counted(count) if self.is_count_outdated(node, now, room, &count) => {}
+            Rows::Counted(count) if !count.is_finished => {
+                self.start_count_step(node, room, count);
+                return;
+            }
             Rows::Counted(count) => {
-                if let Some(ms) = count.retained_from() {
-                    self.set_cutoff(node, now, room, ms.saturating_sub(1), 0);
+                if let Some(oldest_retained_ms) = count.retained_from() {
+                    // A cutoff includes its own millisecond.
+                    let cutoff_ms = oldest_retained_ms.saturating_sub(1);
+                    self.set_cutoff(node, now, room, cutoff_ms, NO_MINIMUM_STEP);
                 }
             }
             Rows::Failed(error) => {
@@ -341,7 +385,25 @@ impl Chat {
         self.check_rooms(node, now);
     }
 
-    /// Whether this server is currently responsible for a room's cutoff.
+    /// Whether a count must be discarded. Since it began, a message may have moved, this server may
+    /// have ceased to be the room's cutoff setter, or the room's limit may have changed.
+    fn is_count_outdated(
+        &self,
+        node: &Node,
+        now: Now,
+        room: RoomId,
+        count: &RetentionCount,
+    ) -> bool {
+        self.retention.moved
+            || !self.is_cutoff_setter(node, now, room)
+            || self.retention_of(node, room).messages != count.keep
+    }
+
+    /// Whether this server is the one that sets a room's cutoff now. It must have a quorum, trust
+    /// its clock and be able to write. It must also have the highest score for the room among the
+    /// reachable voters (rendezvous hashing: Thaler and Ravishankar, 1998).
+    ///
+    /// Other expiry work that only one server should do chooses that server in the same way.
     pub(crate) fn is_cutoff_setter(&self, node: &Node, now: Now, room: RoomId) -> bool {
         let members = node.members();
         let me = &members.me;
@@ -362,58 +424,72 @@ impl Chat {
             && reachable.max_by_key(|server_name| score(server_name)) == Some(me)
     }
 
-    /// Sets a room's cutoff, unless it would advance by no more than `step_ms`.
-    fn set_cutoff(&mut self, node: &mut Node, now: Now, room: RoomId, ms: u64, step_ms: u64) {
+    /// Advances a room's cutoff to `wanted_ms`, unless that would advance it by no more than
+    /// `step_ms`.
+    fn set_cutoff(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        room: RoomId,
+        wanted_ms: u64,
+        step_ms: u64,
+    ) {
         // Allow for clock skew, so that no message being sent now falls before the cutoff.
-        let highest = node.clock.client_time_ms(now).saturating_sub(node.config.timing.max_skew_ms);
-        let ms = ms.min(highest);
-        if ms <= self.state.cutoff_ms(room).saturating_add(step_ms) {
+        let now_ms = node.clock.client_time_ms(now);
+        let cutoff_ms = wanted_ms.min(now_ms.saturating_sub(node.config.timing.max_skew_ms));
+        if cutoff_ms <= self.state.cutoff_ms(room).saturating_add(step_ms) {
             return;
         }
 
-        if let Err(error) = write_cutoff(node, now, room, ms) {
+        if let Err(error) = write_cutoff(node, now, room, cutoff_ms) {
             node.log(Severity::Error, error.into());
         }
     }
 }
 
-/// Moves a cutoff by age back to the end of a [period](Mid::KEYED_PERIOD_MS), so that it covers no
-/// newer message with a backdated ID. Users set ages in days; a shorter one stays exact.
+/// Moves a cutoff by age back to the end of the previous [period](Mid::KEYED_PERIOD_MS).
+///
+/// An ID that is derived from an idempotency key is *backdated*: it holds the start of the period
+/// in which its message was sent. A cutoff inside that period would expire the message early. Users
+/// set ages in days, so the cutoff for a shorter age stays exact.
 const fn spare_backdated(cutoff_ms: u64, age_ms: u64) -> u64 {
     const DAY_MS: u64 = 86_400_000;
     if age_ms < DAY_MS {
         cutoff_ms
     } else {
-        cutoff_ms.saturating_sub(cutoff_ms % Mid::KEYED_PERIOD_MS + 1)
+        let into_period_ms = cutoff_ms % Mid::KEYED_PERIOD_MS;
+        cutoff_ms.saturating_sub(into_period_ms + 1)
     }
 }
 
 /// Starts a sweep and a compaction for everything that is replicated now.
 pub(crate) fn erase_now(chat: &mut Chat, node: &mut Node, now: Now) {
-    if chat.retention.compacting {
+    if chat.retention.is_compacting {
         chat.retention.compact_again = true;
     } else {
-        chat.retention.compacting = true;
+        chat.retention.is_compacting = true;
         node.broadcast.compact(None);
     }
-    chat.adopt_replicated_cutoffs(node, now);
+    chat.erase_replicated(node, now);
 }
 
-/// The events of the cutoffs for which no sweep has started.
+/// The cutoffs for which no sweep has started, each as the log and the sequence number of its
+/// event.
 pub(crate) fn pending_cutoffs(chat: &Chat) -> impl Iterator<Item = (Log, u64)> {
-    let is_pending = |(room, ms, _): &(RoomId, u64, Key)| {
-        chat.retention.cutoffs.get(room).is_none_or(|adopted| adopted < ms)
+    let is_pending = |(room, cutoff_ms, _): &(RoomId, u64, Key)| {
+        chat.retention.adopted_cutoffs.get(room).is_none_or(|adopted_ms| adopted_ms < cutoff_ms)
     };
     chat.state.cutoffs().filter(is_pending).map(|(.., key)| (key.event().log, key.seq))
 }
 
+/// Whether a room is deleted, but still has a topic, a key (its password) or a section.
 fn needs_clearing(state: &ReplicatedState, room: RoomId) -> bool {
     state.is_deleted(room)
         && (has_topic(state, room) || modes::key(state, room).is_some() || has_section(state, room))
 }
 
 fn has_topic(state: &ReplicatedState, room: RoomId) -> bool {
-    !(state.topic(room).is_empty() && state.imported_topic(room).is_empty())
+    !state.topic(room).is_empty() || !state.imported_topic(room).is_empty()
 }
 
 fn has_section(state: &ReplicatedState, room: RoomId) -> bool {
@@ -428,16 +504,19 @@ fn clear_expired_statuses(chat: &mut Chat, node: &mut Node, now: Now) {
     }
 
     let now_ms = node.clock.client_time_ms(now);
-    let is_expired = |(room, about, value, by): &(RoomId, u128, &[u8], AccountId)| {
-        if *about != u128::from(STATUS_FIELD) {
-            return false;
+    let mut users = Vec::new();
+    // Each field of a profile is a register, which its user writes in a pseudo-room of their own.
+    for (own_room, field, value, user) in chat.state.features_everywhere(registers::PROFILE) {
+        if field != u128::from(STATUS_FIELD) {
+            continue;
         }
-        let expires_ms = registers::status(*by).decode(value).and_then(|status| status.expires_ms);
-        expires_ms.is_some_and(|ms| ms <= now_ms) && chat.is_cutoff_setter(node, now, *room)
-    };
+        let expires_ms = registers::status(user).decode(value).and_then(|status| status.expires_ms);
+        let is_expired = expires_ms.is_some_and(|expires_ms| expires_ms <= now_ms);
+        if is_expired && chat.is_cutoff_setter(node, now, own_room) {
+            users.push(user);
+        }
+    }
 
-    let expired = chat.state.features_everywhere(registers::PROFILE).filter(is_expired);
-    let users: Vec<_> = expired.map(|(.., by)| by).collect();
     for user in users {
         let by = Author::without_session(user);
         let status = registers::status(user);
@@ -448,7 +527,7 @@ fn clear_expired_statuses(chat: &mut Chat, node: &mut Node, now: Now) {
 
 /// Replaces the topics, keys and sections of deleted rooms by empty ones, as events with no author.
 fn clear_deleted_rooms(chat: &mut Chat, node: &mut Node, now: Now) {
-    // Deleting a room sets its cutoff.
+    // Deleting a room sets its cutoff, so every deleted room is among these.
     let rooms: Vec<RoomId> = (chat.state.cutoffs().map(|(room, ..)| room))
         .filter(|room| needs_clearing(&chat.state, *room))
         .filter(|room| chat.is_cutoff_setter(node, now, *room))
@@ -458,9 +537,9 @@ fn clear_deleted_rooms(chat: &mut Chat, node: &mut Node, now: Now) {
     }
 }
 
+/// Clears one deleted room, and has the old values erased once the empty ones are replicated.
 fn clear_deleted_room(chat: &mut Chat, node: &mut Node, now: Now, room: RoomId) {
-    let nobody = AccountId::new(0);
-    let by = Author::without_session(nobody);
+    let by = Author::without_session(NOBODY);
     let had_topic = has_topic(&chat.state, room);
 
     let mut changes = Vec::new();
@@ -476,9 +555,11 @@ fn clear_deleted_room(chat: &mut Chat, node: &mut Node, now: Now, room: RoomId) 
 
     let mut writes: Vec<_> =
         changes.into_iter().map(|change| change.map_err(|(_, reason)| reason)).collect();
-    if had_topic && let Some(old) = chat.state.written_by(&RegisterKey::Topic(room)) {
+
+    // An ordinary topic has its own kind of event. To win, the empty one is stamped after the old.
+    if had_topic && let Some(old_topic) = chat.state.written_by(&RegisterKey::Topic(room)) {
         let empty = Body::Topic(Topic { nick: String::new(), text: String::new() });
-        writes.push(node.append(now, old.hlc, (room, nobody, Mid::new(0)), &empty));
+        writes.push(node.append(now, old_topic.hlc, (room, NOBODY, NO_MID), &empty));
     }
 
     for write in writes {
@@ -489,8 +570,7 @@ fn clear_deleted_room(chat: &mut Chat, node: &mut Node, now: Now, room: RoomId) 
     }
 }
 
-/// Writes a room's cutoff, as an event with no author.
+/// Writes a room's cutoff, in Unix milliseconds, as an event with no author.
 pub(crate) fn write_cutoff(node: &mut Node, now: Now, room: RoomId, ms: u64) -> Result<Key, Text> {
-    let nobody = (room, AccountId::new(0), Mid::new(0));
-    node.append(now, Hlc::default(), nobody, &Body::Floor(Floor { ms }))
+    node.append(now, Hlc::default(), (room, NOBODY, NO_MID), &Body::Floor(Floor { ms }))
 }
