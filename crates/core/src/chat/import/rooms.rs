@@ -1,10 +1,13 @@
-//! Writes the rooms of an import, as present-time events in this server's own log.
+//! Writes the rooms of an import, as present-time events in this server's own log. It also works
+//! out what an import of users and rooms would do, for a dry run.
 //!
 //! Each call writes only what is missing, so an import can be repeated or resumed on any server. A
 //! room's creation is written last: wherever the room exists, it is complete. `state/imported.rs`
 //! derives the effects.
 //!
-//! An "identity" stands for a user of the other chat. `users.rs` writes those.
+//! The *source* is the name of the other chat. The IDs of imported rooms and users are derived from
+//! it and from their IDs there. An *identity* stands for a user of that chat. `users.rs` writes
+//! those.
 
 use std::collections::BTreeSet;
 
@@ -35,11 +38,12 @@ pub const MEMBERSHIPS_MAX: usize = 1_000_000;
 const MEMBERS_PER_EVENT: usize = 1000;
 /// An import pauses while this many of the server's events are not yet durable and replicated.
 const PENDING_EVENTS_MAX: u64 = 1024;
-/// The maximum number of suffixes tried for a room's name.
+/// The maximum number of suffixes tried for a room whose own name can't be used.
 const SUFFIXES_MAX: u8 = 100;
-/// The context that the token key signs to derive a name's suffix.
+/// Separates the signatures that give suffixes from all others that are made with the token key.
 const SUFFIX_CONTEXT: &str = "chatty 1 suffixes of imported rooms";
-/// The creator of a room whose owner is unknown or had left it.
+/// The author of the registers that an import writes for a room. It is also the creator of a room
+/// whose owner is unknown or had left it.
 const NOBODY: AccountId = AccountId::new(0);
 
 /// Who could read a room in the other chat. Import rooms in this order, so that public ones get the
@@ -59,7 +63,7 @@ pub enum ImportedRoomKind {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ImportedRoom {
-    /// Its ID there.
+    /// Its ID in the other chat.
     pub id: String,
     /// Who could read it.
     pub kind: ImportedRoomKind,
@@ -83,11 +87,11 @@ impl ImportedRoom {
 /// What importing a room does.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RoomOutcome {
-    /// It is created under this name.
+    /// The room is created under this name.
     Created(String),
-    /// It was imported before, and now has this name.
+    /// The room was imported before, and now has this name.
     Exists(String),
-    /// Its messages must not be imported, for this reason.
+    /// The room's messages must not be imported, for this reason.
     Skipped(String),
 }
 
@@ -100,22 +104,27 @@ pub enum ImportError {
     Refused(String),
 }
 
-/// What a dry run would have written so far.
+/// What a dry run would have written so far. It counts towards the limits, and takes up names, for
+/// the users and rooms that follow.
 #[derive(Clone, Debug, Default)]
 pub struct ImportPreview {
-    /// The folded names of the new rooms.
+    /// The names of the new rooms, folded into the form in which names are compared.
     names: BTreeSet<String>,
+    /// The number of new identities.
     identities: usize,
+    /// The number of new members, over all rooms.
     memberships: usize,
 }
 
 /// What remains to be written for a room.
 struct RoomPlan {
     outcome: RoomOutcome,
-    members: Vec<AccountId>,
+    /// The members that are not stored yet.
+    new_members: Vec<AccountId>,
 }
 
-/// Imports from one chat, or previews that.
+/// Checks the users and rooms of one source, and works out what importing them does. It writes
+/// nothing.
 pub(crate) struct Importer<'a> {
     pub(crate) chat: &'a Chat,
     pub(crate) node: &'a Node,
@@ -124,7 +133,8 @@ pub(crate) struct Importer<'a> {
 }
 
 impl Importer<'_> {
-    /// Checks a user, and returns whether they are new.
+    /// Returns whether a user is new, which a deleted one is not. A new user is checked, and
+    /// counted in `preview`.
     pub(crate) fn preview_user(
         &self,
         user: &ImportedUser,
@@ -161,57 +171,64 @@ impl Importer<'_> {
     ) -> Result<RoomPlan, ImportError> {
         let state = &self.chat.state;
         let id = RoomId::imported(self.source, &room.id);
-        let without_members = |outcome| Ok(RoomPlan { outcome, members: Vec::new() });
+        let without_members = |outcome| Ok(RoomPlan { outcome, new_members: Vec::new() });
         if state.is_deleted(id) {
             return without_members(RoomOutcome::Skipped("the room was deleted".into()));
         }
 
-        let is_public = RoomRules::of(state, id).door == Door::Open;
+        // A private room's messages must not become readable by everyone, unless someone has chosen
+        // that by setting the room's join policy here.
+        let is_public_here = RoomRules::of(state, id).door == Door::Open;
         let has_chosen_policy = state.has(registers::join_policy(id));
         let is_public_in_export = room.kind == ImportedRoomKind::Public;
-        if is_public && !is_public_in_export && !has_chosen_policy && !bug!(PrivateImportedInPublic)
+        if is_public_here
+            && !is_public_in_export
+            && !has_chosen_policy
+            && !bug!(PrivateImportedInPublic)
         {
             let reason = "the room is private in the export, but was imported as public before; make \
                        it private and import again";
             return without_members(RoomOutcome::Skipped(reason.into()));
         }
 
-        let pending = self.chat.sessions.uncommitted.importing.get(&id);
-        let outcome = match (state.name(id), pending) {
+        // A room has a stored name once its creation is on disk, and a pending one until then.
+        let pending_name = self.chat.sessions.uncommitted.importing.get(&id);
+        let outcome = match (state.name(id), pending_name) {
             (None, Some(name)) => return without_members(RoomOutcome::Exists(name.clone())),
             // Anyone could join the room in the other chat, which must not admit them to a room
             // that is private here.
-            (Some(name), _) if is_public_in_export && !is_public => {
+            (Some(name), _) if is_public_in_export && !is_public_here => {
                 return without_members(RoomOutcome::Exists(name.into()));
             }
             (Some(name), _) => RoomOutcome::Exists(name.into()),
             (None, None) => RoomOutcome::Created(self.plan_creation(room, id, preview)?),
         };
 
-        let mut members: BTreeSet<AccountId> =
+        let mut new_members: BTreeSet<AccountId> =
             room.members.iter().map(|user| AccountId::imported(self.source, &user.id)).collect();
-        for known in state.imported_members(id).iter() {
-            members.remove(known);
+        for stored in state.imported_members(id).iter() {
+            new_members.remove(stored);
         }
-        preview.memberships += members.len();
+        preview.memberships += new_members.len();
 
-        if !members.is_empty() {
+        if !new_members.is_empty() {
             let total = state.imported_membership_count() + preview.memberships;
             check_limit(total, MEMBERSHIPS_MAX, "imported room memberships")?;
         }
-        Ok(RoomPlan { outcome, members: members.into_iter().collect() })
+        Ok(RoomPlan { outcome, new_members: new_members.into_iter().collect() })
     }
 
-    /// Checks that there is space for another room, and chooses its name.
+    /// Checks that there is space for another room, and returns the name that it gets. The name is
+    /// recorded in `preview`.
     fn plan_creation(
         &self,
         room: &ImportedRoom,
         id: RoomId,
         preview: &mut ImportPreview,
     ) -> Result<String, ImportError> {
-        let pending = self.chat.sessions.uncommitted.creating.len() + preview.names.len();
+        let pending_rooms = self.chat.sessions.uncommitted.creating.len() + preview.names.len();
         let max = self.node.config.limits.rooms;
-        if self.chat.state.existing_count() + pending >= max {
+        if self.chat.state.existing_count() + pending_rooms >= max {
             let reason = format!(
                 "the import exceeds the limit of {max} rooms; the server operator can raise the limit"
             );
@@ -227,7 +244,8 @@ impl Importer<'_> {
         Ok(name)
     }
 
-    /// The names that a room may get, best first.
+    /// The names that a room may get, best first: its own, and then that with various suffixes,
+    /// such as `general-48213`.
     ///
     /// A suffix depends on no other room, unlike a counter, so it reveals nothing about private
     /// rooms. A direct conversation always gets a suffix that users can't compute. Otherwise anyone
@@ -237,21 +255,24 @@ impl Importer<'_> {
         let wanted = if is_direct {
             let mut names: Vec<_> = room.members.iter().map(|user| user.name.clone()).collect();
             names.sort_unstable();
+            // The name that the first group conversation of these users would get.
             name_of(&names, 1)
         } else {
             room.name.clone()
         };
 
-        let wanted = composed(&wanted);
-        let unchanged = (!is_direct && is_valid(&wanted)).then(|| wanted.clone());
+        let wanted = composed(&wanted); // Unicode normalisation
+        let unchanged = (!is_direct && is_valid_room_name(&wanted)).then(|| wanted.clone());
         let key = &self.node.config.token_key;
         let suffixed = (0..SUFFIXES_MAX).map(move |attempt| {
-            // The suffix has five digits. Digits are valid in names of either text direction.
-            let number = key.sign(SUFFIX_CONTEXT, &to_bytes(&(id, attempt))) % 90_000 + 10_000;
+            // The suffix is a number from 10,000 to 99,999. Digits are valid in names of either
+            // text direction.
+            let signature = key.sign(SUFFIX_CONTEXT, &to_bytes(&(id, attempt)));
+            let number = 10_000 + signature % 90_000;
             let suffix = format!("-{number}");
             let base: String = wanted.chars().take(ROOM_CHARS_MAX - suffix.len()).collect();
             let name = format!("{base}{suffix}");
-            if is_valid(&name) { name } else { format!("room{suffix}") }
+            if is_valid_room_name(&name) { name } else { format!("room{suffix}") }
         });
         unchanged.into_iter().chain(suffixed)
     }
@@ -261,6 +282,9 @@ impl Importer<'_> {
         let state = &self.chat.state;
         let uncommitted = &self.chat.sessions.uncommitted;
         let folded = fold(name);
+
+        // `check_unreserved` refuses a name that a private room has reserved, and `check_name` that
+        // of a room that was just deleted. The other three find rooms that are not on disk yet.
         let is_unused = state.find(name).is_none()
             && state.check_unreserved(NOBODY, name, Naming::Implicit).is_ok()
             && self.chat.check_name(self.node, self.now, name).is_ok()
@@ -271,10 +295,11 @@ impl Importer<'_> {
     }
 }
 
-fn is_valid(name: &str) -> bool {
+fn is_valid_room_name(name: &str) -> bool {
     validate_room(name).is_ok() && check_direction(name).is_ok()
 }
 
+/// Refuses the import if `count` exceeds `max`. `label` says what is counted.
 fn check_limit(count: usize, max: usize, label: &str) -> Result<(), ImportError> {
     if count <= max {
         return Ok(());
@@ -284,6 +309,7 @@ fn check_limit(count: usize, max: usize, label: &str) -> Result<(), ImportError>
     )))
 }
 
+/// Cuts a text to at most `bytes_max` bytes, without splitting a character.
 pub(crate) fn shortened(text: &str, bytes_max: usize) -> &str {
     &text[..text.floor_char_boundary(bytes_max)]
 }
@@ -296,27 +322,29 @@ pub(crate) fn import_room(
     source: &str,
     room: &ImportedRoom,
 ) -> Result<RoomOutcome, ImportError> {
-    let RoomPlan { outcome, members } =
+    let RoomPlan { outcome, new_members } =
         Importer { chat, node, now, source }.plan_room(room, &mut ImportPreview::default())?;
     let id = RoomId::imported(source, &room.id);
 
     // A register marks a room as a direct conversation. Until every server supports that register,
     // the room stays an ordinary private room.
-    let lacks_mark = room.kind == ImportedRoomKind::Direct
+    let needs_direct_mark = room.kind == ImportedRoomKind::Direct
         && !matches!(outcome, RoomOutcome::Skipped(_))
         && !imported_direct::is_marked(&chat.state, id)
         && node.check_feature(IMPORTED_DIRECT).is_ok();
-    if lacks_mark || !members.is_empty() || matches!(outcome, RoomOutcome::Created(_)) {
+    if needs_direct_mark || !new_members.is_empty() || matches!(outcome, RoomOutcome::Created(_)) {
         check_ready(node)?;
     }
 
-    for list in members.chunks(MEMBERS_PER_EVENT) {
-        let about = first_sixteen(&blake3::hash(&to_bytes(&list)));
-        write(chat, node, now, NOBODY, registers::imported_members(id, about), &list.to_vec())?;
+    // Each chunk has a register of its own, which is identified by the chunk's hash.
+    for chunk in new_members.chunks(MEMBERS_PER_EVENT) {
+        let hash = first_sixteen(&blake3::hash(&to_bytes(&chunk)));
+        let register = registers::imported_members(id, hash);
+        write_register(chat, node, now, NOBODY, register, &chunk.to_vec())?;
     }
 
-    if lacks_mark {
-        write(chat, node, now, NOBODY, registers::imported_direct(id), &true)?;
+    if needs_direct_mark {
+        write_register(chat, node, now, NOBODY, registers::imported_direct(id), &true)?;
     }
 
     if let RoomOutcome::Created(name) = &outcome {
@@ -336,13 +364,13 @@ fn create_room(
     name: &str,
 ) -> Result<(), ImportError> {
     let is_public = room.kind == ImportedRoomKind::Public;
-    write(chat, node, now, NOBODY, registers::imported_public(id), &is_public)?;
+    write_register(chat, node, now, NOBODY, registers::imported_public(id), &is_public)?;
     if !room.topic.is_empty() {
         let topic = shortened(&room.topic, TOPIC_BYTES_MAX);
-        write(chat, node, now, NOBODY, registers::imported_topic(id), &topic)?;
+        write_register(chat, node, now, NOBODY, registers::imported_topic(id), &topic)?;
     }
 
-    // A room's creator can join it, so one who had left it must not get it back.
+    // A room's creator can join it, so an owner who had left it must not become its creator.
     let is_member = |owner: &&String| {
         room.members.iter().any(|member| member.id == **owner) || bug!(DepartedOwnerReads)
     };
@@ -358,21 +386,25 @@ fn create_room(
     Ok(())
 }
 
-/// Checks that the disk and the other servers keep up. Other obstacles are reported by the write.
+/// Returns [`ImportError::Busy`] while this server's disk or the other servers don't keep up with
+/// its writes. Any other obstacle is reported by the write itself.
 pub(crate) fn check_ready(node: &Node) -> Result<(), ImportError> {
-    let own = node.own_log();
+    let own_log = node.own_log();
     let broadcast = &node.broadcast;
-    let settled = broadcast.durable().upto(own).min(broadcast.replicated_upto(own));
-    let is_ahead = broadcast.next_seq().saturating_sub(settled) > PENDING_EVENTS_MAX;
+
+    // The events up to this number are both on this disk and replicated.
+    let settled_seq = broadcast.durable().upto(own_log).min(broadcast.replicated_upto(own_log));
+    let has_too_many_pending =
+        broadcast.next_seq().saturating_sub(settled_seq) > PENDING_EVENTS_MAX;
     match node.writable() {
         Err(Unwritable::Behind) => Err(ImportError::Busy),
-        Ok(()) if is_ahead => Err(ImportError::Busy),
+        Ok(()) if has_too_many_pending => Err(ImportError::Busy),
         _ => Ok(()),
     }
 }
 
 /// Writes a register in the name of `actor`.
-pub(crate) fn write<V: Serialize>(
+pub(crate) fn write_register<V: Serialize>(
     chat: &mut Chat,
     node: &mut Node,
     now: Now,

@@ -1,5 +1,6 @@
-//! Writes the users of an import. Each user of the other chat becomes an "identity", an account ID
-//! that their imported messages belong to. A repeated import adds what their profile still lacks.
+//! Writes the users of an import. Each user of the other chat, the *source*, becomes an *identity*:
+//! an account ID that their imported messages belong to. A repeated import adds what their profile
+//! still lacks.
 //!
 //! A profile is stored like an account's, as the identity's own data, so erasing the identity
 //! erases the profile too.
@@ -9,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::chat::features::profiles::imported_field;
 use crate::chat::import::rooms::{
-    ImportError, ImportPreview, Importer, check_ready, shortened, write,
+    ImportError, ImportPreview, Importer, check_ready, shortened, write_register,
 };
 use crate::chat::registers::{ADMITS_EXTERNAL, IDENTITY_CONTACT};
 use crate::chat::state::profiles::ProfileField;
@@ -21,32 +22,33 @@ use crate::types::strings::invisible::is_invisible;
 use crate::types::time::Now;
 use crate::types::to_bytes;
 
-/// How much of a source's name and of a user's ID there is stored, in bytes.
+/// How many bytes are stored of the source's name, and of a user's ID in the source.
 const SOURCE_BYTES_MAX: usize = 100;
-/// The maximum length of an email address.
+/// The maximum length of an email address, in bytes.
 const EMAIL_BYTES_MAX: usize = 254;
 
 /// A user of another chat. A text that the export lacks is empty.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ImportedUser {
-    /// Their ID there.
+    /// Their ID in the other chat.
     pub id: String,
     /// Their name, which must be a valid nickname.
     pub name: String,
-    /// Whether it is a program.
+    /// Whether the user is a program.
     pub is_bot: bool,
     /// Their full name.
     pub full_name: String,
-    /// What they do.
+    /// Their job title.
     pub title: String,
     /// Their IANA time zone.
     pub time_zone: String,
-    /// Their email address, which only the owner sees.
+    /// Their email address, which only the cluster's owner sees.
     pub email: String,
     /// Whether their account was deactivated, so that they get no invitation.
     pub is_deactivated: bool,
-    /// Whether they were a guest, so that their invitation makes an external member.
+    /// Whether they were a guest in the other chat. Accepting their invitation then makes them an
+    /// external member.
     pub is_external: bool,
     /// Their photo, which must pass [`check_image`].
     #[serde(with = "serde_bytes")]
@@ -59,13 +61,15 @@ impl ImportedUser {
         Self { id, name, is_bot, ..Self::default() }
     }
 
-    /// Whether a text of the profile is left out, because chatty doesn't allow it.
+    /// Whether the import leaves out a text of the profile or the email address, because chatty
+    /// doesn't allow it.
     pub fn has_invalid_field(&self) -> bool {
         self.fields().iter().any(|(_, value)| value.is_none())
             || (!self.email.is_empty() && self.valid_email().is_none())
     }
 
-    /// The values as they are stored, or `None` for an invalid one.
+    /// The profile's text fields, each with its value as it is stored, or `None` if that is
+    /// invalid.
     fn fields(&self) -> [(ProfileField, Option<String>); 3] {
         // A bot's full name would hide the several names under which it can post.
         let name = if self.is_bot { "" } else { self.full_name.as_str() };
@@ -77,7 +81,8 @@ impl ImportedUser {
         .map(|(field, text)| (field, imported_field(field, text)))
     }
 
-    /// The address, if it is exactly one: a personal invitation is sent there.
+    /// The email address, or `None` unless the field holds exactly one. A personal invitation is
+    /// sent there.
     fn valid_email(&self) -> Option<&str> {
         let is_forbidden = |c: char| c.is_whitespace() || c.is_control() || is_invisible(c);
         let email = self.email.trim();
@@ -88,7 +93,8 @@ impl ImportedUser {
     }
 }
 
-/// Writes what is missing of a user's identity unless it was erased, and returns whether it is new.
+/// Writes what is missing of a user's identity and profile, and returns whether the identity is
+/// new. A deleted identity is not brought back.
 pub(crate) fn import_user(
     chat: &mut Chat,
     node: &mut Node,
@@ -101,9 +107,14 @@ pub(crate) fn import_user(
     let identity = AccountId::imported(source, &user.id);
     check_ready(node)?;
 
-    let mark = registers::admits_external(identity.bits());
-    if user.is_external && !chat.state.has(mark) && node.check_feature(ADMITS_EXTERNAL).is_ok() {
-        write(chat, node, now, identity, mark, &())?;
+    // This register makes whoever accepts the identity's invitation an external member.
+    // `check_feature` fails while some server is too old for a kind of register.
+    let external_mark = registers::admits_external(identity.bits());
+    if user.is_external
+        && !chat.state.has(external_mark)
+        && node.check_feature(ADMITS_EXTERNAL).is_ok()
+    {
+        write_register(chat, node, now, identity, external_mark, &())?;
     }
 
     // The profile is written before the identity, so that a deactivated user is never taken for an
@@ -113,14 +124,15 @@ pub(crate) fn import_user(
     }
 
     if is_new {
-        let profile = IdentityProfileFields {
+        // This register creates the identity.
+        let record = IdentityProfileFields {
             name: user.name.clone(),
             source: shortened(source, SOURCE_BYTES_MAX).into(),
             source_id: shortened(&user.id, SOURCE_BYTES_MAX).into(),
             is_bot: user.is_bot,
         }
         .build();
-        write(chat, node, now, identity, registers::imported_user(identity), &profile)?;
+        write_register(chat, node, now, identity, registers::imported_user(identity), &record)?;
     }
     Ok(is_new)
 }
@@ -138,22 +150,30 @@ fn write_profile(
     let email = user.valid_email().unwrap_or(&stored.email).to_owned();
     let contact = IdentityContact::new(email, user.is_deactivated);
     if contact != stored {
-        write(chat, node, now, identity, registers::identity_contact(identity), &contact)?;
+        write_register(chat, node, now, identity, registers::identity_contact(identity), &contact)?;
     }
 
     for (field, value) in user.fields() {
         if let Some(value) = value.filter(|value| !value.is_empty())
             && !chat.state.has(registers::profile_text(identity, field))
         {
-            write(chat, node, now, identity, registers::profile_text(identity, field), &value)?;
+            write_register(
+                chat,
+                node,
+                now,
+                identity,
+                registers::profile_text(identity, field),
+                &value,
+            )?;
         }
     }
 
     if let Some(image) = user.photo.as_deref().filter(|image| check_image(image).is_ok())
         && !chat.state.has(registers::photo(identity))
     {
+        // The register holds only the `header`, which is the image's digest.
         let value = ImageChange { header: &to_bytes(&digest(image)), image };
-        write(chat, node, now, identity, registers::photo(identity), &value)?;
+        write_register(chat, node, now, identity, registers::photo(identity), &value)?;
     }
     Ok(())
 }

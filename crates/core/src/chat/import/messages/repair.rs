@@ -1,9 +1,12 @@
 //! Corrects a message that an earlier import has stored differently from the export, for example
-//! because an older release converted its text in another way.
+//! because the *converter*, which turns the export's records into messages, has since improved.
 //!
-//! The text is corrected by an edit whose ID is barely later than the imported message or edit. The
-//! edit with the greatest ID wins, so any edit by a user beats the correction, even one that this
-//! server has not received yet.
+//! A repair only adds annotations: an edit for the text, and the missing reactions. Other
+//! differences are reported as [`Unrepaired`].
+//!
+//! The ID of the correcting edit is barely later than the imported message or edit. The edit with
+//! the greatest ID wins, so any edit by a user beats the correction, even one that this server has
+//! not received yet.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,8 +19,9 @@ use crate::types::event::Event;
 use crate::types::id::{AccountId, EventId, Mid};
 use crate::types::message::Edit;
 
-/// Added to the time in a correction's ID, so that a newer converter's correction wins. Raise it
-/// when a release converts the same export to other texts. Version 0.2.0 had 0, and 0.3.0 had 1.
+/// The converter's version. It is added, as milliseconds, to the time in a correction's ID, so that
+/// a newer converter's correction wins. Raise it when a release converts the same export to other
+/// texts. Release 0.2.0 had version 0, and 0.3.0 had 1.
 const CONVERTER_VERSION: u64 = 2;
 
 /// A difference between the export and the stored message that a repair does not correct.
@@ -26,23 +30,26 @@ const CONVERTER_VERSION: u64 = 2;
 pub enum Unrepaired {
     /// A user has edited the message.
     EditedByUser,
-    /// The export has another version of the message than the one that was imported.
+    /// The export has another version of the message than the one that was imported: their edit
+    /// times differ.
     OtherVersion,
-    /// Its text stands for a file, and would lose that or become empty.
+    /// The text is kept because of a file. The correction would drop the reference to a file, refer
+    /// to one that is not imported, or leave the message empty.
     NamesFile,
-    /// It was imported outside its thread.
+    /// The message is a reply, but was imported outside its thread.
     OutsideThread,
-    /// It is a reply that also shows in its room.
+    /// The message is a reply that should show only in its thread, but also shows in its room.
     ShownInRoom,
 }
 
 /// What a repair changes of a message.
 #[derive(Clone, Debug)]
 pub(super) struct Repair {
-    /// The ID of the edit, if the text is corrected.
-    edit: Option<Mid>,
+    /// The ID of the edit that corrects the text. `None` if the text stays.
+    edit_id: Option<Mid>,
     /// The reactions that the stored message lacks: the user, their name and the emoji.
     reactions: Vec<(AccountId, String, String)>,
+    /// The differences that remain.
     pub(super) unrepaired: Vec<Unrepaired>,
 }
 
@@ -53,10 +60,10 @@ impl Repair {
         message: &ImportedMessage,
         stored: &StoredImport,
     ) -> Result<Self, S::Error> {
-        let mut repair = Self { edit: None, reactions: Vec::new(), unrepaired: Vec::new() };
+        let mut repair = Self { edit_id: None, reactions: Vec::new(), unrepaired: Vec::new() };
         if stored.text != message.text {
-            match edit_id(message, stored) {
-                Ok(mid) => repair.edit = Some(mid),
+            match correction_id(message, stored) {
+                Ok(mid) => repair.edit_id = Some(mid),
                 Err(reason) => repair.unrepaired.push(reason),
             }
         }
@@ -68,10 +75,12 @@ impl Repair {
         }
 
         for reaction @ (account, _, emoji) in &message.reactions {
+            // The stored reactions include removed ones, so those are not added again. Nor are the
+            // reactions of an account that was erased.
             let is_stored = stored
                 .reactions
                 .iter()
-                .any(|held| held.account == *account && is_same_emoji(&held.emoji, emoji));
+                .any(|other| other.account == *account && is_same_emoji(&other.emoji, emoji));
             if !is_stored && !is_erased(store, *account)? {
                 repair.reactions.push(reaction.clone());
             }
@@ -79,19 +88,22 @@ impl Repair {
         Ok(repair)
     }
 
-    /// Keeps the stored text, which may link to a file that is still left out.
+    /// Cancels the correction of the text, because of a file that this run does not import.
     pub(super) fn keep_text(&mut self) {
-        if self.edit.take().is_some() {
+        if self.edit_id.is_some() {
+            self.edit_id = None;
             self.unrepaired.push(Unrepaired::NamesFile);
         }
     }
 
+    /// Whether the repair has nothing to write.
     pub(super) const fn is_empty(&self) -> bool {
-        self.edit.is_none() && self.reactions.is_empty()
+        self.edit_id.is_none() && self.reactions.is_empty()
     }
 
-    /// The annotations that carry out the repair. They reach other servers without their message,
-    /// so each one names the room's latest access changes, `access`, itself.
+    /// The annotations that carry out the repair. `access` lists the access changes, such as bans,
+    /// that a server must know before it shows them. Each names those itself, because it reaches
+    /// other servers without its message.
     pub(super) fn events(
         &self,
         message: &ImportedMessage,
@@ -99,12 +111,13 @@ impl Repair {
         salt: [u8; 16],
         now_ms: u64,
     ) -> Vec<Event> {
-        let edit = self.edit.map(|mid| {
+        let edit = self.edit_id.map(|mid| {
             let mid = if bug!(RepairOverwritesEdit) { Mid::at(now_ms, 0) } else { mid };
             let kind = AnnotationKind::Edit { text: message.text.clone(), salt };
             let event =
                 message.annotation(message.identity.account, &message.nick, mid, kind, access);
-            // See `Edit::edited_ms`.
+            // Clients show this as the time of the edit. With 0, they don't label the text as
+            // edited.
             Event { wall_ms: message.edit_time_ms().unwrap_or(0), ..event }
         });
 
@@ -124,11 +137,9 @@ fn is_same_emoji(one: &str, other: &str) -> bool {
 }
 
 /// The ID of the edit that corrects a stored text, or the reason to leave the text as it is.
-fn edit_id(message: &ImportedMessage, stored: &StoredImport) -> Result<Mid, Unrepaired> {
+fn correction_id(message: &ImportedMessage, stored: &StoredImport) -> Result<Mid, Unrepaired> {
     let edited_ms = message.edit_time_ms();
     let stored_edit = stored.edit.as_ref();
-    let mut time_ms =
-        edited_ms.unwrap_or_else(|| message.identity.mid.unix_ms()) + CONVERTER_VERSION;
 
     if stored.is_edited_by_user {
         return Err(Unrepaired::EditedByUser);
@@ -144,7 +155,11 @@ fn edit_id(message: &ImportedMessage, stored: &StoredImport) -> Result<Mid, Unre
         return Err(Unrepaired::NamesFile);
     }
 
-    // One converter can give several texts, for example before and after a download.
+    let last_changed_ms = edited_ms.unwrap_or_else(|| message.identity.mid.unix_ms());
+    let mut time_ms = last_changed_ms + CONVERTER_VERSION;
+
+    // The correction must also beat an earlier one by the same converter, which can give several
+    // texts, for example before and after a file is downloaded.
     if let Some(edit) = stored_edit {
         time_ms = time_ms.max(edit.mid.unix_ms() + 1);
     }
