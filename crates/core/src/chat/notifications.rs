@@ -1,6 +1,11 @@
-//! Telling users about messages that concern them.
+//! Tells users about messages that concern them, in three ways:
+//! - `activity`: a list in their client of mentions and replies
+//! - `push`: push notifications, and alerts in connected clients
+//! - `email`: emails about missed messages, as well as password resets and invitations
 //!
-//! Pushes and emails own their state. They borrow a [`Context`], and return the [`Effect`]s that they want on the chat.
+//! Pushes and emails are the *notifiers*. Each owns its state and has no access to the whole
+//! [`Chat`]. It borrows a [`Context`], and returns [`Effect`]s, which its caller then applies to
+//! the chat.
 
 pub(crate) mod activity;
 mod describe;
@@ -33,21 +38,27 @@ use crate::types::translatable::Text;
 use crate::wire::frame::RawEphemeral;
 use crate::wire::session::{ErrorReason, Item, Plain};
 
-/// The parts of the chat that decide whether someone is notified.
+/// The parts of the chat that a notifier needs to decide who is notified, and with what text.
 pub(crate) struct Context<'a> {
     state: &'a ReplicatedState,
+    /// Decides who may read a conversation.
     access: LiveAccess<'a>,
+    /// What users have read.
     marks: &'a ReadMarkers,
     activity: &'a activity::Activity,
     presence: &'a Presence,
+    /// Who has used each invitation.
     invitations: &'a InvitationUses,
+    /// The servers' addresses, including the web app's for links.
     listeners: &'a Listeners,
-    /// A disk read can find further messages to withhold.
+    /// The messages that are not shown until this server knows who may not read them. It is mutable
+    /// because a disk read can find further ones.
     withheld: &'a mut Withheld,
+    /// Gives out the tokens that identify disk reads.
     reads: &'a mut PendingReads,
 }
 
-/// A chat, split into the subsystems that notify and what they borrow.
+/// A [`Chat`] split into the notifiers and their [`Context`], so that all can be borrowed at once.
 pub(crate) struct Notifiers<'a> {
     pub(crate) pushes: &'a mut push::Pushes,
     pub(crate) emails: &'a mut email::Emails,
@@ -78,18 +89,26 @@ impl<'a> Notifiers<'a> {
 /// Something that a notifier wants done.
 #[must_use]
 pub(crate) enum Effect {
+    /// Sends an alert to these connected clients.
     Alert { sessions: Vec<SessionId>, alert: Alert },
+    /// Responds to a client's request for a test push. An error has the reason why it failed.
     Respond { session: SessionId, request: RequestId, result: Result<(), Text> },
+    /// Sends an ephemeral event to the other servers.
     Broadcast(RawEphemeral),
+    /// Removes a device's push subscription.
     EndSubscription { account: AccountId, subscription: SubscriptionId },
+    /// Stores which missed messages an account was emailed about, so that no server sends them
+    /// again.
     RecordEmail { account: AccountId, sent: SentEmails },
 }
 
 impl Effect {
+    /// Carries out the effect.
     pub(crate) fn apply(self, chat: &mut Chat, node: &mut Node, now: Now) {
         match self {
             Self::Alert { mut sessions, alert } => {
-                // A slow client loses the alert, not its connection. It still has the item in its Activity.
+                // A slow client loses the alert, not its connection. The message is still in its
+                // user's Activity.
                 sessions.retain(|id| !chat.is_backlogged(node, *id));
                 if !sessions.is_empty() {
                     chat.send_update(node, sessions, &alert);
@@ -107,15 +126,10 @@ impl Effect {
             }
             Self::RecordEmail { account, sent } => {
                 if !bug!(EmailUnrecorded) {
-                    // If this fails, the next server sends a copy with the same `Message-ID`.
                     let author = Author::without_session(account);
-                    _ = chat.write_change(
-                        node,
-                        now,
-                        author,
-                        registers::sent_emails(account),
-                        &sent,
-                    );
+                    let register = registers::sent_emails(account);
+                    // If this fails, the next server sends a copy with the same `Message-ID`.
+                    _ = chat.write_change(node, now, author, register, &sent);
                 }
                 chat.emails.on_recorded(node);
             }

@@ -1,9 +1,10 @@
-//! A user's Activity: the list of "items" that concern them, such as mentions and replies in the
+//! A user's Activity: the list of *items* that concern them, such as mentions and replies in the
 //! threads that they follow. This module queries the disk's index (`store/activity.rs`), and writes
-//! flags: private events which record that the user has, for example, seen or saved a message.
+//! *flags*: private events which record that the user has, for example, seen or saved a message.
 //!
-//! Nothing that grows with use is kept in memory. A connected user's unread items are read again
-//! when they change.
+//! Nothing that grows with use is kept in memory. A connected user's unread items are read from the
+//! disk again when they change. Each such read has a vector `within`: the events that the server
+//! could show to clients at that time. The read ignores all other events.
 //!
 //! - `watchers.rs`: keeping connected clients current, and clearing items for clients that only
 //!   send read markers
@@ -39,10 +40,10 @@ pub(crate) use watchers::Activity;
 /// and is not indexed on disk.
 const FLAG_MID: Mid = Mid::new(0x666c_6167);
 
-/// A flag that is to be written, and the message that it is for.
+/// A message, and a flag that is to be written for it.
 pub(crate) type NewFlag = (Identity, Flag);
 
-/// The event that marked the first use of Activity.
+/// The key of the event that marks the cluster's first use of Activity, if there is one yet.
 fn first_use(state: &ReplicatedState) -> Option<Key> {
     state.written_by(&registers::activity_used().raw())
 }
@@ -53,9 +54,9 @@ pub(crate) fn has_begun(chat: &Chat) -> bool {
     first_use(&chat.state).is_some()
 }
 
-/// Prepares to use Activity. The first time, it writes a marker that keeps older servers away from
-/// the cluster and its data, and starts indexing the messages that they stored. Returns the
-/// marker's key if this call wrote it.
+/// Makes the cluster begin to use Activity, if it has not yet. This writes an event that keeps
+/// older servers away from the cluster and its data, and starts the indexing of the messages that
+/// they stored. Returns that event's key if this call wrote it.
 pub(crate) fn begin_using(
     chat: &mut Chat,
     node: &mut Node,
@@ -69,7 +70,8 @@ pub(crate) fn begin_using(
     chat.write_change(node, now, nobody, registers::activity_used(), &()).map(Some)
 }
 
-/// When an account joined a conversation and what it has read there, or `None` if it is no member.
+/// When an account joined a conversation and what it has read there, or `None` if it is not a
+/// member.
 fn membership_in(
     state: &ReplicatedState,
     marks: &ReadMarkers,
@@ -84,11 +86,13 @@ fn membership_in(
     };
 
     let read = marks.read_state(state, (account, room));
-    Some(Membership { joined, read_upto: joined.max(read.since()), seen: read.to_vector() })
+    // What precedes the join counts as read too.
+    let read_upto = joined.max(read.since());
+    Some(Membership { joined, read_upto, seen: read.to_vector() })
 }
 
-/// The query for an account's Activity in one conversation or in all. It considers only the events
-/// that `within` covers.
+/// The disk query for an account's Activity in `room`, or with `None` in all conversations.
+/// `detail` says what the query returns.
 pub(super) fn query(
     state: &ReplicatedState,
     marks: &ReadMarkers,
@@ -113,6 +117,7 @@ pub(super) fn query(
             Setting::Muted(_) | Setting::Word(_) => None,
         });
 
+    // Until Activity is first used, every message counts as older than that.
     let first_use = first_use(state).unwrap_or(Key::MAX);
     Query::Activity(Arc::new(ActivityQuery {
         account,
@@ -125,27 +130,34 @@ pub(super) fn query(
     }))
 }
 
-/// The flags that mark a thread as read up to a key, given the newest reply of each log. There is
-/// one flag for each log, so a reply that this server receives later stays unread wherever it
-/// sorts: it always follows the earlier replies of its own log.
-fn thread_read(
+/// The flags that mark the thread under `root` as read up to the key `upto`. `newest_replies` has
+/// the thread's newest reply in each log.
+///
+/// There is one flag for each log, so a reply that this server receives later stays unread wherever
+/// it sorts: it always follows the earlier replies of its own log.
+fn thread_read_flags(
     root: Identity,
     newest_replies: &[(Log, Key)],
     upto: Key,
     within: &Vector,
 ) -> Vec<NewFlag> {
-    let shown = newest_replies
-        .iter()
-        .filter(|(log, newest)| within.covers(newest.event()) || upto.event().log == *log);
-    shown.map(|(log, newest)| (root, Flag::ThreadRead(*log, upto.min(*newest)))).collect()
+    let mut flags = Vec::new();
+    for (log, newest) in newest_replies {
+        // A log is left out if clients can't be shown its newest reply yet. The log of `upto` is an
+        // exception, because the user has seen that one up to there.
+        if within.covers(newest.event()) || upto.event().log == *log {
+            flags.push((root, Flag::ThreadRead(*log, upto.min(*newest))));
+        }
+    }
+    flags
 }
 
-/// The flags that mark what was found as read, up to a key.
-fn all_read(found: &FoundActivity, upto: Key, within: &Vector) -> Vec<NewFlag> {
+/// The flags that mark the found items as read, up to the key `upto`.
+fn all_read_flags(found: &FoundActivity, upto: Key, within: &Vector) -> Vec<NewFlag> {
     let mut flags = Vec::new();
     for item in &found.items {
         if item.kind == ActivityKind::Thread {
-            flags.extend(thread_read(item.message, &item.newest_replies, upto, within));
+            flags.extend(thread_read_flags(item.message, &item.newest_replies, upto, within));
         } else if item.key <= upto {
             flags.push((item.message, Flag::Seen));
         }
@@ -153,12 +165,13 @@ fn all_read(found: &FoundActivity, upto: Key, within: &Vector) -> Vec<NewFlag> {
     flags
 }
 
-/// The flags that undo "Mark as unread".
-fn unmark(found: &FoundActivity, mid: Mid) -> impl Iterator<Item = NewFlag> + '_ {
+/// The flags that undo every "Mark as unread" that was found. Each wins against the marks whose
+/// request IDs are less than `mid`.
+fn undo_mark_unread(found: &FoundActivity, mid: Mid) -> impl Iterator<Item = NewFlag> + '_ {
     found.marked_unread.iter().map(move |(message, ..)| (*message, Flag::Unread(mid, false)))
 }
 
-/// Writes an account's flags, and returns the key of the last.
+/// Writes an account's flags. Returns the key of the last event, or `None` if there are no flags.
 pub(crate) fn write_flags(
     chat: &mut Chat,
     node: &mut Node,
@@ -170,14 +183,15 @@ pub(crate) fn write_flags(
         return Ok(None);
     }
 
+    // The request ID is a placeholder, since only the error's code and reason are passed on.
     Chat::check_writable(node, RequestId(0))?;
     begin_using(chat, node, now)?;
-    let mut last = None;
+    let mut last_key = None;
     for (message, flag) in flags {
         let change = flag.to_change((*message).into());
         let written =
             node.append_change(now, Hlc::default(), (message.room, account, FLAG_MID), &change);
-        last = Some(written.map_err(|error| (ErrorReason::Forbidden, error))?);
+        last_key = Some(written.map_err(|error| (ErrorReason::Forbidden, error))?);
     }
-    Ok(last)
+    Ok(last_key)
 }

@@ -16,50 +16,63 @@ const FLAGS_MAX: usize = 4096;
 /// A user, a message, and the user's flag on that message.
 type UserFlag = (AccountId, Identity, Flag);
 
+/// The latest [`FLAGS_MAX`] flags that have reached this server's disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct RecentFlags {
-    all: BTreeSet<UserFlag>,
-    /// The same, oldest first.
-    order: VecDeque<UserFlag>,
+    /// The flags, sorted. One user's flags of one kind on one message are therefore a range.
+    sorted: BTreeSet<UserFlag>,
+    /// The same flags, oldest first.
+    by_age: VecDeque<UserFlag>,
 }
 
 impl RecentFlags {
+    /// Remembers a flag, and forgets the oldest if there are too many.
     pub(super) fn record(&mut self, flag: UserFlag) {
-        if self.all.insert(flag) {
-            self.order.push_back(flag);
+        let is_new = self.sorted.insert(flag);
+        if is_new {
+            self.by_age.push_back(flag);
         }
-        if self.order.len() > FLAGS_MAX
-            && let Some(oldest) = self.order.pop_front()
+        if self.by_age.len() > FLAGS_MAX
+            && let Some(oldest) = self.by_age.pop_front()
         {
-            self.all.remove(&oldest);
+            self.sorted.remove(&oldest);
         }
     }
 
-    /// When a user's reminder of a message is due, according to their latest change to it. Returns
-    /// `Some(None)` if that change ended the reminder, and `None` if no change is remembered.
-    pub(super) fn reminder(&self, account: AccountId, message: Identity) -> Option<Option<u64>> {
-        // Reminders sort by their request's ID, and `Scheduled` is the variant after them.
+    /// Whether a user's latest remembered change to their reminder of a message has ended it, or
+    /// has moved it away from `due_ms`.
+    pub(super) fn has_ended_reminder(
+        &self,
+        account: AccountId,
+        message: Identity,
+        due_ms: u64,
+    ) -> bool {
+        // This range has all the reminder flags, because `Scheduled` is the variant after them.
+        // They sort by their request's ID, so the last is the latest.
         let start = (account, message, Flag::Reminder(Mid::new(0), None));
         let end = (account, message, Flag::Scheduled);
-        match self.all.range(start..end).next_back()? {
-            (.., Flag::Reminder(_, at_ms)) => Some(*at_ms),
-            _ => None,
+        match self.sorted.range(start..end).next_back() {
+            Some((.., Flag::Reminder(_, latest_due_ms))) => *latest_due_ms != Some(due_ms),
+            _ => false,
         }
     }
 
-    /// Whether a user has seen a message, or has read its thread that far.
+    /// Whether a remembered flag says that a user has seen a message, or has read its thread that
+    /// far.
     pub(super) fn has_seen(&self, account: AccountId, entry: &Line) -> bool {
         let Some(message) = entry.identity() else { return false };
-        if self.all.contains(&(account, message, Flag::Seen)) {
+        if self.sorted.contains(&(account, message, Flag::Seen)) {
             return true;
         }
 
+        // A thread's flags are on its first message, one for each log. Look for one for this
+        // reply's log that is at or after the reply.
         let Some(reply) = entry.event.details().reply else { return false };
         let root = reply.root.in_room(message.room);
         let key = entry.key();
         let log = key.event().log;
         let read_to_here = (account, root, Flag::ThreadRead(log, key));
         let read_to_end = (account, root, Flag::ThreadRead(log, Key::MAX));
-        self.all.range(read_to_here..=read_to_end).next().is_some()
+        self.sorted.range(read_to_here..=read_to_end).next().is_some()
     }
 }

@@ -1,11 +1,13 @@
-//! Keeps the Activity of connected users current.
+//! Keeps the Activity of connected users current. That is two jobs:
 //!
-//! A session that "watches" is sent its user's unread items, and then an update whenever they
-//! change. Clients that know nothing of Activity only send read markers, so the server "clears" the
-//! items up to each marker for them, by writing flags.
+//! - **Updating.** A session that *watches* is sent its user's unread items, and then an update
+//!   whenever they change. A change only marks the account as *stale*. In the next *round*, the
+//!   Activity of each stale account is read from the disk, and what differs is sent.
+//! - **Clearing.** Clients that know nothing of Activity only send read markers. For them, the
+//!   server *clears* the items up to each marker: it writes the flags that mark those as read.
 //!
 //! Both jobs need a disk read in the background. An account has at most one read at a time, so its
-//! results are in order.
+//! results are in order. An `Option<RoomId>` in this file is one conversation, or with `None` all.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -17,7 +19,7 @@ use chatty_protocol::features::timeline::activity::{
 };
 
 use super::recent::RecentFlags;
-use super::{all_read, begin_using, has_begun, query, unmark, write_flags};
+use super::{all_read_flags, begin_using, has_begun, query, undo_mark_unread, write_flags};
 use crate::bugs::bug;
 use crate::chat::presence::NOTIFIED;
 use crate::chat::{Chat, registers as kinds};
@@ -33,7 +35,7 @@ use crate::types::vector::Vector;
 use crate::wire::session::Line;
 
 /// The minimum interval between rounds of updates.
-const TICK: Duration = Duration::from_millis(200);
+const ROUND_INTERVAL: Duration = Duration::from_millis(200);
 /// The maximum number of concurrent reads.
 const READS_MAX: usize = 8;
 /// The maximum number of read markers that wait to clear items. The items of further markers stay
@@ -45,6 +47,7 @@ const ROOMS_PER_UPDATE: usize = 16;
 /// The sessions that watch their Activity, and the reads for them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Activity {
+    /// The accounts that have at least one watching session.
     watchers: BTreeMap<AccountId, Watcher>,
     /// The accounts whose Activity has changed since the last round of updates. Each has the
     /// conversation that changed, or `None` if all must be read again.
@@ -53,9 +56,9 @@ pub(crate) struct Activity {
     due: VecDeque<(AccountId, Option<RoomId>)>,
     /// The earliest time of the next round.
     next_round: Time,
-    /// The read markers that wait to clear items: each one's key, and the events that the server
-    /// could show when it arrived.
-    clearings: BTreeMap<(AccountId, RoomId), (Key, Arc<Vector>)>,
+    /// The clearings whose reads have not started yet.
+    clearings: BTreeMap<(AccountId, RoomId), Clearing>,
+    /// The disk reads in progress.
     reads: BTreeMap<ReadToken, Read>,
     recent: RecentFlags,
 }
@@ -64,19 +67,29 @@ pub(crate) struct Activity {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 struct Watcher {
     sessions: BTreeSet<SessionId>,
-    /// The sessions that have not been sent anything yet.
-    new: BTreeSet<SessionId>,
-    /// The hash of the state that was last sent for each conversation. Empty states are left out.
-    sent: BTreeMap<RoomId, u64>,
+    /// Those of `sessions` that have not been sent anything yet.
+    new_sessions: BTreeSet<SessionId>,
+    /// The hash of the [`RoomActivity`] that was last sent for each conversation. Conversations in
+    /// which that was empty are left out.
+    sent_hashes: BTreeMap<RoomId, u64>,
 }
 
-/// A read in progress.
+/// A read marker whose items are to be cleared.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Clearing {
+    /// The last entry that the client has displayed.
+    upto: Key,
+    /// The events that the server could show when the marker arrived. Later ones stay unread.
+    within: Arc<Vector>,
+}
+
+/// A disk read of an account's Activity.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Read {
     account: AccountId,
     room: Option<RoomId>,
-    /// The read marker whose items are to be cleared, or `None` if the read is for an update.
-    clearing: Option<(Key, Arc<Vector>)>,
+    /// The clearing that the read is for, or `None` if it is for an update.
+    clearing: Option<Clearing>,
 }
 
 impl Activity {
@@ -110,15 +123,14 @@ impl Activity {
     /// Whether a user has recently ended or moved the reminder that was due at `due_ms`.
     pub(crate) fn has_ended_reminder(&self, account: AccountId, entry: &Line, due_ms: u64) -> bool {
         let Some(message) = entry.identity() else { return false };
-        let Some(latest_due_ms) = self.recent.reminder(account, message) else { return false };
-        latest_due_ms != Some(due_ms)
+        self.recent.has_ended_reminder(account, message, due_ms)
     }
 
     /// Removes a session that has ended.
     pub(crate) fn forget(&mut self, account: AccountId, id: SessionId) {
         let Some(watcher) = self.watchers.get_mut(&account) else { return };
         watcher.sessions.remove(&id);
-        watcher.new.remove(&id);
+        watcher.new_sessions.remove(&id);
         if watcher.sessions.is_empty() {
             self.watchers.remove(&account);
         }
@@ -138,8 +150,10 @@ impl Activity {
     }
 
     /// Handles a change, such as a kick, that can only remove an account's items in a conversation.
+    /// It needs no read if the account's clients have nothing there.
     pub(crate) fn may_shrink(&mut self, account: AccountId, room: RoomId) {
-        if self.watchers.get(&account).is_some_and(|watcher| watcher.sent.contains_key(&room)) {
+        let Some(watcher) = self.watchers.get(&account) else { return };
+        if watcher.sent_hashes.contains_key(&room) {
             self.mark_stale(account, Some(room));
         }
     }
@@ -152,6 +166,8 @@ impl Activity {
         }
     }
 
+    /// When the next round starts. `None` if nothing is stale, or the current round still has reads
+    /// to start.
     pub(crate) fn next_deadline(&self) -> Option<Time> {
         (self.due.is_empty() && !self.stale.is_empty()).then_some(self.next_round)
     }
@@ -161,8 +177,8 @@ impl Activity {
         self.reads.contains_key(&token)
     }
 
-    /// The next read to start, if any can.
-    fn next_read(&mut self) -> Option<Read> {
+    /// Removes the next read that can start from its queue. Clearings go before updates.
+    fn take_next_read(&mut self) -> Option<Read> {
         if self.reads.len() >= READS_MAX {
             return None;
         }
@@ -188,7 +204,7 @@ impl Activity {
     }
 }
 
-/// Subscribes the requester's session.
+/// Makes a session watch its user's Activity, and starts the read for its first update.
 pub(crate) fn watch(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) {
     let account = chat.sessions.account(id);
 
@@ -196,13 +212,16 @@ pub(crate) fn watch(chat: &mut Chat, node: &mut Node, now: Now, id: SessionId) {
     _ = begin_using(chat, node, now);
 
     let watcher = chat.activity.watchers.entry(account).or_default();
-    if watcher.sessions.insert(id) && !chat.sessions.is_api(id) {
+    let starts_watching = watcher.sessions.insert(id);
+    if starts_watching && !chat.sessions.is_api(id) {
+        // Presence records that the user has a session that gets notifications.
         chat.presence.enter(account, NOTIFIED);
     }
 
     // A front end waits for its first update before it opens a conversation, so this read goes
     // ahead of the current round.
-    if watcher.new.insert(id) {
+    let needs_read = watcher.new_sessions.insert(id);
+    if needs_read {
         chat.activity.due.push_front((account, None));
         start_reads(chat, node);
     }
@@ -222,16 +241,20 @@ pub(crate) fn clear_upto(
     let within = chat.withheld.shown(node.broadcast.durable());
     for (room, key) in shown.iter().filter(|(_, key)| within.covers(key.event())) {
         let clearings = &mut chat.activity.clearings;
-        let upto = clearings.remove(&(account, *room)).map_or(*key, |(held, _)| held.max(*key));
+        // A clearing that already waits for this conversation is merged into the new one.
+        let waiting = clearings.remove(&(account, *room));
+        let upto = waiting.map_or(*key, |waiting| waiting.upto.max(*key));
         if clearings.len() < CLEARINGS_MAX {
-            clearings.insert((account, *room), (upto, Arc::clone(&within)));
+            clearings.insert((account, *room), Clearing { upto, within: Arc::clone(&within) });
         }
     }
     start_reads(chat, node);
 }
 
-/// Notes whose Activity a persisted batch may have changed.
+/// Marks as stale the accounts whose Activity may have changed by a batch that has reached the
+/// disk.
 pub(crate) fn on_persisted(chat: &mut Chat, now: Now, batch: &Batch, committed: &Committed) {
+    // The store reports whose entries in its index have changed.
     for (account, room) in &committed.activity {
         // This pseudo-account stands for a mention of the whole room.
         if *account == EVERYONE {
@@ -247,10 +270,12 @@ pub(crate) fn on_persisted(chat: &mut Chat, now: Now, batch: &Batch, committed: 
         chat.activity.mark_stale(*account, Some(*room));
     }
 
+    // Other events leave the index as it is, but change which of its items count.
     for entry in &batch.entries {
         let event = &entry.event;
         match event.kind {
             Join::KIND => chat.activity.mark_stale(event.actor, Some(event.room)),
+            // A retention cutoff removes old items.
             Floor::KIND => {
                 let accounts: Vec<_> = chat.activity.watching_accounts().collect();
                 for account in accounts {
@@ -273,18 +298,23 @@ fn on_change_persisted(chat: &mut Chat, now: Now, entry: &Entry) {
                 activity.recent.record((event.actor, message, flag));
             }
         }
+        // The user may have blocked or unblocked someone.
         kinds::SETTINGS => activity.mark_stale(event.actor, None),
+        // These can change who may read the room.
         kinds::ROOM | kinds::BANS | kinds::ROOM_MODES | kinds::ROOM_MASKS => {
             activity.changed_for_all(Some(event.room));
         }
         kinds::ERASED_ACCOUNT | kinds::OWNER => activity.changed_for_all(None),
         kinds::ACTIVITY_USED => {
             activity.changed_for_all(None);
+
+            // From now on mentions are counted by Activity, so every room's counts are sent again.
             let rooms: Vec<_> = chat.state.sums().map(|(room, _)| room).collect();
             for room in rooms {
                 chat.changed(now, room);
             }
-            // Compaction indexes the older messages.
+
+            // This schedules a compaction, which also indexes the messages from before this event.
             chat.erase_when_replicated(now, event.id(entry.log));
         }
         _ => {}
@@ -296,33 +326,35 @@ pub(crate) fn handle_timeout(chat: &mut Chat, node: &mut Node, now: Now) {
     let activity = &mut chat.activity;
     if activity.next_deadline().is_some_and(|at| at <= now.time) {
         activity.due.extend(std::mem::take(&mut activity.stale));
-        activity.next_round = now.time + TICK;
+        activity.next_round = now.time + ROUND_INTERVAL;
         start_reads(chat, node);
     }
 }
 
+/// Starts as many of the waiting reads as the limits allow.
 fn start_reads(chat: &mut Chat, node: &mut Node) {
-    while let Some(read) = chat.activity.next_read() {
+    while let Some(read) = chat.activity.take_next_read() {
         let (within, detail) = match &read.clearing {
-            Some((_, within)) => (Arc::clone(within), Detail::Clearing),
+            Some(clearing) => (Arc::clone(&clearing.within), Detail::Clearing),
             None => (chat.withheld.shown(node.broadcast.durable()), Detail::Unread(ITEMS_MAX)),
         };
         let token = chat.sessions.read_token();
-        node.emit(Output::Read(
-            token,
-            query(&chat.state, &chat.marks, read.account, read.room, within, detail),
-        ));
+        let query = query(&chat.state, &chat.marks, read.account, read.room, within, detail);
+        node.emit(Output::Read(token, query));
         chat.activity.reads.insert(token, read);
     }
 }
 
-/// Handles the result of a read.
+/// Handles the result of a read: writes the flags of a clearing, or sends an update.
 pub(crate) fn on_read(chat: &mut Chat, node: &mut Node, now: Now, token: ReadToken, rows: Rows) {
     let Some(Read { account, room, clearing }) = chat.activity.reads.remove(&token) else { return };
     match (rows, clearing) {
-        (Rows::Activity(found), Some((upto, within))) => {
-            let mut flags = all_read(&found, upto, &within);
-            flags.extend(unmark(&found, Mid::at(node.clock.client_time_ms(now), 0)));
+        (Rows::Activity(found), Some(Clearing { upto, within })) => {
+            let mut flags = all_read_flags(&found, upto, &within);
+            // A marker has no request ID, so one is made from the current time.
+            let mid = Mid::at(node.clock.client_time_ms(now), 0);
+            flags.extend(undo_mark_unread(&found, mid));
+
             // If the server can't write, the items stay unread until the next marker.
             _ = write_flags(chat, node, now, account, &flags);
         }
@@ -339,15 +371,25 @@ pub(crate) fn on_read(chat: &mut Chat, node: &mut Node, now: Now, token: ReadTok
 /// Sends an empty Activity to an account's new sessions, which wait for their first update.
 fn send_empty_activity(chat: &mut Chat, node: &mut Node, account: AccountId) {
     let waiting: Vec<SessionId> = match chat.activity.watchers.get_mut(&account) {
-        Some(watcher) => std::mem::take(&mut watcher.new).into_iter().collect(),
+        Some(watcher) => std::mem::take(&mut watcher.new_sessions).into_iter().collect(),
         None => Vec::new(),
     };
-    chat.send_update(node, waiting, &ActivityUpdate::new(true, Vec::new()));
+    chat.send_update(node, waiting, &first_update(&[]));
+}
+
+/// A session's first update, which replaces whatever Activity its client had.
+fn first_update(rooms: &[RoomActivity]) -> ActivityUpdate {
+    ActivityUpdate::new(true, rooms.to_vec())
+}
+
+/// An update that replaces only the Activity of these conversations.
+fn partial_update(rooms: &[RoomActivity]) -> ActivityUpdate {
+    ActivityUpdate::new(false, rooms.to_vec())
 }
 
 /// Groups the unread items, the saved messages and the "Mark as unread" marks by conversation.
 fn by_room(found: &FoundActivity) -> BTreeMap<RoomId, RoomActivity> {
-    fn state_of<'a>(
+    fn room_of<'a>(
         rooms: &'a mut BTreeMap<RoomId, RoomActivity>,
         message: &Identity,
     ) -> &'a mut RoomActivity {
@@ -355,42 +397,45 @@ fn by_room(found: &FoundActivity) -> BTreeMap<RoomId, RoomActivity> {
     }
 
     let mut rooms = BTreeMap::new();
-    let count = |count: usize| u8::try_from(count).unwrap_or(u8::MAX);
+    let capped = |count: usize| u8::try_from(count).unwrap_or(u8::MAX);
     for item in &found.items {
         let unread =
-            UnreadItem::new(item.kind, item.message.into(), item.key, count(item.new_replies));
-        state_of(&mut rooms, &item.message).unread.push(unread);
+            UnreadItem::new(item.kind, item.message.into(), item.key, capped(item.new_replies));
+        room_of(&mut rooms, &item.message).unread.push(unread);
     }
 
     for message in &found.saved {
-        let saved = &mut state_of(&mut rooms, message).saved;
+        let saved = &mut room_of(&mut rooms, message).saved;
         if saved.len() < ITEMS_MAX {
             saved.push(MessageRef::from(*message));
         }
     }
 
-    // A conversation's oldest mark comes last, so it overwrites the others.
-    for (message, key, later) in &found.marked_unread {
-        state_of(&mut rooms, message).marked_unread =
-            Some(MarkedUnread::new((*message).into(), *key, count(*later)));
+    // A conversation's oldest mark comes last, so it overwrites the others. `read_count` is how
+    // many messages from the marked one on the user had already read.
+    for (message, key, read_count) in &found.marked_unread {
+        room_of(&mut rooms, message).marked_unread =
+            Some(MarkedUnread::new((*message).into(), *key, capped(*read_count)));
     }
     rooms
 }
 
-/// Sends an account's sessions what was read of one conversation or of all.
+/// Sends an account's watching sessions the Activity that was read of `read_room`.
 fn send_updates(
     chat: &mut Chat,
     node: &mut Node,
     now: Now,
     account: AccountId,
-    room: Option<RoomId>,
+    read_room: Option<RoomId>,
     found: &FoundActivity,
 ) {
     let now_ms = node.clock.client_time_ms(now);
     let mut rooms = by_room(found);
+
+    // Until the cluster uses Activity, mentions are counted with their rooms instead.
     if !has_begun(chat) {
-        for state in rooms.values_mut() {
-            state.unread.retain(|item| item.kind != ActivityKind::Mention);
+        for room_activity in rooms.values_mut() {
+            room_activity.unread.retain(|item| item.kind != ActivityKind::Mention);
         }
     }
 
@@ -399,55 +444,60 @@ fn send_updates(
     });
 
     let Some(watcher) = chat.activity.watchers.get_mut(&account) else { return };
-    let changed = record_changes(watcher, room, &rooms);
-    let old: Vec<_> = watcher.sessions.difference(&watcher.new).copied().collect();
+    let changed = record_changes(watcher, read_room, &rooms);
+    let old_sessions: Vec<_> =
+        watcher.sessions.difference(&watcher.new_sessions).copied().collect();
     // New sessions need the whole Activity, so they wait for a read of all conversations.
-    let new = if room.is_none() {
-        std::mem::take(&mut watcher.new).into_iter().collect::<Vec<_>>()
+    let new_sessions: Vec<SessionId> = if read_room.is_none() {
+        std::mem::take(&mut watcher.new_sessions).into_iter().collect()
     } else {
         Vec::new()
     };
 
-    if !old.is_empty() {
-        for part in changed.chunks(ROOMS_PER_UPDATE) {
-            chat.send_update(node, old.clone(), &ActivityUpdate::new(false, part.to_vec()));
+    if !old_sessions.is_empty() {
+        for chunk in changed.chunks(ROOMS_PER_UPDATE) {
+            chat.send_update(node, old_sessions.clone(), &partial_update(chunk));
         }
     }
 
-    if !new.is_empty() {
-        let all: Vec<_> = rooms.into_values().collect();
-        let mut parts = all.chunks(ROOMS_PER_UPDATE);
-        // The first update is sent even if it is empty, and replaces whatever the client had.
-        let first = parts.next().unwrap_or_default();
-        chat.send_update(node, new.clone(), &ActivityUpdate::new(true, first.to_vec()));
-        for part in parts {
-            chat.send_update(node, new.clone(), &ActivityUpdate::new(false, part.to_vec()));
+    if !new_sessions.is_empty() {
+        let all_rooms: Vec<_> = rooms.into_values().collect();
+        let mut chunks = all_rooms.chunks(ROOMS_PER_UPDATE);
+        // The first update is sent even if it is empty.
+        let first_chunk = chunks.next().unwrap_or_default();
+        chat.send_update(node, new_sessions.clone(), &first_update(first_chunk));
+        for chunk in chunks {
+            chat.send_update(node, new_sessions.clone(), &partial_update(chunk));
         }
     }
 }
 
-/// Records `rooms` as sent, and returns the states that differ from those sent before. `read_room`
-/// is the conversation that was read, or `None` if all were.
+/// Records `rooms`, the result of reading `read_room`, as sent. Returns the Activity of each
+/// conversation in which it differs from what was sent before.
 fn record_changes(
     watcher: &mut Watcher,
     read_room: Option<RoomId>,
     rooms: &BTreeMap<RoomId, RoomActivity>,
 ) -> Vec<RoomActivity> {
+    // A conversation that was sent before, and was read now but is not in `rooms`, has become
+    // empty.
     let is_emptied = |sent_room: &RoomId, _: &mut u64| {
         read_room.is_none_or(|room| room == *sent_room) && !rooms.contains_key(sent_room)
     };
     let mut changed: Vec<_> = watcher
-        .sent
+        .sent_hashes
         .extract_if(.., is_emptied)
         .map(|(room, _)| RoomActivity::empty(room))
         .collect();
 
-    for state in rooms.values() {
+    for room_activity in rooms.values() {
         let mut hasher = DefaultHasher::new();
-        state.hash(&mut hasher);
+        room_activity.hash(&mut hasher);
         let hash = hasher.finish();
-        if watcher.sent.insert(state.room, hash) != Some(hash) {
-            changed.push(state.clone());
+
+        let previous_hash = watcher.sent_hashes.insert(room_activity.room, hash);
+        if previous_hash != Some(hash) {
+            changed.push(room_activity.clone());
         }
     }
     changed
