@@ -1,18 +1,19 @@
-//! Splitting a long list into items that fit into frames.
+//! Splits a long list for a client, such as a room's members, into chunks. Each chunk is sent as
+//! an item of its own, and is small enough to fit into a frame.
 
 use crate::wire::session::{Participant, RoomDigest, RoomInfo};
 
-/// The maximum size of one item's entries, in bytes. Longer lists continue in further items. A
-/// frame holds 1 MiB, and a status also carries a vector.
+/// The maximum size of one chunk's entries, in bytes. It is well below a frame's 1 MiB, because an
+/// item may have other fields: a server's status, for example, also carries a vector.
 const LIST_BYTES_MAX: usize = 256 * 1024;
 
-/// An entry of a list.
+/// An entry of a list that can be split into chunks.
 pub(crate) trait ListEntry {
-    /// An upper bound on its encoded size, in bytes.
+    /// An upper bound on the entry's encoded size, in bytes.
     fn bytes(&self) -> usize;
 }
 
-/// The size of an entry in bytes, excluding its strings.
+/// An upper bound on an entry's size without its strings, in bytes.
 const ENTRY_BYTES: usize = 64;
 
 impl ListEntry for RoomInfo {
@@ -29,27 +30,29 @@ impl ListEntry for RoomDigest {
 
 impl ListEntry for Participant {
     fn bytes(&self) -> usize {
-        ENTRY_BYTES
-            + self.nick.len()
-            + self.servers.iter().map(|s| 1 + s.as_str().len()).sum::<usize>()
+        // Each server name is preceded by one byte for its length.
+        let servers_bytes: usize = self.servers.iter().map(|name| 1 + name.as_str().len()).sum();
+        ENTRY_BYTES + self.nick.len() + servers_bytes
     }
 }
 
-/// Splits a list into at least one chunk, each fitting a frame and paired with whether more follow.
+/// Splits a list into chunks, each paired with `true` if more chunks follow. An empty list gives
+/// one empty chunk.
 pub(crate) fn split_into_chunks<T: ListEntry>(list: Vec<T>) -> Vec<(Vec<T>, bool)> {
-    let mut pieces = vec![(Vec::new(), false)];
-    let mut bytes = 0;
+    let mut chunks = Vec::new();
+    let mut chunk = Vec::new();
+    let mut chunk_bytes = 0;
     for entry in list {
-        bytes += entry.bytes();
-        if let Some((last, more)) = pieces.last_mut() {
-            if bytes <= LIST_BYTES_MAX || last.is_empty() {
-                last.push(entry);
-                continue;
-            }
-            *more = true;
+        let entry_bytes = entry.bytes();
+        // An entry that exceeds the limit by itself gets a chunk of its own.
+        if chunk_bytes + entry_bytes > LIST_BYTES_MAX && !chunk.is_empty() {
+            chunks.push((std::mem::take(&mut chunk), true));
+            chunk_bytes = 0;
         }
-        bytes = entry.bytes();
-        pieces.push((vec![entry], false));
+        chunk.push(entry);
+        chunk_bytes += entry_bytes;
     }
-    pieces
+
+    chunks.push((chunk, false));
+    chunks
 }

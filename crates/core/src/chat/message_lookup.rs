@@ -1,4 +1,9 @@
-//! The result of looking for the message that a request refers to.
+//! What a request's handler knows about the message that the request refers to, such as the
+//! message that is to be edited.
+//!
+//! A handler can't wait for the disk. It first runs with [`MessageLookup::Unknown`], and may start
+//! a disk read. When the read ends, the handler runs again with the result as its context's
+//! `lookup`.
 
 use std::sync::Arc;
 
@@ -6,19 +11,21 @@ use crate::store::scheduled::FoundPlans;
 use crate::types::event::Event;
 use crate::wire::session::Line;
 
-/// Whether the message that a request refers to exists and is retained.
+/// The result of looking up the message or the messages that a request refers to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum MessageLookup {
-    /// Only the disk knows.
+    /// The disk has not been read yet.
     Unknown,
-    /// It exists, in this state.
+    /// The message exists, and this is its current form.
     Found(Arc<Event>),
-    /// It was deleted.
+    /// The message was deleted.
     Deleted,
-    /// It does not exist.
+    /// The message does not exist, or is no longer retained.
     Missing,
-    /// The request read its user's plans, and the message with them.
+    /// The request read its user's plans, which are their reminders and scheduled messages. The
+    /// result includes the message that the request refers to, if this server has it.
     Plans(Box<FoundPlans>),
-    /// The request looked up several messages, of which these exist or were deleted.
+    /// The request looked up several messages. These are the entries of those that exist or were
+    /// deleted.
     Several(Vec<Line>),
 }
