@@ -1,7 +1,14 @@
-//! Writes annotations for the features that edit, delete and react to messages.
+//! Writes annotations, for the features that edit, delete and react to messages.
 //!
-//! Older servers don't understand annotations. Before the first one, a *marker* is written: a register
-//! whose presence keeps those servers away from the cluster and its data.
+//! A handler calls [`RequestContext::annotate`] or one of its variants. Code that runs outside a
+//! request calls [`Chat::append_annotation`], in which they all end.
+//!
+//! An annotation is encoded as a change. In an edit, a *trailer* ([`EditTrailer`]) follows, with
+//! the users that the new text mentions, the message's buttons and its extensions (see
+//! `format.rs`).
+//!
+//! Older servers don't understand annotations. Before the first one, a *marker* is written: a
+//! register whose presence keeps those servers away from the cluster and its data.
 
 use super::format;
 use super::mentions::mentioned_users;
@@ -25,13 +32,15 @@ use crate::types::time::{Hlc, Key, Now};
 use crate::wire::session::ErrorReason;
 
 impl Chat {
-    /// Whether any message has been edited, deleted, reacted to or replied to.
+    /// Whether the marker for annotations exists, because the cluster has had an annotation, a
+    /// reply or a file.
     pub(crate) fn uses_annotations(&self) -> bool {
         self.state.has(registers::annotations_used())
     }
 
-    /// Prepares to write an annotation, a reply or a file. None of these is a register, so the first one is
-    /// preceded by a marker that keeps older servers away.
+    /// Writes the marker for annotations in the name of `account`, unless it exists. Call this
+    /// before writing an annotation, a reply or a file. An unknown register would keep an older
+    /// server away by itself, but none of these is a register.
     pub(crate) fn begin_using_annotations(
         &mut self,
         node: &mut Node,
@@ -42,23 +51,30 @@ impl Chat {
             return Ok(());
         }
 
-        let by = Author::without_session(account);
-        self.write_change(node, now, by, registers::annotations_used(), &()).map(drop)
+        let author = Author::without_session(account);
+        self.write_change(node, now, author, registers::annotations_used(), &())?;
+        Ok(())
     }
 
-    /// Like [`Self::begin_using_annotations`], for a plan (a reminder or scheduled message), a vote or a link
-    /// preview. These need version 0.4.0.
+    /// Like [`Self::begin_using_annotations`], for the marker that keeps servers before version
+    /// 0.4.0 away. Call this before writing a plan (a reminder or a scheduled message), a vote or a
+    /// link preview.
     pub(crate) fn begin_using_plans(&mut self, node: &mut Node, now: Now) -> Result<(), Refusal> {
         if self.state.has(registers::plans_used()) {
             return Ok(());
         }
 
         let nobody = Author::without_session(AccountId::new(0));
-        self.write_change(node, now, nobody, registers::plans_used(), &()).map(drop)
+        self.write_change(node, now, nobody, registers::plans_used(), &())?;
+        Ok(())
     }
 
-    /// Appends an annotation of `message`, written by `account` under the ID `mid`. `trailer` is given the length of
-    /// the encoded change, and returns the bytes that follow it.
+    /// Appends an annotation of `message` to this server's log, and returns its key. The caller has
+    /// checked that it is allowed.
+    ///
+    /// `account` makes the annotation, and `mid` is the annotation's own ID. Its timestamp will be
+    /// later than `seen`. `encode_trailer` is given the length of the encoded change, and returns
+    /// the bytes that follow it.
     pub(crate) fn append_annotation(
         &mut self,
         node: &mut Node,
@@ -66,9 +82,11 @@ impl Chat {
         seen: Hlc,
         (account, mid): (AccountId, Mid),
         (message, kind): (Identity, AnnotationKind),
-        trailer: impl FnOnce(usize) -> Vec<u8>,
+        encode_trailer: impl FnOnce(usize) -> Vec<u8>,
     ) -> Result<Key, Refusal> {
         let room = message.room;
+
+        // Votes and link previews are "notes", which are stored as reactions with reserved names.
         let is_note =
             matches!(&kind, AnnotationKind::Reaction { emoji, .. } if MessageNote::is_name(emoji));
         if is_note {
@@ -80,11 +98,16 @@ impl Chat {
         let room_rate = node.config.limits.room_rate;
         self.sessions.rates.room(now.time, room, room_rate).force_take(now.time, 1);
 
-        // An annotation's effect is also shown with earlier events. So, unlike a message, it has to name the access
-        // changes in this server's own log too.
+        // In a direct conversation, `peer` is the other user, and `in_room` is `None`.
         let peer = self.state.direct_with(room, account);
         let in_room = peer.is_none().then_some(room);
-        let mut access = self.withheld.newest_changes_except(&self.state, node, in_room, None);
+
+        // Like a private message, an annotation lists the newest changes of access, such as bans,
+        // that a server must have before showing it. A message can omit those in its own log, which
+        // precede it. An annotation can't, because its effect is shown on an earlier event.
+        let omitted_log = None;
+        let mut access =
+            self.withheld.newest_changes_except(&self.state, node, in_room, omitted_log);
         if bug!(EditUnguarded) {
             access.clear();
         }
@@ -92,7 +115,8 @@ impl Chat {
         let peer = peer.filter(|_| !bug!(TombstoneWithoutPeer));
         let annotation = Annotation { author: message.account, peer, access, kind };
         let mut change = annotation.to_change(self.nick_of(account), message.mid);
-        change.value.extend(trailer(change.encode().len()));
+        let trailer = encode_trailer(change.encode().len());
+        change.value.extend(trailer);
 
         let key = node
             .append_change(now, seen, (room, account, mid), &change)
@@ -103,8 +127,8 @@ impl Chat {
 }
 
 impl RequestContext<'_> {
-    /// Checks the requester's permission in a room. In their own direct conversation, they can always read,
-    /// and can do anything else as long as they may write to the other user.
+    /// Checks the requester's permission in a room. In their own direct conversation, they can
+    /// always read, and can do anything else as long as they may write to the other user.
     pub(crate) fn authorize_conversation(
         &self,
         room: RoomId,
@@ -117,17 +141,20 @@ impl RequestContext<'_> {
         }
     }
 
-    /// Checks that [`Self::annotate`] would succeed. Call this before any other write that belongs to the annotation.
+    /// Checks that [`Self::annotate`] would succeed. Call this before any other write that belongs
+    /// to the annotation.
     pub(crate) fn check_annotation(&mut self, room: RoomId) -> Result<(), Refusal> {
         Chat::check_writable(self.node, self.request)?;
         self.node.check_feature(ANNOTATION).map_err(|error| (ErrorReason::Forbidden, error))?;
 
-        // The annotation with the greatest ID wins, so an ID in the future would block later changes.
+        // Of two competing annotations, the one with the greater ID wins. An ID begins with its
+        // time, so one from the future would block later changes.
         if self.mid.is_none_or(|mid| mid.unix_ms() > self.node.latest_id_ms(self.now)) {
             let reason = "the request's time is in the future: use the server's clock";
             return Err((ErrorReason::BadMid, reason.into()));
         }
 
+        // Only check the room's rate limit here. `append_annotation` charges it.
         let now = self.now.time;
         let rate = self.node.config.limits.room_rate;
         self.chat.sessions.rates.room(now, room, rate).check(now, 1).map_err(|_| {
@@ -135,7 +162,8 @@ impl RequestContext<'_> {
         })
     }
 
-    /// Writes an annotation, and responds once the linked servers have it.
+    /// Checks and writes the requester's annotation of `message`. The request then runs again, as a
+    /// retry that only responds, once the linked servers have the annotation.
     pub(crate) fn annotate(
         &mut self,
         message: Identity,
@@ -152,13 +180,15 @@ impl RequestContext<'_> {
         trailer: EditTrailer,
     ) -> Result<(), Refusal> {
         self.check_annotation(message.room)?;
+        // The check has refused any request without an ID.
         let mid = self.mid.unwrap_or_default();
         self.write_annotation(self.account(), mid, message, kind, trailer)?;
         self.rerun_when_settled();
         Ok(())
     }
 
-    /// Writes an annotation on any user's behalf, after [`Self::check_annotation`].
+    /// Writes an annotation in the name of `account`, with the ID `mid`. The caller must have
+    /// called [`Self::check_annotation`], and must respond to the request.
     pub(crate) fn annotate_as(
         &mut self,
         account: AccountId,
@@ -169,6 +199,8 @@ impl RequestContext<'_> {
         self.write_annotation(account, mid, message, kind, EditTrailer::default())
     }
 
+    /// Appends an annotation with its trailer, and holds the session's responses until it is on
+    /// disk.
     fn write_annotation(
         &mut self,
         account: AccountId,
@@ -182,7 +214,9 @@ impl RequestContext<'_> {
         }
 
         let Self { chat, node, now, id, .. } = self;
-        let encode_trailer = |length: usize| trailer.encode(BODY_BYTES_MAX.saturating_sub(length));
+        // The trailer has to fit in the space that the change leaves in the event.
+        let encode_trailer =
+            |change_bytes: usize| trailer.encode(BODY_BYTES_MAX.saturating_sub(change_bytes));
         let seen = chat.sessions.seen(*id);
         let key = chat.append_annotation(
             node,
@@ -196,25 +230,33 @@ impl RequestContext<'_> {
         Ok(())
     }
 
-    /// Fills in whom an edit's new text mentions, and which extensions are stored with it. This does nothing unless
-    /// the request has looked up the message that it edits.
+    /// Fills in whom an edit's new text mentions, and which extensions are stored with it. This
+    /// does nothing unless the request has looked up the message that it edits.
     fn complete_edit_trailer(&mut self, editor: AccountId, text: &str, trailer: &mut EditTrailer) {
         let Self { chat, node, now, lookup, .. } = self;
-        let MessageLookup::Found(before) = &*lookup else { return };
-        trailer.mentioned = mentioned_users(text, &chat.state, editor, &before.details().mentioned);
+        let MessageLookup::Found(original) = &*lookup else { return };
+        trailer.mentioned =
+            mentioned_users(text, &chat.state, editor, &original.details().mentioned);
 
-        // An edit never changes a message's kind. If the new text looks like another kind, such as a poll, it is
-        // marked as plain text.
-        let mark = before.message_kind().mark_for(text);
-        let mark = mark.filter(|mark| *mark == Kind::Text && !bug!(EditMakesPoll));
-        let marked = format::extensions(chat, node, *now, mark);
-        let requested = std::mem::replace(&mut trailer.extensions, marked);
+        // An edit never changes a message's kind. If the new text looks like another kind, such as
+        // a poll, it gets a mark which says that it is plain text. No other mark is stored.
+        let mark = original.message_kind().mark_for(text);
+        let plain_text_mark = mark.filter(|mark| *mark == Kind::Text && !bug!(EditMakesPoll));
+        let mark_only = format::extensions(chat, node, *now, plain_text_mark);
 
-        // The requested extensions are dropped unless every server has format 7.
-        if !requested.is_empty() && format::begin_format_7(chat, node, *now) {
+        // Start from the mark alone, and add back what the editor may request. That is dropped too
+        // unless every server has format 7.
+        let requested = std::mem::replace(&mut trailer.extensions, mark_only);
+        if requested.is_empty() {
+            return;
+        }
+
+        let can_store_extensions = format::begin_format_7(chat, node, *now);
+        if can_store_extensions {
             if let Some(layout) = requested.layout() {
                 trailer.extensions.set_layout(&layout);
             }
+            // A streamed edit, such as the next part of an app's answer, doesn't show as "edited".
             if requested.is_streamed() {
                 trailer.extensions.set_streamed();
             }

@@ -1,10 +1,20 @@
-//! Decides whom a new message mentions and how it asks for their attention, for users and webhooks alike.
+//! Decides whom a new message mentions and notifies, and encodes the message with that information.
 //!
-//! The *recipients* of an urgent message are the users who are notified until they acknowledge it.
+//! `send.rs` and `webhook.rs` describe a message as a [`Draft`]. [`Draft::resolve`] finds its
+//! mentions and its [`Attention`], and [`Draft::encode`] builds the body of its event. The
+//! `Attention` records what goes beyond a mention of a user by name:
 //!
-//! Room mentions, group mentions, thread-only replies and urgent messages need the Activity feature, which older
-//! servers lack. Until every server is upgraded, `@channel` is plain text and a reply is shown in its room, so that no
-//! ordinary message is refused.
+//! - a *room mention*, which is `@channel` or `@here`
+//! - a mention of a user group, which mentions the group's members
+//! - that a reply is shown only in its thread
+//! - the *recipients* of an urgent message, who are notified until they acknowledge it
+//!
+//! All of these need the Activity feature, which older servers lack. Until every server is
+//! upgraded, `@channel` is plain text and a reply is shown in its room, so that no ordinary message
+//! is refused.
+//!
+//! A user's message is refused if its recipients are too many or unreachable. That of a *bot* (a
+//! webhook or an app) is trimmed instead, because nobody would read the error in time.
 
 use chatty_protocol::types::attention::AttentionFields;
 
@@ -35,9 +45,11 @@ use crate::wire::session::ErrorReason;
 /// A message that is about to be accepted.
 #[derive(Clone, Copy)]
 pub(crate) struct Draft<'a> {
+    /// The conversation, as proof that the author can post in it.
     pub(crate) to: Writable,
     pub(crate) author: AccountId,
     pub(crate) body: &'a Body,
+    /// What the message has besides its text, such as a file or urgency.
     pub(crate) extras: &'a Extras,
 }
 
@@ -49,6 +61,8 @@ struct Addressees {
     /// The users for whom the message is urgent. Empty for an ordinary message.
     recipients: Vec<AccountId>,
     room_mention: Option<RoomMention>,
+    /// The mentioned user groups. In an urgent message, each lists the members who can acknowledge
+    /// for it, in `any_of`.
     groups: Vec<GroupMention>,
 }
 
@@ -59,9 +73,11 @@ impl Addressees {
         recipients.retain(|user| is_reachable(chat, now_ms, *user));
 
         if recipients.len() > MENTIONS_MAX {
-            // A large group must not leave a later one without anybody. So users who are in no group come first,
-            // then the first member of each group, then the second of each, and so on.
+            // A large group must not leave a later one without anybody. So users who are in no
+            // group come first, then the first member of each group, then the second of each, and
+            // so on.
             recipients.sort_by_key(|user| {
+                // The key is `None` for a user in no group, which sorts before every `Some`.
                 let positions = groups
                     .iter()
                     .filter_map(|group| group.any_of.iter().position(|member| member == user));
@@ -77,8 +93,11 @@ impl Addressees {
 }
 
 impl Draft<'_> {
-    /// Returns the participants that the message mentions, excluding its author, and how it asks for attention. A
-    /// direct message always notifies its recipient, and mentions nobody.
+    /// Returns the users that the message mentions, and its [`Attention`].
+    ///
+    /// Only the room's participants can be mentioned: its members, and users who have it open. The
+    /// author is left out. A direct message mentions nobody, because it always notifies the other
+    /// user.
     pub(super) fn resolve(
         self,
         chat: &Chat,
@@ -86,7 +105,8 @@ impl Draft<'_> {
         now: Now,
     ) -> Result<(Vec<AccountId>, Attention), Refusal> {
         if let Some(alert) = &self.extras.alert {
-            // An alert is urgent for its own list of recipients. Names in its text mention nobody.
+            // A monitoring alert comes with its own list of recipients. Names in its text mention
+            // nobody.
             let mut attention = Attention::default();
             attention.urgent_for = with_nicks(chat, alert.recipients.iter().copied());
             return Ok((Vec::new(), attention));
@@ -144,6 +164,7 @@ impl Draft<'_> {
         text: &str,
     ) -> Result<Addressees, Refusal> {
         let room = self.to.room();
+        // The text of a message with a file also describes the file. Only its caption counts.
         let text = self.extras.file.as_ref().map_or(text, |file| file.caption(text));
         let is_mentionable =
             |user: &AccountId| *user != self.author && chat.is_participant(room, *user);
@@ -155,6 +176,7 @@ impl Draft<'_> {
             Vec::new()
         };
 
+        // A group conversation is stored as a room, so it also gets here.
         if is_group_direct(&chat.state, room) && !self.is_from_bot() {
             self.check_mentioned_can_read(chat, text)?;
         }
@@ -167,9 +189,11 @@ impl Draft<'_> {
         let mut addressees = Addressees { mentioned, recipients, ..Addressees::default() };
         self.expand_groups(chat, now_ms, text, &mut addressees)?;
 
-        let room_mention = RoomMention::find(text, |name| {
+        // If a participant is called "here", then `@here` mentions them instead of the room.
+        let is_participant_name = |name: &str| {
             chat.state.account(name).is_some_and(|user| chat.is_participant(room, user))
-        });
+        };
+        let room_mention = RoomMention::find(text, is_participant_name);
         if room_mention.is_some() && self.can_mention_room(chat, now_ms) {
             addressees.room_mention = room_mention;
         }
@@ -179,10 +203,11 @@ impl Draft<'_> {
     /// Refuses a text that mentions a user who can no longer read this group conversation.
     fn check_mentioned_can_read(self, chat: &Chat, text: &str) -> Result<(), Refusal> {
         let room = self.to.room();
-        let cut_off = at_mentions(text, |name| {
+        // Here, "cut off" is said of an external user who shares no room with someone in it.
+        let locked_out = at_mentions(text, |name| {
             chat.state.account(name).filter(|user| chat.state.is_cut_off(room, *user))
         });
-        let Some(user) = cut_off.first() else { return Ok(()) };
+        let Some(user) = locked_out.first() else { return Ok(()) };
 
         let reason = text!(
             "mention-cut-off",
@@ -201,7 +226,7 @@ impl Draft<'_> {
         addressees: &mut Addressees,
     ) -> Result<(), Refusal> {
         let named_recipients = addressees.recipients.clone();
-        let limit = addressees.mentioned.len() + GROUP_MENTIONS_MAX;
+        let mentioned_max = addressees.mentioned.len() + GROUP_MENTIONS_MAX;
 
         for name in mentioned_groups(text, &chat.state, self.author) {
             let members = self.addressed_members(chat, now_ms, name);
@@ -222,8 +247,8 @@ impl Draft<'_> {
             }
             add_missing(&mut addressees.recipients, &members);
 
-            // Any member can acknowledge for a group. One who is also mentioned by name has to acknowledge
-            // personally, and therefore gets a nameless group of their own.
+            // Any member can acknowledge for a group. One who is also mentioned by name has to
+            // acknowledge personally, and therefore gets a nameless group of their own.
             for member in members.iter().filter(|member| named_recipients.contains(member)) {
                 addressees.groups.push(GroupMention::new(String::new(), vec![*member]));
             }
@@ -231,8 +256,8 @@ impl Draft<'_> {
         }
 
         if self.is_from_bot() {
-            addressees.mentioned.truncate(limit);
-        } else if addressees.mentioned.len() > limit {
+            addressees.mentioned.truncate(mentioned_max);
+        } else if addressees.mentioned.len() > mentioned_max {
             let reason = text!(
                 "limit-group-mentions",
                 "the groups in one message can have at most {max} people; send several",
@@ -243,8 +268,8 @@ impl Draft<'_> {
         Ok(())
     }
 
-    /// The members of a user group who are in the room, except the author. For an urgent message, they must also be
-    /// able to receive one.
+    /// The members of a user group who are in the room, except the author. For an urgent message,
+    /// they must also be able to receive one.
     fn addressed_members(self, chat: &Chat, now_ms: u64, group: &str) -> Vec<AccountId> {
         let room = self.to.room();
         let mut members = chat.state.user_group_members(group);
@@ -258,7 +283,8 @@ impl Draft<'_> {
         members
     }
 
-    /// Appends a message that does not come from a session of its author, such as a webhook's.
+    /// Resolves, encodes and appends a message that does not come from a session of its author,
+    /// such as a webhook's. Returns its key. `send.rs` has its own version of these steps.
     pub(crate) fn append(
         self,
         chat: &mut Chat,
@@ -270,6 +296,8 @@ impl Draft<'_> {
         let room = to.room();
         let (mentions, attention) = self.resolve(chat, node, now)?;
 
+        // A private message lists the newest changes of access, such as bans. Other servers
+        // withhold it until they have those too. `in_room` is `None` for a direct message.
         let in_room = matches!(body, Body::Msg(_)).then_some(room);
         let mut trailing_fields = TrailingFields {
             mentions,
@@ -281,17 +309,20 @@ impl Draft<'_> {
         }
 
         let bytes = self.encode(chat, node, now, &trailing_fields, attention)?;
+        // Without a session, there is no earlier timestamp that the message must follow.
+        let seen = Hlc::default();
         let key = node
-            .append_kind(now, Hlc::default(), (room, account, mid), (body.kind(), bytes))
+            .append_kind(now, seen, (room, account, mid), (body.kind(), bytes))
             .map_err(|error| (ErrorReason::Invalid, error))?;
 
+        // The message counts as replicated only once those changes of access are replicated too.
         chat.withheld.record_own(node, key.seq, trailing_fields.access);
         let identity = Identity { room, account, mid };
         chat.sessions.recent.mids.record(identity, key, || content_hash(body));
         Ok(key)
     }
 
-    /// A bot's message is never refused for its recipients, because nobody would read the error in time.
+    /// Whether the author is a webhook or an app, whose message is trimmed instead of refused.
     fn is_from_bot(self) -> bool {
         self.author.is_bot() && !bug!(AlertRefused)
     }
@@ -329,7 +360,8 @@ impl Draft<'_> {
         Ok(())
     }
 
-    /// Encodes the message, and writes the marker that must precede it if it concerns anyone's Activity.
+    /// Encodes the body of the message's event. The first message that needs Activity or format 7
+    /// also writes a *marker* here: a register that keeps older servers away.
     pub(super) fn encode(
         self,
         chat: &mut Chat,
@@ -338,7 +370,7 @@ impl Draft<'_> {
         trailing_fields: &TrailingFields,
         attention: Attention,
     ) -> Result<Vec<u8>, Refusal> {
-        let mut details = self.details(chat, node, now, attention);
+        let mut details = self.build_details(chat, node, now, attention);
         let bytes = self.encode_to_fit(&mut details, trailing_fields);
         if details.attention.is_urgent() && bytes.len() > BODY_BYTES_MAX {
             let reason = text!(
@@ -352,14 +384,16 @@ impl Draft<'_> {
         if details.attention != Attention::default() {
             activity::begin_using(chat, node, now)?;
         } else if !trailing_fields.mentions.is_empty() {
-            // A plain mention works without Activity. Until this succeeds, mentions follow the read markers.
+            // A plain mention also works without Activity, so a failure is ignored. Until the
+            // marker is written, read markers decide which mentions are unread.
             _ = activity::begin_using(chat, node, now);
         }
         Ok(bytes)
     }
 
-    /// Collects the message's details. If they need format 7, this writes its marker the first time.
-    fn details(
+    /// Builds the details, which follow the text and the trailing fields in a message's event. If
+    /// they have extensions, this starts using format 7 (see `format.rs`).
+    fn build_details(
         self,
         chat: &mut Chat,
         node: &mut Node,
@@ -371,12 +405,14 @@ impl Draft<'_> {
 
         if let Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. }) = self.body {
             details.extensions = format::extensions(chat, node, now, self.extras.mark_for(text));
-            if let Some(layout) = &self.extras.layout
-                && format::begin_format_7(chat, node, now)
-            {
-                details.extensions.set_layout(layout);
+            if let Some(layout) = &self.extras.layout {
+                let can_store_layout = format::begin_format_7(chat, node, now);
+                if can_store_layout {
+                    details.extensions.set_layout(layout);
+                }
             }
 
+            // Record which account each `@name` means. A new message has no earlier such record.
             let caption = details.caption(text);
             details.mentioned =
                 mentioned_users(caption, &chat.state, self.author, &MentionedUsers::UNRECORDED);
@@ -388,8 +424,9 @@ impl Draft<'_> {
         details
     }
 
-    /// Encodes the message, and drops optional details one by one while it exceeds [`BODY_BYTES_MAX`]. The result may
-    /// still be too long.
+    /// Encodes the message. While it exceeds [`BODY_BYTES_MAX`], this drops optional details: first
+    /// the layout, then the accounts behind each `@name`, and last a bot's recipients and groups.
+    /// The result may still be too long.
     fn encode_to_fit(
         self,
         details: &mut MessageDetails,
