@@ -1,12 +1,20 @@
-//! Sending messages: each is accepted exactly once despite reconnects, and acknowledged when it is
-//! safe.
+//! Accepts the messages that clients send, each exactly once despite retries, and acknowledges
+//! them.
 //!
-//! A message's identity is (room, account, mid). A known identity is answered with that message's
-//! state and appends nothing. A second event for it can only come from a server that did not know
-//! the first yet, and the store makes it an alias.
+//! [`Chat::send_request`] looks up a message's *identity*, which is its room, author and mid. It
+//! tries the cache of recent IDs first, and reads the disk if the cache can't tell. A new message
+//! is checked and appended to this server's log. A known one is a retry, which is acknowledged
+//! without appending anything. If two servers append the same identity before either hears from the
+//! other, the store keeps one message and treats the other event as an alias of it.
 //!
-//! A client retries a message that was refused as busy. To keep its messages in order, the later ones
-//! are refused as busy too until that message comes back.
+//! The sender then waits in `acks.rs`, until [`Chat::check_acks`] finds that the message is stored
+//! or replicated, whichever the sender requested.
+//!
+//! A client retries a message that was refused as busy. To keep its messages in order, its later
+//! ones are refused as busy too, until that retry arrives or is overdue.
+//!
+//! A message's [`Extras`] are what it has besides its text, such as a file or the message that it
+//! replies to.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -42,40 +50,46 @@ use crate::wire::session::{
     ErrorReason, Item, Level, Line, Replicated, Send, Sent, Target, id_and_name, validate_text,
 };
 
-/// How long to wait for a message that was refused as busy, beyond its retry delay.
+/// How long to wait for the retry of a message that was refused as busy, beyond the delay that the
+/// client was given.
 const RETRY_GRACE: Duration = Duration::from_secs(3);
 
-/// The retry delay for a message that is refused because too many others await their acknowledgement.
+/// The retry delay for a message that is refused because too many others await their
+/// acknowledgement.
 const ACKS_FULL_RETRY_MS: u32 = 1000;
 
 /// The maximum number of message IDs in one [`Replicated`] notice.
-const NOTICES_MAX: usize = 4096;
+const MIDS_PER_NOTICE_MAX: usize = 4096;
 
+// These methods keep a session's messages in order after one was refused as busy. The field
+// `awaited` has that message's ID, and the time until which its retry is awaited. IDs begin with a
+// time, so a smaller ID means an earlier message.
 impl RequestState {
-    /// If a message was refused as busy, makes later messages wait for its retry. Of several such messages, the
-    /// earliest is awaited.
+    /// If the message `mid` was refused as busy, makes later messages wait for its retry. Of
+    /// several such messages, the earliest is awaited.
     pub(crate) fn await_retry(&mut self, now: Time, mid: Mid, rejection: &RequestRejection) {
-        let goes_first = self.awaited.is_none_or(|(awaited, until)| mid <= awaited || until <= now);
-        if rejection.code == ErrorReason::Busy && goes_first {
-            let wait = Duration::from_millis(rejection.retry_ms.into());
-            self.awaited = Some((mid, now + wait + RETRY_GRACE));
+        let is_behind_earlier = self.wait_ms_for_earlier(now, mid).is_some();
+        if rejection.code == ErrorReason::Busy && !is_behind_earlier {
+            let retry_delay = Duration::from_millis(rejection.retry_ms.into());
+            self.awaited = Some((mid, now + retry_delay + RETRY_GRACE));
         }
     }
 
-    /// Ends the wait for a message that has come back. Later messages need not wait any more, unless this one is
-    /// refused as busy again.
+    /// Ends the wait if `mid` is the awaited message, whose retry has now arrived. Later messages
+    /// need not wait any more, unless the retry is refused as busy too.
     pub(crate) fn end_wait_for(&mut self, mid: Mid) {
-        self.awaited.take_if(|(awaited, _)| *awaited == mid);
+        self.awaited.take_if(|(awaited_mid, _)| *awaited_mid == mid);
     }
 
-    /// How many milliseconds a message must still wait for an earlier one, if any.
-    fn waits_for_earlier(&self, now: Time, mid: Mid) -> Option<u32> {
-        let (awaited, until) = self.awaited?;
-        if mid <= awaited || until <= now {
+    /// If the message `mid` must wait for the retry of an earlier one, the milliseconds until that
+    /// retry is due. `None` if the message need not wait.
+    fn wait_ms_for_earlier(&self, now: Time, mid: Mid) -> Option<u32> {
+        let (awaited_mid, awaited_until) = self.awaited?;
+        if mid <= awaited_mid || awaited_until <= now {
             return None;
         }
 
-        let wait = until.since(now).saturating_sub(RETRY_GRACE);
+        let wait = awaited_until.since(now).saturating_sub(RETRY_GRACE);
         Some(u32::try_from(wait.as_millis()).unwrap_or(u32::MAX))
     }
 }
@@ -89,7 +103,8 @@ struct ResolvedMessage<'a> {
 }
 
 impl Chat {
-    /// Handles a message. All checks come first, so a refused one changes nothing.
+    /// Handles a client's request to send a message. The message is checked before anything is
+    /// written.
     pub(crate) fn send_request(
         &mut self,
         node: &mut Node,
@@ -103,8 +118,8 @@ impl Chat {
         }
     }
 
-    /// Refuses a message. If the client will retry it, it keeps its place in the order: later messages
-    /// that are already in flight are also refused, until it returns or its sender must have given up.
+    /// Refuses a message. If the reason is `Busy`, the client will retry it, so the session's later
+    /// messages are made to wait for that retry.
     pub(crate) fn refuse_message(
         &mut self,
         node: &mut Node,
@@ -119,8 +134,8 @@ impl Chat {
         self.refuse(node, id, rejection);
     }
 
-    /// Appends a new message, or acknowledges a retry of a known one. If only the disk knows which it is, this starts
-    /// a read that ends in [`Self::send_looked_up`].
+    /// Appends a new message, or acknowledges a retry of a known one. If only the disk knows which
+    /// it is, this starts a read that ends in [`Self::send_looked_up`].
     fn accept(
         &mut self,
         node: &mut Node,
@@ -140,9 +155,10 @@ impl Chat {
 
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         let account = session.account;
-        let (room, body) = self.address(node, now, id, send)?;
+        let (room, body) = self.resolve_target(node, now, id, send)?;
         if let Err(rejection) = self.check_retained(request, room, send.mid) {
-            // A user who must not know of a private room gets the usual refusal, which hides its retention cutoff.
+            // This rejection would reveal that a private room exists and has a retention cutoff. So
+            // a user who can't post there gets the usual rejection for that instead.
             if let Some(name) = send.to.room_name()
                 && RoomRules::of(&self.state, room).door == Door::Invited
             {
@@ -154,7 +170,7 @@ impl Chat {
         let identity = Identity { room, account, mid: send.mid };
         let message = ResolvedMessage { send, room, body: &body };
         match self.sessions.recent.mids.lookup(&identity) {
-            MidLookup::KnownMessage(known) => self.answer_known(node, now, id, message, known),
+            MidLookup::KnownMessage(known) => self.acknowledge_retry(node, now, id, message, known),
             MidLookup::New => self.append_message(node, now, id, message, extras),
             MidLookup::TooOld => {
                 let purpose = ReadPurpose::Message(send.clone(), extras.clone());
@@ -165,7 +181,8 @@ impl Chat {
         }
     }
 
-    /// Resumes a message after it was looked up on disk. `found` is the earlier message with the same identity, if any.
+    /// Resumes a message after it was looked up on disk. `found` is the earlier message with the
+    /// same identity, if any.
     pub(crate) fn send_looked_up(
         &mut self,
         node: &mut Node,
@@ -192,25 +209,28 @@ impl Chat {
     ) -> Result<(), RequestRejection> {
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         let account = session.account;
-        let (room, body) = self.address(node, now, id, send)?;
+        let (room, body) = self.resolve_target(node, now, id, send)?;
         let message = ResolvedMessage { send, room, body: &body };
 
         if let Some(entry) = found {
+            // If the message was deleted, the disk returns the update that says so. Pass that on.
             if entry.event.is_update() && self.sessions.takes_message_updates(id) {
                 self.deliver_answer(node, vec![id], update_item(&entry));
             }
             let known = known_from_disk(&entry, &body);
+            // If several rooms have had the target's name, the original may be in another one of
+            // them.
             let message = ResolvedMessage { room: entry.event.room, ..message };
-            return self.answer_known(node, now, id, message, known);
+            return self.acknowledge_retry(node, now, id, message, known);
         }
 
         // Another session of the account may have sent the message during the read.
         let identity = Identity { room, account, mid: send.mid };
         if let MidLookup::KnownMessage(known) = self.sessions.recent.mids.lookup(&identity) {
-            return self.answer_known(node, now, id, message, known);
+            return self.acknowledge_retry(node, now, id, message, known);
         }
 
-        // The state of the disk and the clock may also have changed.
+        // The server may also have become unable to write, because of its disk or its clock.
         Self::check_writable(node, send.request)?;
         self.append_message(node, now, id, message, extras)
     }
@@ -223,7 +243,8 @@ impl Chat {
         room: RoomId,
         mid: Mid,
     ) -> Result<(), RequestRejection> {
-        // The ID's time counts, because the event's timestamp would be after every retention cutoff.
+        // Compare the time in the ID. The event's own timestamp would be the present, which is
+        // after every cutoff.
         if !is_before_cutoff(mid, self.state.cutoff_ms(room)) || bug!(FloorOnStamp) {
             return Ok(());
         }
@@ -233,7 +254,7 @@ impl Chat {
     }
 
     /// Resolves a message's target to a room, and builds the body of its event.
-    fn address(
+    fn resolve_target(
         &mut self,
         node: &Node,
         now: Now,
@@ -244,28 +265,32 @@ impl Chat {
         let account = self.sessions.account(id);
         let nick = self.nick_of(account);
         let text = send.text.clone();
-        let to = match &send.to {
+
+        let recipient = match &send.to {
             Target::Room(room_ref) => {
                 let room = self.resolve_message_room(node, now, id, send.mid, room_ref);
                 let room = room.map_err(|(code, reason)| refusal(request, code, reason))?;
                 return Ok((room, Body::Msg(Msg { nick, text })));
             }
-            Target::Account(to) => *to,
-            Target::Nick(to) => self.state.account_for(account, to).ok_or_else(|| {
-                let reason = text!("no-such-user", "no user is named {nick:?}", nick = to);
+            Target::Account(recipient) => *recipient,
+            Target::Nick(name) => self.state.account_for(account, name).ok_or_else(|| {
+                let reason = text!("no-such-user", "no user is named {nick:?}", nick = name);
                 refusal(request, ErrorReason::NoSuchPerson, reason)
             })?,
         };
 
-        // A message that was accepted before its recipient was deleted can still be retried.
-        let is_unknown = self.state.wanted_nick(to).is_none() && !self.state.is_account_deleted(to);
-        if is_unknown || self.state.hides_user(account, to) {
+        // Every existing user has requested a nickname. A deleted account passes too, so that a
+        // message that was accepted before the deletion can still be retried.
+        let is_known =
+            self.state.wanted_nick(recipient).is_some() || self.state.is_account_deleted(recipient);
+        if !is_known || self.state.hides_user(account, recipient) {
             let reason = text!("no-such-account", "there is no such account");
             return Err(refusal(request, ErrorReason::NoSuchPerson, reason));
         }
 
-        let body = Body::Direct(Direct { nick, to, to_nick: self.nick_of(to), text });
-        Ok((RoomId::direct(account, to), body))
+        let to_nick = self.nick_of(recipient);
+        let body = Body::Direct(Direct { nick, to: recipient, to_nick, text });
+        Ok((RoomId::direct(account, recipient), body))
     }
 
     /// Checks a message that is known to be new, and appends it to this server's log.
@@ -283,16 +308,19 @@ impl Chat {
         let author = self.sessions.account(id);
 
         check_ids_not_in_future(node, now, send, extras)?;
-        let to = self.permit_message(node, now, id, message)?;
+        let permit = self.permit_message(node, now, id, message)?;
         if let Some(file) = &extras.file {
+            // The author can't delete their "stranded" files, which are in rooms that they can no
+            // longer read.
             let stranded = files::stranded(self, node, now, author);
             files::check_limits(node, author, stranded, file.size, file.stored_bytes())
                 .map_err(refused)?;
         }
 
+        // Find out whom the message mentions and notifies.
         let extras = self.limit_app_urgency(now, author, extras);
         let extras: &Extras = &extras;
-        let draft = Draft { to, author, body, extras };
+        let draft = Draft { to: permit, author, body, extras };
         let (mentions, attention) = draft.resolve(self, node, now).map_err(refused)?;
         if extras.is_urgent {
             self.check_urgent_rate(now, author).map_err(refused)?;
@@ -305,8 +333,9 @@ impl Chat {
         }
 
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
+        // The message's timestamp must be later than anything that its sender has seen.
         let seen = session.causal.seen;
-        if let Some(wait_ms) = session.requests.waits_for_earlier(now.time, send.mid) {
+        if let Some(wait_ms) = session.requests.wait_ms_for_earlier(now.time, send.mid) {
             return Err(busy(request, "an earlier message of yours must be sent first", wait_ms));
         }
 
@@ -315,8 +344,11 @@ impl Chat {
             self.sessions.charge_extra(now, id, ROOM_MENTION);
         }
 
+        // A private message lists the newest changes of access, such as bans. Other servers
+        // withhold it until they have those too. `in_room` is `None` for a direct message.
         let in_room = matches!(body, Body::Msg(_)).then_some(room);
         let access = self.withheld.newest_changes(&self.state, node, in_room);
+        // In a literal text, a prefix such as `/me` has no meaning. `Said` is an ordinary message.
         let manner = if extras.is_literal { Manner::Said } else { manner_of(body) };
         let trailing_fields = TrailingFields { mentions, access, manner };
         let bytes = draft.encode(self, node, now, &trailing_fields, attention).map_err(refused)?;
@@ -324,6 +356,7 @@ impl Chat {
             .append_kind(now, seen, (room, author, send.mid), (body.kind(), bytes))
             .map_err(|reason| refusal(request, ErrorReason::Invalid, reason))?;
 
+        // The message counts as replicated only once those changes of access are replicated too.
         self.withheld.record_own(node, key.seq, trailing_fields.access);
         if starts_conversation {
             self.sessions.rates.conversations_started.entry(author).or_default().insert(room);
@@ -332,8 +365,9 @@ impl Chat {
         Ok(())
     }
 
-    /// Checks that a session can post a new message. A removed user fails here, but their retry of an earlier message
-    /// doesn't get this far, and still succeeds.
+    /// Checks that a session can post a new message, and returns the proof of that. A user who was
+    /// removed from the room fails here. Their retry of an earlier message doesn't get this far,
+    /// and still succeeds.
     fn permit_message(
         &self,
         node: &Node,
@@ -351,17 +385,19 @@ impl Chat {
         let Target::Room(room_ref) = &send.to else {
             return Err(refused(access::no_such_room_id()));
         };
-        let (by_id, name) = id_and_name(room_ref);
-        if by_id.is_none() {
+        let (explicit_id, name) = id_and_name(room_ref);
+        if explicit_id.is_none() {
             access::check_unambiguous(&self.state, author, name, room).map_err(refused)?;
         }
 
         let permit = self.authorize_send(node, now, id, send.request, room, name)?;
+        // A message to a room that does not exist creates the room.
         self.check_can_create(node, now, id, room, name, Naming::Implicit).map_err(refused)?;
         Ok(permit)
     }
 
-    /// Makes an app's urgent message an ordinary one if the app has sent too many, which is better than a lost alert.
+    /// Returns the extras to use for a message. If an app has sent too many urgent messages, this
+    /// one is made ordinary, which is better than refusing an alert.
     fn limit_app_urgency<'a>(
         &self,
         now: Now,
@@ -388,12 +424,13 @@ impl Chat {
             "you have sent too many urgent messages; wait {seconds} s, or send it as an ordinary one",
             seconds = wait_ms.div_ceil(1000)
         );
-        // `Busy` would hold back the sender's later messages.
+        // The error is not `Busy`, because that would hold back the sender's later messages.
         Err((ErrorReason::Full, reason))
     }
 
-    /// Charges a message to its room's rate limit, and writes the events that must precede it: the marker that its
-    /// extras need, and the room's creation if the room is new.
+    /// Charges a message to its room's rate limit, and writes the events that must precede it. The
+    /// cluster's first message with extras needs a marker that keeps older servers away (see
+    /// `annotate.rs`), and a room's first message may need the room to be created.
     fn prepare_room_for_message(
         &mut self,
         node: &mut Node,
@@ -407,8 +444,8 @@ impl Chat {
         let refused = |(code, reason): Refusal| refusal(request, code, reason);
 
         let bucket = self.sessions.rates.room(now.time, room, node.config.limits.room_rate);
-        bucket.take(now.time, 1).map_err(|ms| {
-            busy(request, text!("room-busy", "this room is receiving too many messages"), ms)
+        bucket.take(now.time, 1).map_err(|wait_ms| {
+            busy(request, text!("room-busy", "this room is receiving too many messages"), wait_ms)
         })?;
 
         if !extras.is_empty() {
@@ -421,7 +458,8 @@ impl Chat {
         Ok(())
     }
 
-    /// Does the bookkeeping for a message that was appended with this key, and starts waiting until it is safe.
+    /// Does the bookkeeping for a message that was appended with this key, and makes its sender
+    /// wait for the acknowledgement.
     fn on_message_appended(
         &mut self,
         node: &mut Node,
@@ -442,6 +480,7 @@ impl Chat {
 
         let identity = Identity { room, account, mid: send.mid };
         self.sessions.recent.mids.record(identity, key, || content_hash(body));
+        // Start fetching a preview if the text has a link.
         previews::request(self, node, identity, &send.text, send.mid);
 
         // The session's later requests that read shared state wait until the message is on disk.
@@ -451,9 +490,12 @@ impl Chat {
         self.await_message_ack(node, now, id, send, room, key);
     }
 
-    /// Checks that this session can start a direct conversation. The cluster's limit counts only
-    /// persisted conversations, so concurrent ones may exceed it slightly. A user's limit counts only
-    /// the conversations that they started, so that others cannot use it up by writing to them.
+    /// Checks that a session can start the direct conversation `room`, given the limits of the
+    /// cluster and of the user.
+    ///
+    /// The cluster's limit counts only persisted conversations, so concurrent ones may exceed it
+    /// slightly. A user's limit counts only the conversations that they started, so that others
+    /// cannot use it up by writing to them.
     pub(crate) fn check_conversation_limit(
         &self,
         node: &Node,
@@ -487,7 +529,7 @@ impl Chat {
     }
 
     /// Acknowledges the retry of a known message, or refuses it if its text differs.
-    fn answer_known(
+    fn acknowledge_retry(
         &mut self,
         node: &mut Node,
         now: Now,
@@ -496,12 +538,15 @@ impl Chat {
         known: KnownMessage,
     ) -> Result<(), RequestRejection> {
         let ResolvedMessage { send, room, body } = message;
-        if known.content != content_hash(body) {
+        if known.content_hash != content_hash(body) {
             let reason = "another message was already sent with this id";
             return Err(refusal(send.request, ErrorReason::Conflict, reason));
         }
 
         self.await_message_ack(node, now, id, send, room, known.key);
+
+        // `check_acks` only notices the events that newly reach the disk, and this one may have
+        // been there for a while.
         let event = known.key.event();
         if node.broadcast.durable().covers(event) {
             self.answer_stored(node, event);
@@ -509,7 +554,8 @@ impl Chat {
         Ok(())
     }
 
-    /// Registers a session to be answered once the message with this key is as safe as it has requested.
+    /// Arranges for a session to be answered once the message with this key has reached the
+    /// requested level: stored or replicated.
     fn await_message_ack(
         &mut self,
         node: &mut Node,
@@ -526,13 +572,13 @@ impl Chat {
             room,
             key,
             answer_at: Some(send.level),
-            late: false,
+            is_overdue: false,
             deadline: node.ack_deadline(now.time),
         };
         self.sessions.acks.wait(key.event(), waiter);
     }
 
-    /// Acknowledges the messages and changes that have become safe.
+    /// Sends the acknowledgements that are due, for changes, restrictions and messages.
     pub(crate) fn check_acks(&mut self, node: &mut Node, now: Now) {
         change_acks::poll(self, node, now);
         restrictions::end_replicated(self, node);
@@ -540,7 +586,7 @@ impl Chat {
         for log in self.sessions.acks.logs() {
             self.answer_replicated(node, log);
             let durable = node.broadcast.durable().upto(log);
-            for seq in self.sessions.acks.stored(log, durable) {
+            for seq in self.sessions.acks.take_newly_stored(log, durable) {
                 self.answer_stored(node, EventId { log, seq });
             }
         }
@@ -555,22 +601,26 @@ impl Chat {
 
     /// Sends the final acknowledgement for everything in a log that is on a majority of disks.
     fn answer_replicated(&mut self, node: &mut Node, log: Log) {
-        // Only up to what was delivered here. An acknowledgement implies everything before it in
-        // the log, so it must not overtake entries that wait for a slow disk.
+        // Stop at what is on this server's disk, and so was delivered here. An acknowledgement
+        // tells the client that it has everything earlier in the log, so it must not overtake
+        // entries that wait for a slow disk.
         let mut upto = node.broadcast.replicated_upto(log).min(node.broadcast.durable().upto(log));
 
-        // A message is not safe until the access changes that it names are, because no server shows it without them.
+        // A message counts as replicated only together with the changes of access that it lists,
+        // because no server shows it without them.
         if log == node.own_log() {
             upto = self.withheld.replicated_with_dependencies(node, upto);
         }
 
+        // For each session that gets a notice: its messages, each with its number of replicas.
         let mut notices: BTreeMap<SessionId, Vec<(Mid, u16)>> = BTreeMap::new();
-        for (seq, waiters) in self.sessions.acks.replicated(log, upto) {
-            let replicas = self.replicas(node, EventId { log, seq });
+        for (seq, waiters) in self.sessions.acks.take_replicated(log, upto) {
+            let replicas = replica_count(node, EventId { log, seq });
             for waiter in waiters {
                 match waiter.answer_at {
                     Some(_) => self.answer_sent(node, &waiter, Level::Replicated, replicas),
-                    // The request was already answered as stored, so the client gets a notice instead.
+                    // The request was already answered as stored, so the client gets a notice
+                    // instead.
                     None => {
                         notices.entry(waiter.session).or_default().push((waiter.mid, replicas));
                     }
@@ -579,33 +629,38 @@ impl Chat {
         }
 
         for (session, mids) in notices {
-            for chunk in mids.chunks(NOTICES_MAX) {
+            for chunk in mids.chunks(MIDS_PER_NOTICE_MAX) {
                 let mids = chunk.to_vec();
                 self.deliver_proof(node, session, Item::Replicated(Replicated { mids }));
             }
         }
     }
 
-    /// Acknowledges an event as stored, to the waiters that requested only that level or have timed out.
+    /// Acknowledges an event as stored, to the waiters that requested only that level or have timed
+    /// out.
     fn answer_stored(&mut self, node: &mut Node, event: EventId) {
         // This server's disk has it, even if the server has no vote and so isn't counted.
-        let replicas = self.replicas(node, event).max(1);
+        let replicas = replica_count(node, event).max(1);
         for waiter in self.sessions.acks.take_stored_acks(event) {
             self.answer_sent(node, &waiter, Level::Stored, replicas);
         }
     }
 
+    /// Sends the response to a waiter's request: its message has reached `level`.
     fn answer_sent(&mut self, node: &mut Node, waiter: &AckWaiter, level: Level, replicas: u16) {
         let AckWaiter { session, request, mid, room, key, .. } = *waiter;
         let account = self.sessions.all.get(&session).map(|session| session.account);
+        // The recipient of a direct message, or `None` in a room.
         let to = account.and_then(|account| self.state.direct_with(room, account));
         let sent = Sent { request, mid, room, key, level, replicas, to };
+        // A "proof" is an item which implies that the client has all earlier events of the log.
         self.deliver_proof(node, session, Item::Sent(sent));
     }
+}
 
-    fn replicas(&self, node: &Node, event: EventId) -> u16 {
-        u16::try_from(node.broadcast.replicas(event)).unwrap_or(u16::MAX)
-    }
+/// How many voters have an event on disk.
+fn replica_count(node: &Node, event: EventId) -> u16 {
+    u16::try_from(node.broadcast.replicas(event)).unwrap_or(u16::MAX)
 }
 
 /// Refuses a message if its own ID, or that of the message it replies to, has a time in the future.
@@ -627,25 +682,33 @@ fn check_ids_not_in_future(
     Ok(())
 }
 
-/// The key and content hash of a message on disk, to compare with its retry.
+/// The key and content hash of the message `entry` on disk, for comparison with `retry`.
 fn known_from_disk(entry: &Line, retry: &Body) -> KnownMessage {
-    // The original text of an edited or deleted message is not available, so the retry is assumed to match it.
+    // The original text of an edited or deleted message is not available, so the retry is assumed
+    // to match it.
     let annotations = entry.event.details().annotations;
     let is_edited = annotations.is_some_and(|annotations| annotations.edit.is_some());
     let original = if is_edited { None } else { entry.event.body() };
-    KnownMessage { key: entry.key(), content: content_hash(original.as_ref().unwrap_or(retry)) }
+    KnownMessage {
+        key: entry.key(),
+        content_hash: content_hash(original.as_ref().unwrap_or(retry)),
+    }
 }
 
 /// Whether a message is an ordinary one, an action or a notice, according to its text.
 pub(super) fn manner_of(body: &Body) -> Manner {
     match body {
-        Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. }) => Manner::of(text).0,
+        Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. }) => {
+            let (manner, _text_without_prefix) = Manner::of(text);
+            manner
+        }
         _ => Manner::Said,
     }
 }
 
-/// An eight-byte hash of a message's text, without the names that may change between retries. It is
-/// compared only on this server, and only within one account.
+/// A hash of a message's text, by which a retry is told from another message with the same ID. It
+/// omits the nicknames, which may change between retries. Eight bytes are enough, because hashes
+/// are compared only on this server, and only within one account.
 pub(crate) fn content_hash(body: &Body) -> u64 {
     let text = match body {
         Body::Msg(msg) => &msg.text,

@@ -1,5 +1,13 @@
-//! Sends a webhook's messages. The requesting session has no account, and the room's rules on who can
-//! post don't apply, because a moderator created the webhook.
+//! Appends and acknowledges the messages that outside programs post through a webhook.
+//!
+//! The requesting session has no account. The room's rules on who can post don't apply, because a
+//! moderator created the webhook. A *paging* webhook posts alerts from a monitoring system, such as
+//! Alertmanager, and has a separate rate limit for them.
+//!
+//! A sender can make its retries safe with an idempotency key. The message's ID is then derived
+//! from that key and the current period of time. A retry may fall into another period, so the IDs
+//! for the adjacent periods are checked too ([`RetryIds`]). If the cache of recent IDs can't tell
+//! whether one of them exists, the request reads the disk, and then runs a second time.
 
 use std::sync::Arc;
 
@@ -26,23 +34,36 @@ use crate::types::message::Extras;
 use crate::types::time::Key;
 use crate::wire::session::{ErrorReason, Level};
 
-/// A webhook's messages per second on one server.
+/// How many messages a webhook can post per second on one server.
 const WEBHOOK_RATE: u32 = 2;
 /// How many messages a webhook can post at once, as it will when many alerts fire together.
 pub(crate) const WEBHOOK_BURST: u32 = 100;
-/// A paging webhook's new alerts, and changes of their state, per second on one server.
+/// How many alerts a paging webhook can raise or change per second on one server.
 const ALERT_RATE: u32 = 10;
-/// How many of those a paging webhook can send at once.
+/// How many alerts a paging webhook can raise or change at once.
 const ALERT_BURST: u32 = 2000;
+
+/// What is known about earlier attempts to post a message.
+enum EarlierAttempt {
+    /// The message was not posted before.
+    NotFound,
+    /// The cache of recent IDs has the message, with this identity and key.
+    Cached(Identity, Key),
+    /// The disk has the message, or the record of its deletion.
+    OnDisk,
+    /// Only the disk can tell whether a message with one of these identities exists.
+    Unknown(Vec<Identity>),
+}
 
 impl RequestContext<'_> {
     /// Charges a new alert, or a change of one, to the webhook's rate limit.
     pub(crate) fn pay_for_alert(&mut self, webhook: &StoredWebhook) -> Result<(), Refusal> {
         let now = self.now.time;
-        let fresh = TokenBucket::with_burst(ALERT_RATE, ALERT_BURST);
-        let bucket = self.chat.sessions.rates.account(now, webhook.account, fresh);
+        let initial_bucket = TokenBucket::with_burst(ALERT_RATE, ALERT_BURST);
+        let bucket = self.chat.sessions.rates.account(now, webhook.account, initial_bucket);
 
-        // Alertmanager would give up after `Busy`.
+        // The error is `NotReady` (HTTP 503), because Alertmanager would give up after `Busy`
+        // (429).
         let reason = "this webhook is sending too many alerts; send the same request again";
         bucket.take(now, 1).map_err(|_| (ErrorReason::NotReady, reason.into()))
     }
@@ -54,65 +75,72 @@ impl RequestContext<'_> {
         post: &PostWebhook,
         is_urgent: bool,
     ) {
-        let retry = post.retry;
-        if !bug!(WebhookRetryPosted)
-            && let Some(ids) = retry
-            && self.handle_duplicate(webhook, ids)
-        {
-            return;
-        }
+        let earlier_attempt = match post.retry {
+            Some(ids) if !bug!(WebhookRetryPosted) => self.find_earlier_attempt(webhook, ids),
+            _ => EarlierAttempt::NotFound,
+        };
 
-        let mid = retry.map(|ids| ids.current);
-        if let Err(rejection) = self.append_as_webhook(webhook, post, mid, is_urgent) {
-            self.chat.refuse(self.node, self.id, rejection);
+        match earlier_attempt {
+            EarlierAttempt::NotFound => {
+                let derived_mid = post.retry.map(|ids| ids.current);
+                let result = self.append_as_webhook(webhook, post, derived_mid, is_urgent);
+                if let Err(rejection) = result {
+                    self.chat.refuse(self.node, self.id, rejection);
+                }
+            }
+            EarlierAttempt::Cached(message, key) => {
+                self.acknowledge_when_replicated(message, key);
+                // The message may be replicated already.
+                self.chat.check_acks(self.node, self.now);
+            }
+            EarlierAttempt::OnDisk => self.done(),
+            EarlierAttempt::Unknown(candidates) => {
+                // The request runs again when this read ends.
+                self.look_up(Query::Lines(candidates));
+            }
         }
     }
 
-    /// Responds to a duplicate, or starts a disk read after which the request runs again. Returns
-    /// false if the message is new.
-    fn handle_duplicate(&mut self, webhook: &StoredWebhook, ids: RetryIds) -> bool {
+    /// Looks for a message of this webhook that has one of the IDs derived from the request's
+    /// idempotency key.
+    fn find_earlier_attempt(&self, webhook: &StoredWebhook, ids: RetryIds) -> EarlierAttempt {
         let mut uncached = Vec::new();
         for mid in ids.adjacent.into_iter().chain([ids.current]) {
             let message = Identity { room: webhook.room, account: webhook.account, mid };
             match self.chat.sessions.recent.mids.lookup(&message) {
                 MidLookup::KnownMessage(known) => {
-                    self.acknowledge_when_safe(message, known.key);
-                    self.chat.check_acks(self.node, self.now);
-                    return true;
+                    return EarlierAttempt::Cached(message, known.key);
                 }
                 MidLookup::TooOld => uncached.push(message),
                 MidLookup::New => {}
             }
         }
 
-        // `lookup` is `Unknown` on the first run, and has the disk's answer on the second.
+        // `self.lookup` is `Unknown` on the request's first run. On the second, it has the result
+        // of the disk read.
         match self.lookup {
-            MessageLookup::Found(_) | MessageLookup::Deleted => self.done(),
-            MessageLookup::Unknown if !uncached.is_empty() => {
-                self.look_up(Query::Lines(uncached));
-            }
+            MessageLookup::Found(_) | MessageLookup::Deleted => EarlierAttempt::OnDisk,
+            MessageLookup::Unknown if !uncached.is_empty() => EarlierAttempt::Unknown(uncached),
             MessageLookup::Unknown
             | MessageLookup::Missing
             | MessageLookup::Plans(_)
-            | MessageLookup::Several(_) => {
-                return false;
-            }
+            | MessageLookup::Several(_) => EarlierAttempt::NotFound,
         }
-        true
     }
 
-    /// Appends a webhook's new message. `mid` is the ID that was derived from the sender's idempotency key, if any.
+    /// Appends a webhook's new message. `derived_mid` is the ID that was derived from the sender's
+    /// idempotency key, if it gave one.
     fn append_as_webhook(
         &mut self,
         webhook: &StoredWebhook,
         post: &PostWebhook,
-        mid: Option<Mid>,
+        derived_mid: Option<Mid>,
         is_urgent: bool,
     ) -> Result<(), RequestRejection> {
         let room = webhook.room;
         let account = webhook.account;
         let clock_ms = self.clock_ms();
-        self.check_webhook_writable(mid)?;
+        self.check_webhook_writable(derived_mid)?;
         self.pay_for_webhook_message(webhook)?;
 
         let chat = &mut *self.chat;
@@ -120,14 +148,16 @@ impl RequestContext<'_> {
         let now = self.now;
         let request = self.request;
 
-        // A derived ID is minutes old, so retention may have passed it. The message then gets a new ID, because a
-        // duplicate is better than a lost alert.
-        let mid = match mid {
+        // The time in a derived ID can be minutes before now, and so before the room's retention
+        // cutoff. The message would be erased at once. It gets a random ID instead, although a
+        // retry then posts it again: a duplicate is better than a lost alert.
+        let mid = match derived_mid {
             Some(mid) if !is_before_cutoff(mid, chat.state.cutoff_ms(room)) => mid,
             _ => Mid::at(clock_ms, node.rng.bits128()),
         };
 
-        // Beyond the limit on urgent messages, an ordinary message is better than a lost alert.
+        // If the webhook has sent too many urgent messages, post this as an ordinary one. That is
+        // better than losing an alert.
         let is_urgent = is_urgent && chat.sessions.rates.check_urgent(now.time, account).is_ok();
         let mut extras = Extras::default().of_kind(Kind::Text);
         extras.is_urgent = is_urgent;
@@ -143,11 +173,12 @@ impl RequestContext<'_> {
         if is_urgent {
             chat.sessions.rates.count_urgent(now.time, account);
         }
-        self.acknowledge_when_safe(Identity { room, account, mid }, key);
+        self.acknowledge_when_replicated(Identity { room, account, mid }, key);
         Ok(())
     }
 
-    /// Checks that this server can take a webhook's message now, and that its ID is not in the future.
+    /// Checks that this server can take a webhook's message now, and that its ID is not in the
+    /// future.
     fn check_webhook_writable(&self, mid: Option<Mid>) -> Result<(), RequestRejection> {
         let is_overloaded = match Chat::check_writable(self.node, self.request) {
             Ok(()) => self.chat.sessions.acks.is_full(),
@@ -155,7 +186,8 @@ impl RequestContext<'_> {
             Err(rejection) => return Err(rejection),
         };
         if is_overloaded {
-            // `Busy` becomes a 429 response, on which senders give up. It is therefore only for rate limits.
+            // `Busy` becomes a 429 response, on which senders give up. It is therefore only for
+            // rate limits.
             let reason = "this server is overloaded; try again";
             return Err(refusal(self.request, ErrorReason::NotReady, reason));
         }
@@ -174,20 +206,21 @@ impl RequestContext<'_> {
         let room_rate = self.node.config.limits.room_rate;
         let rates = &mut self.chat.sessions.rates;
 
-        let fresh = TokenBucket::with_burst(WEBHOOK_RATE, WEBHOOK_BURST);
-        let webhook_bucket = rates.account(now, webhook.account, fresh);
-        webhook_bucket
-            .take(now, 1)
-            .map_err(|ms| busy(request, "this webhook is posting too many messages", ms))?;
+        let initial_bucket = TokenBucket::with_burst(WEBHOOK_RATE, WEBHOOK_BURST);
+        let webhook_bucket = rates.account(now, webhook.account, initial_bucket);
+        webhook_bucket.take(now, 1).map_err(|wait_ms| {
+            busy(request, "this webhook is posting too many messages", wait_ms)
+        })?;
 
         let room_bucket = rates.room(now, webhook.room, room_rate);
-        room_bucket.take(now, 1).map_err(|ms| {
-            busy(request, text!("room-busy", "this room is receiving too many messages"), ms)
+        room_bucket.take(now, 1).map_err(|wait_ms| {
+            busy(request, text!("room-busy", "this room is receiving too many messages"), wait_ms)
         })
     }
 
-    /// Responds once the message is replicated, or the wait for that has timed out.
-    fn acknowledge_when_safe(&mut self, message: Identity, key: Key) {
+    /// Arranges for the request to be answered once the message is replicated, or the wait for that
+    /// has timed out.
+    fn acknowledge_when_replicated(&mut self, message: Identity, key: Key) {
         let waiter = AckWaiter {
             session: self.id,
             request: self.request,
@@ -195,7 +228,7 @@ impl RequestContext<'_> {
             room: message.room,
             key,
             answer_at: Some(Level::Replicated),
-            late: false,
+            is_overdue: false,
             deadline: self.now.time + self.node.config.timing.ack_timeout,
         };
         self.chat.sessions.acks.wait(key.event(), waiter);

@@ -1,8 +1,14 @@
 //! Tracks the disk reads in progress, and continues each request when its read ends.
 //!
 //! The core does no I/O. It emits a query with a token, and remembers the [`ReadPurpose`] until the
-//! rows come back with that token. A session has at most one read, and its later requests wait for it.
-//! Password work is awaited in the same way. A verification of the whole disk may run beside these reads.
+//! resulting [`Rows`] come back with that token. A session has at most one read, and its later
+//! requests wait for it. Password hashing is too slow for the event loop, so it is awaited in the
+//! same way. A verification of the whole disk (`verify.rs`) may run beside these reads.
+//!
+//! A message can be edited or deleted while it is being read. So a read notes where the cache of
+//! recently delivered entries ends when it begins, and the updates from there on are applied to its
+//! rows. If those updates have left the cache by then, the rows are *outdated*, and the client
+//! usually has to retry.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +41,7 @@ use crate::types::message::Extras;
 use crate::types::time::{Key, Now};
 use crate::wire::session::{self, ErrorReason, Item, Line, Plain, Request};
 
-/// Why a session reads the disk.
+/// Why a session reads the disk, with what is needed to continue its request afterwards.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum ReadPurpose {
     /// To catch up on what the client missed.
@@ -46,12 +52,13 @@ pub(crate) enum ReadPurpose {
     Page {
         request: RequestId,
         room: RoomId,
-        /// Whether the history was complete at the time of the request.
+        /// Whether this server had everything that the other servers have, at the time of the
+        /// request.
         complete: bool,
     },
     /// The latest message of each conversation.
     Latest(RequestId),
-    /// To compare a client's cached messages.
+    /// To check whether the messages that a client has cached have changed.
     Compare(Box<Comparison>),
     /// To count what a shorter retention would erase.
     Expiring(RequestId),
@@ -59,7 +66,7 @@ pub(crate) enum ReadPurpose {
     Audit(RequestId, ReadAuditLog),
     /// A photo or a custom emoji.
     Image(RequestId, ImageId),
-    /// A request about Activity.
+    /// A request about Activity, the user's list of mentions and threads.
     Activity(Box<PendingActivity>),
     /// A search.
     Search(Box<PendingSearch>),
@@ -71,8 +78,8 @@ pub(crate) enum ReadPurpose {
     Line(Box<Request>),
     /// Like [`Self::Line`], for several messages.
     Lines(Box<Request>),
-    /// Not a disk read: password work for a feature request, with the account's password at the
-    /// time.
+    /// Not a disk read: password work for a feature request. The `Mid` identifies the change that
+    /// had set the account's password when the work began, if any.
     Password(Box<Request>, Option<Mid>),
     /// Not a disk read: password work for a login.
     Login(Box<PendingLogin>),
@@ -82,6 +89,7 @@ impl ReadPurpose {
     /// The ID of the request that waits for the read.
     fn request_id(&self) -> RequestId {
         match self {
+            // Catching up is part of the attach, which has no request ID.
             Self::Missed => RequestId(0),
             Self::Open(pending) => pending.open.request,
             Self::Page { request, .. }
@@ -107,34 +115,44 @@ impl ReadPurpose {
 pub(crate) struct PendingOpen {
     pub(crate) open: Open,
     pub(crate) room: RoomId,
-    /// Entries delivered from this position on are merged into the history.
+    /// The end of the cache of recent entries when the read began. Entries delivered from this
+    /// position on are merged into the history.
     pub(crate) position: u64,
 }
 
-/// The reads in progress, by token.
+/// The sessions' reads in progress, and the source of read tokens.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct PendingReads {
-    /// Each read's session, and the position in the cache of recent entries when the read began.
-    of: BTreeMap<ReadToken, (SessionId, u64)>,
+    by_token: BTreeMap<ReadToken, PendingRead>,
+    /// The verification of the disk, if one is running.
     pub(crate) verifying: Option<Verifying>,
     /// The last token that was handed out.
-    last: u64,
+    last_token: u64,
+}
+
+/// A read in progress. Its purpose is kept in the session.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct PendingRead {
+    session: SessionId,
+    /// The end of the cache of recent entries when the read began.
+    start_position: u64,
 }
 
 impl PendingReads {
     pub(crate) const fn new() -> Self {
-        Self { of: BTreeMap::new(), verifying: None, last: 1 }
+        Self { by_token: BTreeMap::new(), verifying: None, last_token: 1 }
     }
 
-    /// The next read token. It is odd, while those of `node/` are even.
+    /// Hands out a new read token. These tokens are odd, so that they never collide with the even
+    /// ones that [`Node`] uses for its own reads.
     pub(crate) const fn next_token(&mut self) -> ReadToken {
-        self.last += 2;
-        ReadToken(self.last)
+        self.last_token += 2;
+        ReadToken(self.last_token)
     }
 }
 
 impl Sessions {
-    /// A token for a read that belongs to no session.
+    /// Hands out a token for a read that belongs to no session.
     pub(crate) const fn read_token(&mut self) -> ReadToken {
         self.reads.next_token()
     }
@@ -163,18 +181,21 @@ impl Sessions {
         node.emit(Output::Password(token, work));
     }
 
+    /// Records that a session waits for a result, and returns the token for that result.
     fn start_read(&mut self, id: SessionId, purpose: ReadPurpose) -> ReadToken {
         let token = self.reads.next_token();
-        self.reads.of.insert(token, (id, self.recent.entries.end()));
+        let read = PendingRead { session: id, start_position: self.recent.entries.end() };
+        self.reads.by_token.insert(token, read);
         if let Some(session) = self.all.get_mut(&id) {
             session.requests.reading = Some((token, purpose));
         }
         token
     }
 
-    /// Completes a read, and returns its session and purpose. Returns `None` if no session waits for it any more.
+    /// Completes a read, and returns its session and purpose. Returns `None` if no session waits
+    /// for it any more.
     pub(crate) fn end_read(&mut self, token: ReadToken) -> Option<(SessionId, ReadPurpose)> {
-        let (id, _) = self.reads.of.remove(&token)?;
+        let id = self.reads.by_token.remove(&token)?.session;
         let reading = &mut self.all.get_mut(&id)?.requests.reading;
         let (_, purpose) = reading.take_if(|(pending_token, _)| *pending_token == token)?;
         Some((id, purpose))
@@ -184,14 +205,14 @@ impl Sessions {
     pub(crate) fn forget_read(&mut self, id: SessionId) {
         let reading = self.all.get(&id).and_then(|session| session.requests.reading.as_ref());
         if let Some((token, _)) = reading {
-            self.reads.of.remove(token);
+            self.reads.by_token.remove(token);
         }
     }
 
     pub(crate) fn assert_reads(&self) {
         for (id, session) in &self.all {
             if let Some((token, _)) = &session.requests.reading {
-                let reader = self.reads.of.get(token).map(|(reader, _)| reader);
+                let reader = self.reads.by_token.get(token).map(|read| &read.session);
                 assert_eq!(reader, Some(id), "a read knows its session");
             }
         }
@@ -207,18 +228,27 @@ impl Chat {
         token: ReadToken,
         mut rows: Rows,
     ) {
-        if self.verify_read(node, now, token, &rows) {
+        let was_for_verification = self.verify_read(node, now, token, &rows);
+        if was_for_verification {
             return;
         }
 
-        let began_at = self.sessions.reads.of.get(&token).map_or(0, |(_, position)| *position);
+        let read = self.sessions.reads.by_token.get(&token);
+        let start_position = read.map_or(0, |read| read.start_position);
         let Some((id, purpose)) = self.sessions.end_read(token) else { return };
-        let is_current = self.sessions.refresh_rows(began_at, &mut rows);
+
+        // Apply the edits and deletions that were delivered during the read.
+        let is_current = self.sessions.refresh_rows(start_position, &mut rows);
+
+        // Convert two special results to the forms that `continue_with_rows` expects.
         let rows = match (&purpose, rows) {
+            // A single event was read directly from its log, and is sent as a page.
             (ReadPurpose::Page { room, .. }, Rows::Events(entries)) => {
-                Rows::Page(entries_in(*room, entries), false)
+                let has_more = false;
+                Rows::Page(entries_in(*room, entries), has_more)
             }
-            // Outdated entries can't be delivered, so they are handled as if the client had missed too much.
+            // Outdated entries can't be delivered, so they are handled as if the client had missed
+            // too much. The key says where the gap begins.
             (ReadPurpose::Missed, Rows::Since(entries) | Rows::Waiting(entries, _))
                 if !is_current =>
             {
@@ -231,8 +261,9 @@ impl Chat {
         self.pump(node, now, id);
     }
 
-    /// Passes the result of a read to the code that started it. `is_current` is false if the rows may be outdated,
-    /// because the updates that were delivered during the read are no longer cached.
+    /// Passes the result of a read to the code that started it. `is_current` is false if the rows
+    /// may be outdated, because the updates that were delivered during the read are no longer
+    /// cached.
     fn continue_with_rows(
         &mut self,
         node: &mut Node,
@@ -244,8 +275,8 @@ impl Chat {
     ) {
         match (purpose, rows) {
             (ReadPurpose::Missed, rows) => self.on_missed_read(node, now, id, rows),
-            (ReadPurpose::Open(pending), Rows::Page(entries, more)) => {
-                self.finish_open(node, now, id, pending, entries, more);
+            (ReadPurpose::Open(pending), Rows::Page(entries, has_more)) => {
+                self.finish_open(node, now, id, pending, entries, has_more);
             }
 
             (ReadPurpose::Page { request, .. }, Rows::Page(..))
@@ -254,28 +285,34 @@ impl Chat {
             {
                 self.refuse_outdated_read(node, id, request);
             }
-            (ReadPurpose::Page { request, room, complete }, Rows::Page(mut entries, more)) => {
+            (ReadPurpose::Page { request, room, complete }, Rows::Page(mut entries, has_more)) => {
+                // The history counts as complete only if this server was up to date both before and
+                // after the read.
                 let complete = complete && self.is_complete(node, now);
                 // The user may have been removed during the read, and the page may hold entries
-                // that were withheld until then.
+                // that were withheld until then. So check their access again: first for any entries
+                // of other rooms, and then for the requested room.
                 entries.retain(|entry| {
                     entry.event.room == room
                         || self.authorize_read(node, now, id, entry.event.room).is_ok()
                 });
                 match self.authorize_read(node, now, id, room) {
-                    Ok(()) => self.page(node, id, request, complete, entries, more),
+                    Ok(()) => self.page(node, id, request, complete, entries, has_more),
                     Err((code, reason)) => self.refuse(node, id, refusal(request, code, reason)),
                 }
             }
+            // `Rows::Waiting` has the newest entries of several rooms, and lists the rooms that
+            // have more.
             (ReadPurpose::Latest(request), Rows::Waiting(mut entries, truncated_rooms)) => {
                 // The user may have been removed from a room during the read.
                 let rooms = self.shown_rooms(id);
                 entries.retain(|entry| rooms.contains(&entry.event.room));
                 let complete = self.is_complete(node, now);
-                self.page(node, id, request, complete, entries, !truncated_rooms.is_empty());
+                let has_more = !truncated_rooms.is_empty();
+                self.page(node, id, request, complete, entries, has_more);
             }
-            (ReadPurpose::Compare(comparison), Rows::Page(entries, more)) => {
-                let page = is_current.then_some((entries, more));
+            (ReadPurpose::Compare(comparison), Rows::Page(entries, has_more)) => {
+                let page = is_current.then_some((entries, has_more));
                 comparison.on_read(self, node, now, id, page);
             }
 
@@ -297,6 +334,7 @@ impl Chat {
             (ReadPurpose::Message(send, extras), Rows::Message(found)) => {
                 self.send_looked_up(node, now, id, &send, &extras, found);
             }
+            // A message to a name that several rooms have had was looked up in each of them.
             (ReadPurpose::Message(send, extras), Rows::Page(entries, _)) => {
                 let found = entries.into_iter().next();
                 self.send_looked_up(node, now, id, &send, &extras, found);
@@ -313,6 +351,7 @@ impl Chat {
             (ReadPurpose::Lines(request), Rows::Page(entries, _)) => {
                 self.rerun_with_lookup(node, now, id, *request, MessageLookup::Several(entries));
             }
+            // Plans are a user's reminders and scheduled messages.
             (ReadPurpose::Line(request), Rows::Plans(plans)) if is_current => {
                 self.rerun_with_lookup(node, now, id, *request, MessageLookup::Plans(plans));
             }
@@ -321,6 +360,7 @@ impl Chat {
             }
 
             (ReadPurpose::Expiring(request), Rows::Expiring(expiring)) => {
+                // A client that can translate the warning gets its code first.
                 if let Some(code) = self.text_code(id, &expiring.to_text()) {
                     self.answer(node, id, code);
                 }
@@ -337,7 +377,8 @@ impl Chat {
         }
     }
 
-    /// Executes a feature request again, now with what the disk has of the messages that it refers to.
+    /// Executes a feature request again, now with what the disk has of the messages that it refers
+    /// to.
     fn rerun_with_lookup(
         &mut self,
         node: &mut Node,
@@ -369,7 +410,7 @@ impl Chat {
     }
 }
 
-/// Interprets the result of a read for one message.
+/// Interprets the result of a read for one message, which is the first of `entries` if it exists.
 fn lookup_of_first(entries: Vec<Line>) -> MessageLookup {
     match entries.into_iter().next() {
         // All that is left of a deleted message is an update.

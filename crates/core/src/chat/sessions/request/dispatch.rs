@@ -1,8 +1,17 @@
-//! Dispatches client requests. Session requests are handled here, messages in `messages/send.rs`, and
-//! the rest in [`crate::chat::features`].
+//! Takes each request that a client sends, and passes it to its handler at the right time.
 //!
-//! [`Chat::on_request`] handles at once what starts or ends a session, and puts most other requests into
-//! the session's queue. [`Chat::pump`] executes that queue in order, and stops at a request that has to wait.
+//! [`Chat::on_request`] at once handles the requests that start or end a session, and puts most
+//! others into the session's queue. [`Chat::pump`] executes that queue in order. It stops at a
+//! request that has to wait, for example for a disk read, and is called again when the wait is
+//! over.
+//!
+//! Plain messages are handled in `messages/send.rs`, and most other requests in
+//! [`crate::chat::features`]. A feature request that writes is a *change*. It has an ID (a
+//! [`Mid`]), by which [`Chat::run_feature`] recognizes a retry, so that the change is not applied
+//! twice.
+//!
+//! A session's *scope* is the kind of client that it serves, such as one that has not attached or
+//! one of the HTTP API. Each request is accepted only from certain scopes.
 //!
 //! A request is checked once, against this server's durable state. Other servers do not check it
 //! again.
@@ -45,15 +54,16 @@ use crate::types::time::{Key, Now};
 use crate::wire::session::{ErrorReason, Item, Plain, Pong, RawRequest, Request};
 
 impl Sessions {
-    /// The key of a change's event, if the change was already applied and the client is retrying it.
-    /// It must not be applied again, because someone may have changed the same thing since.
+    /// The key of a change's event, if the change was already applied and the client is retrying
+    /// it. It must not be applied again, because someone may have changed the same thing since.
     pub(crate) fn applied_change(&self, id: SessionId, change: &Identity) -> Option<Key> {
         match self.recent.mids.lookup(change) {
             MidLookup::KnownMessage(known) => Some(known.key),
             MidLookup::New => None,
             MidLookup::TooOld => {
-                let (looked_up_mid, key) = self.all.get(&id)?.requests.looked_up?;
-                if looked_up_mid == change.mid { key } else { None }
+                // The cache can't tell, so use the result of the session's last disk lookup.
+                let (looked_up_mid, key_on_disk) = self.all.get(&id)?.requests.looked_up?;
+                if looked_up_mid == change.mid { key_on_disk } else { None }
             }
         }
     }
@@ -68,7 +78,7 @@ impl Sessions {
 }
 
 impl Chat {
-    /// Handles a client's request.
+    /// Handles a request that has just arrived from the client of the session `id`.
     pub(crate) fn on_request(
         &mut self,
         node: &mut Node,
@@ -78,19 +88,23 @@ impl Chat {
     ) {
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
 
-        // The client's version is unknown before it attaches. But one that sends feature requests skips updates that
-        // it doesn't know, so it can safely be sent text codes.
+        // Text codes are updates that let a client translate the server's texts. The client's
+        // version is unknown before it attaches. But a client that sends feature requests skips
+        // updates that it doesn't know, so it can safely be sent them.
         if session.phase == Phase::New && matches!(request, Request::Feature(_)) {
             session.client.text_codes = true;
         }
 
+        // A session is `New` until its client sends an attach.
         match (&session.phase, request) {
             (Phase::Closing, _) => {}
             (Phase::New, Request::Attach(attach)) => self.attach(node, now, id, attach),
+            // The client has no human reader, so what it receives stays unread.
             (Phase::New, Request::Unattended(_)) => session.client.unattended = true,
             (Phase::New, request) if is_login(&request) => self.log_in(node, now, id, &request),
-            // A server's status needs no account. A client that was told that this server is dead checks with a
-            // ping, even while it is attaching.
+            // These requests skip the queue. Reading a server's status and verifying its disk need
+            // no account. A client that was told that this server is dead checks that with a ping,
+            // even while it is attaching.
             (Phase::New, request @ (Request::Status(_) | Request::Verify(_)))
             | (Phase::New | Phase::Attaching(_), request @ Request::Ping(_)) => {
                 session.requests.last = now.time;
@@ -100,6 +114,7 @@ impl Chat {
             (Phase::New, Request::Feature(request)) if is_invitation(&request) => {
                 self.present_invitation(node, id, &request);
             }
+            // Any other request that is allowed before an attach goes on to the last arm.
             (Phase::New, request) if !scopes_of(&request).contains(Scope::Anonymous) => {
                 self.protocol_error(node, id, "the first request must be an attach");
             }
@@ -114,6 +129,7 @@ impl Chat {
                 self.end_session(id, None);
                 node.emit(Output::CloseSession(id));
             }
+            // Some requests have a body that the wire layer could not decode, so check it now.
             (_, request) => match features::validate_body(request) {
                 Ok(request) => self.queue_and_pump(node, now, id, request),
                 Err(error) => self.protocol_error(node, id, &error.to_string()),
@@ -121,8 +137,8 @@ impl Chat {
         }
     }
 
-    /// Adds a request to its session's queue, and executes what is ready. A request that is unknown or too long, or
-    /// for which the queue has no space, is refused at once.
+    /// Adds a request to its session's queue, and executes what is ready. A request that is unknown
+    /// or too long, or for which the queue has no space, is refused at once.
     fn queue_and_pump(&mut self, node: &mut Node, now: Now, id: SessionId, request: Request) {
         if let Err((code, reason)) = check_supported(&request) {
             self.refuse_at_once(node, id, refusal(request_id(&request), code, reason));
@@ -137,6 +153,7 @@ impl Chat {
         if !session.requests.fits(&node.config.limits, bytes, server_bytes_left) {
             let rejection = busy(request_id(&request), "too many pending requests", BUSY_MS);
             if let Some(mid) = message_id(&request) {
+                // Keep the session's later messages from overtaking this one.
                 session.requests.await_retry(now.time, mid, &rejection);
             }
             self.refuse_at_once(node, id, rejection);
@@ -161,7 +178,8 @@ impl Chat {
         loop {
             let Some(session) = self.sessions.all.get(&id) else { return };
             if !can_execute_next(session, node) {
-                if is_blocked(session) {
+                // The sessions in `blocked` are pumped again later.
+                if has_work_left(session) {
                     self.sessions.schedule.blocked.insert(id);
                 } else {
                     self.sessions.schedule.blocked.remove(&id);
@@ -172,9 +190,12 @@ impl Chat {
             // An overloaded server makes messages wait in the queue. See `backpressure.rs`.
             let next = session.requests.inbox.front();
             let is_message = next.is_some_and(|queued| message_id(&queued.request).is_some());
-            if is_message && self.sessions.holds_message(node, id) {
-                self.sessions.schedule.blocked.insert(id);
-                return;
+            if is_message {
+                let is_held = self.sessions.hold_if_over_share(node, id);
+                if is_held {
+                    self.sessions.schedule.blocked.insert(id);
+                    return;
+                }
             }
 
             let Some(Queued { request, cost, .. }) = self.sessions.take_request(id) else { return };
@@ -185,27 +206,35 @@ impl Chat {
     /// Charges `cost` to the session's rate limit, and passes the request to its handler.
     fn dispatch(&mut self, node: &mut Node, now: Now, id: SessionId, request: Request, cost: u64) {
         let request_id = request_id(&request);
+
+        // A gateway session is synchronized while the other servers have everything that it has
+        // done. Nearly any request may end that.
         if let Some(session) = self.sessions.all.get_mut(&id)
             && let Some(gateway) = &mut session.gateway
+            && !keeps_gateway_synchronized(&request)
         {
-            gateway.is_synchronized &= is_inert(&request);
+            gateway.is_synchronized = false;
         }
 
-        if cost > 0 && has_long_response(&request) && self.is_backlogged(node, id) {
-            let reason = "read the responses to your earlier requests first";
-            self.refuse(node, id, busy(request_id, reason, BUSY_MS));
-            return;
-        }
-        if cost > 0
-            && let Err(rejection) = self.sessions.pay(now, id, request_id, cost)
-        {
-            match message_id(&request) {
-                Some(mid) => self.refuse_message(node, now, id, mid, rejection),
-                None => self.refuse(node, id, rejection),
+        // The cost is 0 if the request is free, or was put back in the queue after it had paid.
+        if cost > 0 {
+            if has_long_response(&request) && self.is_backlogged(node, id) {
+                let reason = "read the responses to your earlier requests first";
+                self.refuse(node, id, busy(request_id, reason, BUSY_MS));
+                return;
             }
-            return;
+
+            let payment = self.sessions.pay(now, id, request_id, cost);
+            if let Err(rejection) = payment {
+                match message_id(&request) {
+                    Some(mid) => self.refuse_message(node, now, id, mid, rejection),
+                    None => self.refuse(node, id, rejection),
+                }
+                return;
+            }
         }
 
+        // If this is the retry of a message that was refused as busy, later messages can follow.
         if let Some(mid) = message_id(&request)
             && let Some(session) = self.sessions.all.get_mut(&id)
         {
@@ -231,7 +260,8 @@ impl Chat {
         }
     }
 
-    /// Resumes a request after its change was looked up on disk. `found` is the key of the change, if it is there.
+    /// Resumes a request after its change was looked up on disk. `found` is the key of the change,
+    /// if it is there.
     pub(crate) fn change_looked_up(
         &mut self,
         node: &mut Node,
@@ -250,8 +280,8 @@ impl Chat {
         }
     }
 
-    /// Executes a feature request. This runs again after any disk read that the request needs, and `lookup` then has
-    /// the messages that were read.
+    /// Executes a feature request. If the request starts a disk read, this runs again when the read
+    /// ends. `lookup` has the messages that were read, and is `Unknown` if none were.
     pub(crate) fn run_feature(
         &mut self,
         node: &mut Node,
@@ -263,6 +293,8 @@ impl Chat {
     ) {
         let request_id = request_id(&request);
         let mid = change_id(&request);
+        // A change is identified by its ID and the account in whose name it is written, which is
+        // usually the requester's.
         let account = handler.written_for().unwrap_or_else(|| self.sessions.account(id));
         let change = mid.map(|mid| Identity::of_change(account, mid));
 
@@ -277,7 +309,8 @@ impl Chat {
 
         let already_applied = change.and_then(|change| self.sessions.applied_change(id, &change));
         if let Some(seq) = already_applied.and_then(|key| own_seq_if_not_durable(node, key)) {
-            // Another session just made this change. Respond once it is on disk.
+            // Another session just made this change. Put the request back in the queue, which waits
+            // until the log is on disk up to `causal.barrier`.
             if let Some(session) = self.sessions.all.get_mut(&id) {
                 session.causal.barrier = session.causal.barrier.max(seq);
             }
@@ -307,8 +340,8 @@ impl Chat {
     }
 }
 
-/// Runs a request's handler, and starts reporting to the client how durable the change is. `already_applied` is the
-/// event of an earlier attempt, if the request is a retry.
+/// Runs a request's handler, and starts reporting to the client how durable the change is.
+/// `already_applied` is the event of an earlier attempt, if the request is a retry.
 fn run_handler(
     context: &mut RequestContext<'_>,
     handler: &dyn Handler,
@@ -319,20 +352,23 @@ fn run_handler(
     }
 
     let is_retry = already_applied.is_some() && !bug!(MadeTwice);
-    let first_seq = context.node.broadcast.next_seq();
+    // `pass_gate` checks the requester's access, and then runs the handler. If the log grows
+    // meanwhile, the handler has written something.
+    let next_seq_before = context.node.broadcast.next_seq();
     let result = context.pass_gate(handler, is_retry);
-    let next_seq = context.node.broadcast.next_seq();
-    let has_written = next_seq > first_seq;
+    let next_seq_after = context.node.broadcast.next_seq();
+    let has_written = next_seq_after > next_seq_before;
 
     if has_written && result.is_ok() {
-        // The change is reported by the last event that the handler wrote.
+        // Build the key of the last event that the handler wrote. It stands for the whole change.
         let hlc = context.node.clock.last();
         let origin = context.node.config.me.origin;
-        context.report_change(Key { hlc, origin, seq: next_seq - 1 });
+        context.report_change(Key { hlc, origin, seq: next_seq_after - 1 });
     }
 
-    // The disk's answer is outdated now. If it were kept, and the cache evicted the change before the request runs
-    // again, the change would be written twice.
+    // The session may remember that this change was not on disk, which is outdated now. If that
+    // were kept, and the cache evicted the change before the request runs again, the change would
+    // be written twice.
     if has_written && let Some(session) = context.chat.sessions.all.get_mut(&context.id) {
         session.requests.looked_up = None;
     }
@@ -364,12 +400,15 @@ fn can_execute_next(session: &Session, node: &Node) -> bool {
         return false;
     }
 
+    // Most requests must see the session's earlier writes. Those have "settled" once they are on
+    // this server's disk and, where necessary, have reached the other servers.
     let durable = node.broadcast.durable().upto(node.own_log());
     is_pipelined(&next.request) || session.has_settled(node, durable)
 }
 
-/// Whether a session that can't execute anything now has work left, so that it must be resumed later.
-fn is_blocked(session: &Session) -> bool {
+/// Whether a session that can't execute anything now has work left, so that it must be resumed
+/// later.
+fn has_work_left(session: &Session) -> bool {
     !session.requests.inbox.is_empty()
         || !session.pending.answers.is_empty()
         || matches!(session.phase, Phase::Attaching(_))
@@ -382,7 +421,8 @@ fn own_seq_if_not_durable(node: &Node, key: Key) -> Option<u64> {
     is_pending.then_some(event.seq)
 }
 
-/// The ID by which a retry of a change is recognized. A request that only reads has none, and is executed every time.
+/// The ID by which a retry of a change is recognized. A request that only reads has none, and is
+/// executed every time.
 fn change_id(request: &Request) -> Option<Mid> {
     match request {
         Request::Feature(raw) if features::effect(raw.number) == Effect::Changes => Some(raw.mid),
@@ -391,7 +431,7 @@ fn change_id(request: &Request) -> Option<Mid> {
 }
 
 /// Whether a request leaves a gateway session with nothing new to synchronize.
-const fn is_inert(request: &Request) -> bool {
+const fn keeps_gateway_synchronized(request: &Request) -> bool {
     match request {
         Request::Feature(feature_request) => {
             matches!(feature_request.number, Synchronize::NUMBER | Quit::NUMBER)
@@ -407,7 +447,8 @@ fn is_login(request: &Request) -> bool {
     )
 }
 
-/// Whether a request can run before the session's earlier writes are on disk, because it reads no shared state.
+/// Whether a request can run before the session's earlier writes are on disk, because it reads no
+/// shared state.
 const fn is_pipelined(request: &Request) -> bool {
     message_id(request).is_some()
         || matches!(
@@ -436,8 +477,8 @@ const fn message_id(request: &Request) -> Option<Mid> {
     }
 }
 
-/// Whether a request's response may be long. Such a request is refused as busy until the client has read the earlier
-/// responses.
+/// Whether a request's response may be long. Such a request is refused as busy until the client has
+/// read the earlier responses.
 fn has_long_response(request: &Request) -> bool {
     match request {
         Request::Status(_) => true,
