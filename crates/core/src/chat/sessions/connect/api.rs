@@ -1,11 +1,12 @@
 //! Sessions that attach with an API token, as the HTTP API does for each request.
 //!
-//! Such a session can only read, post and update its user's Activity and profile. It never gets a
-//! session token, which would unlock the whole account. It is unattended, and doesn't make its user
-//! appear online.
+//! Such an *API session* can only read, post and update its user's Activity and profile. It never
+//! gets a session token, which would unlock the whole account. It doesn't make its user appear
+//! online, and it is *unattended*: what it receives still counts as unread.
 //!
-//! An API session that takes direct messages is an *event stream*. It also receives every room of
-//! which the account is a member, including those that it joins later.
+//! An API session whose attach asks for direct messages is an *event stream*. The server also opens
+//! every room of which the account is a member in that session, including those that it joins
+//! later.
 
 use super::attach::Admitted;
 use crate::chat::Chat;
@@ -20,7 +21,11 @@ use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::{Hlc, Key, Now};
 use crate::wire::session::{Attach, Direct, ErrorReason};
 
-/// Whether an attach presents an API token. A session token starts with the cluster's random ID.
+/// What opening an event stream costs in the account's rate limit.
+const STREAM_COST: u64 = 2 * cost::READ;
+
+/// Whether an attach presents an API token, which is recognized by its fixed prefix. A session
+/// token starts with the cluster's random ID instead.
 pub(super) fn has_api_token(attach: &Attach) -> bool {
     api_tokens::PREFIXES.iter().any(|prefix| attach.token.starts_with(prefix.as_bytes()))
 }
@@ -33,8 +38,9 @@ impl Session {
 }
 
 impl Sessions {
-    /// Whether a session receives messages without requesting them, or may do so once it is
-    /// welcomed.
+    /// Whether a session receives messages without requesting them, because it takes direct
+    /// messages or has a room open. A session that is not welcomed yet counts too, as it may be
+    /// about to.
     pub(crate) fn is_listening(&self, id: SessionId) -> bool {
         self.all.get(&id).is_some_and(|session| {
             session.client.direct || !session.rooms.is_empty() || !session.is_welcomed()
@@ -48,42 +54,46 @@ impl Sessions {
 }
 
 impl Chat {
-    /// Authenticates an attach that presents an API token, and charges it to the account.
+    /// Authenticates an attach that presents an API token, and charges it to the account's rate
+    /// limit. Removes the nickname and the rooms from `attach`, so that they are ignored.
     pub(super) fn admit_api_client(
         &mut self,
         node: &Node,
         now: Now,
         attach: &mut Attach,
     ) -> Result<Admitted, RequestRejection> {
-        let refused = |(code, reason)| refusal(SESSION, code, reason);
-        let Some((account, id)) = api_tokens::open(&node.config.token_key, &attach.token) else {
+        let Some((account, token_id)) = api_tokens::open(&node.config.token_key, &attach.token)
+        else {
             let reason = "that is not an API token of this cluster; check that it is complete";
             return Err(refusal(SESSION, ErrorReason::BadToken, reason));
         };
 
-        // The gate refuses a token that has no login to look up.
-        let login = api_tokens::check(&self.state, account, id).unwrap_or_default();
-        let credential = Credential { login, api_token: Some(id), ..Credential::default() };
+        // `check` finds the login that created the token. Its error can be ignored here, because
+        // `admit_credential` checks the token again and refuses it.
+        let login = api_tokens::check(&self.state, account, token_id).unwrap_or_default();
+        let presented = Credential { login, api_token: Some(token_id), ..Credential::default() };
         let now_ms = node.clock.client_time_ms(now);
-        let credential =
-            self.admit_credential(node, now_ms, account, credential).map_err(refused)?;
+        let credential = self
+            .admit_credential(node, now_ms, account, presented)
+            .map_err(|(code, reason)| refusal(SESSION, code, reason))?;
 
         let is_stream = attach.direct == Direct::Take;
         if is_stream && self.state.can_only_post(account) {
             return Err(refusal(SESSION, ErrorReason::Forbidden, posting_only()));
         }
 
-        let cost = if is_stream { 2 * cost::READ } else { cost::LOOKUP };
+        let cost = if is_stream { STREAM_COST } else { cost::LOOKUP };
         self.sessions.rates.pay_as(now.time, account, node.config.limits.session_rate, cost)?;
 
         attach.nick = None;
         attach.rooms = Vec::new();
-        let seen = Hlc::default();
-        let need = attach.cursor.clone();
-        Ok(Admitted { account, credential, seen, need })
+
+        // Unlike a session token, an API token doesn't record what its client has seen. Only the
+        // cursor says so.
+        Ok(Admitted { account, credential, seen: Hlc::default(), need: attach.cursor.clone() })
     }
 
-    /// Opens all of its account's rooms in a session, if it is an event stream.
+    /// If a session is an event stream, opens all of its account's rooms in it.
     pub(super) fn start_stream(&mut self, now_ms: u64, id: SessionId) {
         let session = self.sessions.all.get(&id);
         let is_stream = session.is_some_and(|session| session.is_api() && session.client.direct);
@@ -105,19 +115,20 @@ impl Chat {
         }
 
         let sessions = &self.sessions;
-        let lacks_room = |id: &SessionId| {
-            let session = sessions.all.get(id);
-            session.is_some_and(|session| {
+        let is_api_without_room = |id: &SessionId| {
+            sessions.all.get(id).is_some_and(|session| {
                 session.is_api() && session.is_welcomed() && !session.rooms.contains_key(&room)
             })
         };
-        let streams: Vec<SessionId> = sessions.taking_direct(account).filter(lacks_room).collect();
+        let streams: Vec<SessionId> =
+            sessions.taking_direct(account).filter(is_api_without_room).collect();
         for id in streams {
             self.stream_room(now.wall_ms, id, room);
         }
     }
 
-    /// Opens one of its user's rooms in a session, and returns whether they can watch it.
+    /// Opens a room in a session without a request from its client. Returns `false`, and opens
+    /// nothing, if the session's user may not watch the room.
     pub(crate) fn stream_room(&mut self, now_ms: u64, id: SessionId, room: RoomId) -> bool {
         let account = self.sessions.account(id);
         if self.check_access(now_ms, account, room, Permission::Watch).is_err() {
@@ -125,7 +136,8 @@ impl Chat {
         }
 
         let name = self.state.name(room).unwrap_or_default().to_owned();
-        // Leaving closes the room only in sessions that opened it earlier.
+        // The room counts as open since the user joined it. A leave closes the room only in
+        // sessions that opened it earlier, so any leave after that join closes it here.
         let since = match self.state.membership(room, account) {
             Some((key, _)) => key.hlc,
             None => Hlc::default(),

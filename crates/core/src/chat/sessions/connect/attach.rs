@@ -1,12 +1,22 @@
-//! Attaching: the first request of a session, with which a new or returning client identifies itself.
+//! Handles the attach: the request with which a new or returning client identifies itself.
 //!
-//! The server first admits the client, as a newcomer or by its token. The attach then goes through each [`Stage`]:
+//! The server first admits the client. A returning client has a token. A *newcomer* has none, and
+//! becomes one of these:
 //!
-//! 1. The server fetches what the client saw at other servers. After a timeout it goes on, and reports the rest as stale.
-//! 2. It writes the requested nickname, and waits to learn whether another account claimed it first.
+//! - a *guest*, which is an account without a password
+//! - an *external member*, whose invitation limits them to certain rooms
+//! - a *visitor*, who connects through a gateway and has no stored account
+//!
+//! The attach then goes through each [`Stage`]. [`Chat::advance`] moves it on when a wait is over.
+//!
+//! 1. The server waits for the events that the client saw at other servers. After a timeout it goes
+//!    on, and the welcome reports what is still missing.
+//! 2. It writes the requested nickname, and waits to learn whether another account claimed it
+//!    first.
 //! 3. It sends the welcome (`welcome.rs`), and delivers what the client missed (`catch_up.rs`).
 //!
-//! Then the session is live. Requests sent in the meantime wait.
+//! Then the session is live. Requests sent in the meantime wait. An error at any point rejects the
+//! whole session, which the request ID [`SESSION`] stands for.
 
 use std::sync::Arc;
 
@@ -39,9 +49,10 @@ use crate::wire::session::{
 /// An attach in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Attaching {
+    /// The client's request, without its token.
     pub(crate) attach: Attach,
     account_origin: AccountOrigin,
-    pub(crate) name: NickIntent,
+    pub(crate) nick_intent: NickIntent,
     /// The events that the client saw elsewhere, which must arrive here first.
     pub(crate) need: Vector,
     pub(crate) stage: Stage,
@@ -63,28 +74,36 @@ pub(crate) enum NickIntent {
     Outdated,
 }
 
-/// The maximum number of unknown logs in a cursor, from server runs that began while this one was
-/// disconnected. Further ones are ignored, and the client receives those messages again.
+/// The maximum number of logs in a client's vector that this server does not know. Such logs come
+/// from server runs that began while this server was disconnected. Further ones are ignored, so the
+/// client receives their messages again.
 const UNKNOWN_LOGS_MAX: usize = 1024;
 /// How long a client should wait before it tries a full server again.
 const SERVER_FULL_RETRY_MS: u32 = 1000;
 /// The number in a generated nickname, such as `guest-123`, is below this.
 const GUEST_NUMBERS: u64 = 1_000_000;
+/// The room ID in an event that belongs to no room, such as a nickname change.
+const NO_ROOM: RoomId = RoomId::new(0);
 
 /// What an attach is waiting for.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Stage {
     /// Waiting, until this deadline, for the events that the client saw elsewhere.
     Fetching(Time),
-    /// Waiting for its name to be durable and confirmed as unique.
+    /// Waiting for the nickname to be on disk, and confirmed as unique.
     Naming,
-    /// Reading what the client missed, up to the vector. The number is the position in the cache of recent entries from
-    /// which delivery continues afterwards.
-    Reading(u64, Arc<Vector>),
+    /// Waiting for the disk to return what the client missed. The welcome has been sent.
+    Reading(
+        /// The position in the cache of recent entries from which delivery continues afterwards.
+        u64,
+        /// The events that the client will have once the read is delivered.
+        Arc<Vector>,
+    ),
 }
 
 impl Attaching {
-    /// When the attach stops waiting for the events that the client saw elsewhere, if it is waiting for them.
+    /// When the attach stops waiting for the events that the client saw elsewhere. Returns `None`
+    /// in the later stages.
     pub(crate) fn deadline(&self) -> Option<Time> {
         match self.stage {
             Stage::Fetching(until) => Some(until),
@@ -93,13 +112,13 @@ impl Attaching {
     }
 }
 
-/// An admitted client.
+/// The result of admitting a client: its account, and what it brings along from earlier sessions.
 pub(super) struct Admitted {
     pub(super) account: AccountId,
     pub(super) credential: Credential,
-    /// The timestamp that its events must exceed.
+    /// The latest timestamp that the client is known to have seen. Its events get later ones.
     pub(super) seen: Hlc,
-    /// See [`Attaching::need`].
+    /// The events that the client saw elsewhere, which must arrive here first.
     pub(super) need: Vector,
 }
 
@@ -114,7 +133,7 @@ impl Admitted {
 struct NickChange {
     account: AccountId,
     account_origin: AccountOrigin,
-    /// See [`Admitted::seen`].
+    /// The timestamp that the nickname's event must exceed.
     seen: Hlc,
     nick: String,
     /// Whether no other account holds the new nickname, as far as this server knows.
@@ -122,34 +141,41 @@ struct NickChange {
     /// The nickname that the account requested before, if any.
     previous: Option<String>,
     /// Whether the previous nickname was released because the guest was away for too long.
-    was_freed: bool,
+    was_released: bool,
 }
 
-/// Whether a returning client asks for a name that its account no longer wants. A client repeats the last name that it
-/// knew, but another device may have changed the name since. The client's cursor tells whether it has seen that change.
+/// Whether a returning client asks for a name that its account no longer wants. A client repeats
+/// the last name that it knew, but another device may have changed the name since. The client's
+/// cursor tells whether it has seen that change.
 fn has_outdated_nick(state: &ReplicatedState, account: AccountId, attach: &Attach) -> bool {
-    let (Some(requested), Some((key, wanted))) = (&attach.nick, state.nick_request(account)) else {
+    let (Some(requested), Some((changed_at, current))) =
+        (&attach.nick, state.nick_request(account))
+    else {
         return false;
     };
-    requested != wanted && !attach.cursor.is_empty() && !attach.cursor.covers(key.event())
+
+    let has_missed_change = !attach.cursor.is_empty() && !attach.cursor.covers(changed_at.event());
+    requested != current && has_missed_change
 }
 
-/// The nickname that an attach should write, or `None` if the account keeps its `current` one. `was_freed` says whether
-/// the current one was released, in which case it has to be written again.
+/// Chooses the nickname that an attach should write. Returns `None` if the account keeps its
+/// `current` one. `was_released` says whether the current one was released because the guest was
+/// away for too long, in which case it has to be written again.
 fn nick_to_write(
     node: &mut Node,
     requested: Option<&str>,
     current: Option<&str>,
-    was_freed: bool,
+    was_released: bool,
 ) -> Option<String> {
     match (requested, current) {
-        // A user named like a mention of the whole room would keep that mention from reaching anyone else.
+        // A user named like a mention of the whole room would keep that mention from reaching
+        // anyone else.
         (Some(requested), None) if is_room_mention(requested) => Some(format!("{requested}_")),
         (Some(requested), None) => Some(requested.to_string()),
         (None, None) => Some(format!("guest-{}", node.rng.below(GUEST_NUMBERS))),
         (_, Some(current)) => {
             let nick = requested.unwrap_or(current);
-            (was_freed || nick != current).then(|| nick.to_string())
+            (was_released || nick != current).then(|| nick.to_string())
         }
     }
 }
@@ -168,8 +194,9 @@ fn validate_attach(attach: &Attach) -> Result<(), Text> {
         validate_nick(nick)?;
     }
 
-    // A suffix can make a room's name longer than users are allowed to type. The client is not
-    // authenticated yet, so the result must not depend on which rooms exist.
+    // Rooms that claim the same name are told apart by a suffix, as in `tea~1a2b3c`. That can make
+    // a name longer than users are allowed to type, so a valid part before the `~` is enough. The
+    // client is not authenticated yet, so the result must not depend on which rooms exist.
     for opened in &attach.rooms {
         let has_valid_base =
             opened.room.rsplit_once('~').is_some_and(|(base, _suffix)| validate_room(base).is_ok());
@@ -180,7 +207,8 @@ fn validate_attach(attach: &Attach) -> Result<(), Text> {
     Ok(())
 }
 
-/// A client's vector, with at most [`UNKNOWN_LOGS_MAX`] of the logs that this server does not know.
+/// Copies a client's vector, but only the first [`UNKNOWN_LOGS_MAX`] of the logs that this server
+/// does not know.
 fn limit_unknown_logs(node: &Node, vector: &Vector) -> Vector {
     let mut unknown_logs = 0;
     vector
@@ -196,14 +224,17 @@ fn limit_unknown_logs(node: &Node, vector: &Vector) -> Vector {
 }
 
 impl Chat {
-    /// Handles a session's first request.
+    /// Handles an attach request: either starts attaching the session, or rejects it.
     pub(crate) fn attach(&mut self, node: &mut Node, now: Now, id: SessionId, mut attach: Attach) {
         if let Some(session) = self.sessions.all.get_mut(&id) {
+            // The client's minor protocol version decides what it can be sent.
             session.client.addressing = RoomAddressing::of(attach.minor);
             session.client.message_updates = attach.minor >= ANNOTATIONS_SINCE;
             session.client.change_status = attach.minor >= CHANGE_STATUS_SINCE;
             session.client.majority = attach.minor >= MAJORITY_SINCE;
             session.client.text_codes = attach.minor >= TEXT_CODES_SINCE;
+
+            // An API session can't also be a gateway session.
             if has_api_token(&attach) {
                 session.gateway = None;
             }
@@ -233,6 +264,7 @@ impl Chat {
         let is_api = credential.api_token.is_some();
         let account_origin =
             if attach.token.is_empty() { AccountOrigin::Created } else { AccountOrigin::Existing };
+        // From here on, the credential stands for the token.
         attach.token = Vec::new();
 
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
@@ -246,24 +278,29 @@ impl Chat {
         session.phase = Phase::Attaching(Box::new(Attaching {
             attach,
             account_origin,
-            name: NickIntent::Wanted,
+            nick_intent: NickIntent::Wanted,
+            // The attach does not wait for the logs of imported history.
             need: need.without_imports(),
             stage: Stage::Fetching(now.time + node.config.timing.attach_wait),
         }));
         self.sessions.index.attach(account, id);
+        // Blocked sessions are checked regularly, which calls `advance`.
         self.sessions.schedule.blocked.insert(id);
 
         if !is_api {
+            // Presence without a room means that the user is online.
             self.presence.enter(account, None);
             self.record_address(now, id);
             if credential.login.is_some() {
-                self.record_login(now, account, None, address);
+                let password_proof = None;
+                self.record_login(now, account, password_proof, address);
             }
         }
         self.advance(node, now, id);
     }
 
-    /// Validates an attach, limits the untrusted values in it, and finds or creates the client's account.
+    /// Validates an attach, limits the untrusted values in it, and finds or creates the client's
+    /// account.
     fn admit(
         &mut self,
         node: &mut Node,
@@ -278,8 +315,8 @@ impl Chat {
         }
         validate_attach(attach).map_err(|reason| refusal(SESSION, ErrorReason::Invalid, reason))?;
 
-        // The client echoes timestamps from another server. That server's clock may be ahead, but by no more than this
-        // server's clock would follow.
+        // The times at which the client opened its rooms may come from another server. That
+        // server's clock may be ahead, but by no more than this server's clock would follow.
         let latest_ms = now.wall_ms.saturating_add(node.clock.lead_max_ms());
         for opened in &mut attach.rooms {
             opened.since = opened.since.min(Hlc::at_ms(latest_ms));
@@ -295,8 +332,8 @@ impl Chat {
         }
     }
 
-    /// Chooses the account ID of a newcomer. They become a visitor if they connect through a gateway, and otherwise a
-    /// guest or an external member.
+    /// Chooses the account ID of a newcomer. They become a visitor if they connect through a
+    /// gateway, and otherwise a guest or an external member.
     fn admit_without_token(
         &mut self,
         node: &mut Node,
@@ -325,13 +362,18 @@ impl Chat {
             return Err(refusal(SESSION, ErrorReason::Full, reason));
         }
 
+        // New accounts share one rate limit on this server.
         if let Err(retry_ms) = self.sessions.rates.guests.take(now.time, 1) {
             let reason = text!("newcomers-busy", "too many new guests are joining at once");
             return Err(busy(SESSION, reason, retry_ms));
         }
 
-        let new_id = if is_external { AccountId::of_external } else { AccountId::of_guest };
-        let account = new_id(now.wall_ms, node.rng.bits128());
+        let random_bits = node.rng.bits128();
+        let account = if is_external {
+            AccountId::of_external(now.wall_ms, random_bits)
+        } else {
+            AccountId::of_guest(now.wall_ms, random_bits)
+        };
         Ok(Admitted::newcomer(account, attach.cursor.clone()))
     }
 
@@ -353,12 +395,13 @@ impl Chat {
             .admit_credential(node, now_ms, token.account, presented)
             .map_err(|(code, reason)| refusal(SESSION, code, reason))?;
 
+        // Both the token and the cursor name events that the client has seen.
         let mut need = limit_unknown_logs(node, &token.vector);
         need.join(&attach.cursor);
         Ok(Admitted { account: token.account, credential, seen: token.hlc, need })
     }
 
-    /// Checks that this server accepts clients.
+    /// Checks that this server accepts clients. A rejection is addressed to `request`.
     pub(crate) fn check_ready(node: &Node, request: RequestId) -> Result<(), RequestRejection> {
         let reason = match node.reported_state() {
             ServerState::Ready | ServerState::Fenced | ServerState::ReadOnly => return Ok(()),
@@ -377,7 +420,7 @@ impl Chat {
         Err(refusal(request, ErrorReason::NotReady, reason))
     }
 
-    /// Advances an attach as far as currently possible.
+    /// Moves an attach on to its next stage, if what it waits for has happened.
     pub(crate) fn advance(&mut self, node: &mut Node, now: Now, id: SessionId) {
         let Some(session) = self.sessions.all.get(&id) else { return };
         let Phase::Attaching(attaching) = &session.phase else { return };
@@ -385,22 +428,25 @@ impl Chat {
             Stage::Fetching(until) => {
                 let has_everything = node.broadcast.durable().covers_all(&attaching.need);
                 let has_timed_out = *until <= now.time;
-                // A fully synced server has nothing left to wait for, whatever the client claims to have seen.
+                // A fully synced server has nothing left to wait for, whatever the client claims to
+                // have seen.
                 if has_everything || has_timed_out || node.is_fully_synced() {
-                    self.name_session(node, now, id);
+                    self.start_naming(node, now, id);
                 }
             }
             Stage::Naming => {
-                let durable = node.broadcast.durable().upto(node.own_log());
-                if session.has_settled(node, durable) {
+                let own_durable_seq = node.broadcast.durable().upto(node.own_log());
+                if session.has_settled(node, own_durable_seq) {
                     self.finish_naming(node, now, id);
                 }
             }
+            // The result of the disk read continues the attach, in `catch_up.rs`.
             Stage::Reading(..) => {}
         }
     }
 
-    /// Continues an attach whose writes have settled: resolves its claim to a nickname, and then welcomes the client.
+    /// Continues an attach whose writes are on disk and have reached the linked servers. Resolves
+    /// its claim to a nickname, and then welcomes the client.
     fn finish_naming(&mut self, node: &mut Node, now: Now, id: SessionId) {
         if let Some(claim) = self.sessions.take_claim(id) {
             // A client that loses the claim is welcomed with its previous name, or with a suffix.
@@ -409,7 +455,8 @@ impl Chat {
             return;
         }
 
-        // A gateway's user is first made known on the linked servers. Other sessions are done at once.
+        // A gateway's user is first made known on the linked servers. Other sessions are done at
+        // once.
         let introduction = GatewayContext::new(self, node, now).introduce(id);
         match introduction {
             Ok(Progress::Done) => self.welcome(node, now, id),
@@ -418,8 +465,9 @@ impl Chat {
         }
     }
 
-    /// Starts the naming stage, and writes the requested nickname if it differs from the account's.
-    fn name_session(&mut self, node: &mut Node, now: Now, id: SessionId) {
+    /// Starts the naming stage. Redeems a newcomer's invitation, and writes the requested nickname
+    /// if it differs from the account's.
+    fn start_naming(&mut self, node: &mut Node, now: Now, id: SessionId) {
         if let Err(rejection) = self.redeem_presented(node, now, id) {
             self.reject_session(node, id, rejection);
             return;
@@ -429,7 +477,9 @@ impl Chat {
         let Phase::Attaching(attaching) = &mut session.phase else { return };
         let account_origin = attaching.account_origin;
         attaching.stage = Stage::Naming;
-        if account_origin == AccountOrigin::Created && session.gateway.is_some() {
+
+        let is_visitor = account_origin == AccountOrigin::Created && session.gateway.is_some();
+        if is_visitor {
             // A visitor's name is not written.
             self.advance(node, now, id);
             return;
@@ -438,36 +488,38 @@ impl Chat {
         let account = session.account;
         let seen = session.causal.seen;
         if has_outdated_nick(&self.state, account, &attaching.attach) {
-            attaching.name = NickIntent::Outdated;
+            attaching.nick_intent = NickIntent::Outdated;
             attaching.attach.nick = None;
         }
 
         let previous = self.state.wanted_nick(account).map(str::to_string);
-        let was_freed = self.state.is_freed(account);
+        let was_released = self.state.is_freed(account);
         let requested = attaching.attach.nick.as_deref();
-        let wanted = nick_to_write(node, requested, previous.as_deref(), was_freed);
-        let is_free =
-            wanted.as_ref().is_some_and(|nick| self.require_free_nick(node, account, nick).is_ok());
+        let new_nick = nick_to_write(node, requested, previous.as_deref(), was_released);
+        let is_free = new_nick
+            .as_ref()
+            .is_some_and(|nick| self.require_free_nick(node, account, nick).is_ok());
 
-        // An account that has a name keeps it if the new one is taken. One without a name needs
-        // one, even with a suffix.
-        if let Some(nick) = wanted
+        // An account that has a name keeps it if the new one is taken. An account without a name
+        // writes the taken one anyway, and is then shown with a suffix.
+        if let Some(nick) = new_nick
             && (is_free || previous.is_none())
         {
             let change =
-                NickChange { account, account_origin, seen, nick, is_free, previous, was_freed };
+                NickChange { account, account_origin, seen, nick, is_free, previous, was_released };
             if let Err(rejection) = self.write_attach_nick(node, now, id, change) {
                 self.reject_session(node, id, rejection);
                 return;
             }
         } else {
+            // A guest who is away for too long expires, so record that they were here.
             self.record_visit(node, now, account);
         }
         self.advance(node, now, id);
     }
 
-    /// Writes an attach's nickname and claims it. If that is not possible now, an existing account attaches with its
-    /// current name.
+    /// Writes an attach's nickname and claims it. If that is not possible now, an existing account
+    /// attaches with its current name.
     ///
     /// # Errors
     /// The account is new, and this server refuses writes.
@@ -478,7 +530,7 @@ impl Chat {
         id: SessionId,
         change: NickChange,
     ) -> Result<(), RequestRejection> {
-        let NickChange { account, account_origin, seen, nick, is_free, previous, was_freed } =
+        let NickChange { account, account_origin, seen, nick, is_free, previous, was_released } =
             change;
         let is_new_account = account_origin == AccountOrigin::Created;
         if let Err(rejection) = Self::check_writable(node, SESSION) {
@@ -486,10 +538,16 @@ impl Chat {
         }
 
         // Charge as for a nickname change, or reattaching would allow free writes.
-        if !is_new_account && self.sessions.pay(now, id, SESSION, cost::WRITE).is_err() {
-            return Ok(());
+        if !is_new_account {
+            let payment = self.sessions.pay(now, id, SESSION, cost::WRITE);
+            if payment.is_err() {
+                return Ok(());
+            }
         }
-        let Ok(after) = self.min_timestamp(node, now, seen, RegisterKey::Nick(account)) else {
+
+        // This fails if the current nickname was written by a clock that is far ahead.
+        let Ok(min_timestamp) = self.min_timestamp(node, now, seen, RegisterKey::Nick(account))
+        else {
             return Ok(());
         };
 
@@ -498,7 +556,8 @@ impl Chat {
         let body = Body::Nick(Nick { nick: nick.clone(), before });
 
         // A name is short, so its event always fits.
-        if let Ok(key) = node.append(now, after, (RoomId::new(0), account, mid), &body) {
+        let appended = node.append(now, min_timestamp, (NO_ROOM, account, mid), &body);
+        if let Ok(key) = appended {
             self.sessions.await_own(id, key);
             if is_free {
                 let claim = NickClaim { name: nick, event: key.event(), before: previous };
@@ -506,7 +565,7 @@ impl Chat {
             }
         }
 
-        if is_new_account || was_freed {
+        if is_new_account || was_released {
             self.start_guest_expiry(node, now, account);
         }
         Ok(())

@@ -1,8 +1,11 @@
-//! The welcome that completes an attach.
+//! Builds and sends the welcome, which is the response to an attach.
 //!
-//! A returning client lists the rooms that it had open. The server reopens those that the user can still read, and the
-//! welcome reports why the others are closed. It also carries a new token, and names the events that the client has seen
-//! but this server lacks. After the welcome, `catch_up.rs` delivers what the client missed.
+//! A returning client lists the rooms that it had open. The server reopens those that the user can
+//! still read, and the welcome reports why the others are closed. It also carries a new token, and
+//! names the *stale* logs, in which the client has seen events that this server lacks. After the
+//! welcome, `catch_up.rs` delivers what the client missed.
+//!
+//! A few updates accompany the welcome, with details that it has no fields for.
 
 use std::sync::Arc;
 
@@ -25,8 +28,18 @@ use crate::wire::session::{
     CLIENT_MINOR, ClosedWhy, Item, Opened, OpenedRoom, REMOVALS_SINCE, RoomClosed, Welcome,
 };
 
-/// For each log in which this server lacks events that the client has seen, the log's origin and the number of those
-/// events.
+/// What a name resolves to for an external member, if its room is hidden from them or doesn't
+/// exist.
+const NO_ROOM: RoomId = RoomId::new(0);
+
+/// The outcome for the rooms that a returning client had open.
+struct ReopenedRooms {
+    open: Vec<OpenedRoom>,
+    closed: Vec<RoomClosed>,
+}
+
+/// Lists the logs in which the client has seen more (`need`) than is on this server's disk
+/// (`durable`). Each is given by its origin and the number of missing events.
 fn stale_logs(node: &Node, durable: &Vector, need: &Vector) -> Vec<(Origin, u64)> {
     let mut stale = Vec::new();
     for (log, upto) in need.iter() {
@@ -34,7 +47,8 @@ fn stale_logs(node: &Node, durable: &Vector, need: &Vector) -> Vec<(Origin, u64)
         if missing > 0 {
             stale.push((log.origin, missing));
         } else if node.broadcast.is_forked(log) {
-            // The local events under these IDs may belong to the other branch of the fork.
+            // A forked log has two different versions, and the client may have seen the other one.
+            // So it is reported as missing at least one event.
             stale.push((log.origin, 1));
         }
     }
@@ -44,18 +58,19 @@ fn stale_logs(node: &Node, durable: &Vector, need: &Vector) -> Vec<(Origin, u64)
 impl Chat {
     /// Reopens an attaching session's rooms, sends its welcome, and starts to read what it missed.
     pub(crate) fn welcome(&mut self, node: &mut Node, now: Now, id: SessionId) {
-        let position = self.sessions.recent.entries.end();
+        // The catch-up delivers the recent entries that are cached from this position on.
+        let cache_position = self.sessions.recent.entries.end();
         let durable = node.broadcast.durable().clone();
         let shown = self.withheld.shown(&durable);
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
         let Phase::Attaching(attaching) = &mut session.phase else { return };
-        attaching.stage = Stage::Reading(position, shown);
+        attaching.stage = Stage::Reading(cache_position, shown);
 
-        let Attaching { attach, name: nick_intent, need, .. } = (**attaching).clone();
+        let Attaching { attach, nick_intent, need, .. } = (**attaching).clone();
         let account = session.account;
         let token = session.token(node, node.broadcast.not_everywhere());
 
-        let (rooms, closed) = self.reopen_rooms(node, now, id, &attach.rooms);
+        let ReopenedRooms { open: rooms, closed } = self.reopen_rooms(node, now, id, &attach.rooms);
         for room in &rooms {
             let open_room =
                 OpenRoom { name: room.name.clone(), since: room.since, newest: Key::MIN };
@@ -66,6 +81,8 @@ impl Chat {
         let stale = stale_logs(node, &durable, &need);
         let lacked = need.iter().filter(|(log, upto)| durable.upto(*log) < *upto).collect();
         let clock_ms = node.clock.client_time_ms(now);
+
+        // An event stream of the HTTP API lists no rooms, and gets all of its account's instead.
         self.start_stream(clock_ms, id);
 
         for closed_room in &closed {
@@ -91,16 +108,17 @@ impl Chat {
             session.nick = nick;
             session.causal.lacked = lacked;
             session.causal.welcomed_ms = clock_ms;
-            // The token's vector is sent with the first entries.
+            // The welcome doesn't advance the client's cursor. The token after the catch-up does.
             session.causal.token_vector = Arc::default();
         }
 
         self.deliver_welcome(node, id, welcome, nick_intent);
         GatewayContext::new(self, node, now).welcomed(id);
-        self.read_missed(node, now, id, account, &attach, position);
+        self.read_missed(node, now, id, account, &attach, cache_position);
     }
 
-    /// Sends the details about a closed room that the welcome has no fields for. `minor` is the client's version.
+    /// Sends the details about a closed room that the welcome has no fields for. `minor` is the
+    /// client's minor protocol version.
     fn explain_closed_room(
         &mut self,
         node: &mut Node,
@@ -110,7 +128,9 @@ impl Chat {
         minor: u16,
         closed: &RoomClosed,
     ) {
-        // If the reason is the server's own refusal and not a moderator's words, the client can translate it.
+        // If the reason is the server's own refusal and not a moderator's words, send the code by
+        // which the client can translate it. Building the refusal again shows which of the two it
+        // is.
         if let ClosedWhy::Kicked { reason, .. } = &closed.why
             && let Err(denied) = self.check_access(now_ms, account, closed.room, Permission::Watch)
         {
@@ -139,11 +159,14 @@ impl Chat {
         nick_intent: NickIntent,
     ) {
         let account = welcome.account;
-        let cut_off =
+        // This is `Some` if this server is cut off and the client understands that. It names the
+        // servers that the client could move to.
+        let cut_off_status =
             if self.sessions.knows_majority(id) { self.announced.cut_off_status() } else { None };
 
-        // A client sends its messages as soon as it is welcomed, unless it knows that it should look elsewhere first.
-        if let Some(status) = &cut_off
+        // A client sends its messages as soon as it is welcomed, unless it knows that it should
+        // look for another server first. So it also gets the status before the welcome.
+        if let Some(status) = &cut_off_status
             && !self.sessions.is_gateway(id)
             && !self.sessions.is_api(id)
         {
@@ -152,14 +175,17 @@ impl Chat {
 
         self.deliver_answer(node, vec![id], Item::Welcome(welcome));
         if nick_intent == NickIntent::Outdated {
-            // Without being told its new name, the client would send the old one to the next server too.
+            // Without being told its new name, the client would send the old one to the next server
+            // too.
             let named = self.named(SESSION, account);
             self.deliver_answer(node, vec![id], named);
         }
         self.send_listeners_and_sites(node, id);
 
+        // The client takes unreplicated restrictions, such as bans, along to its next server. It
+        // gets those that its user made and, if it is about to move, those in its rooms.
         restrictions::hand_over_to_author(self, node, id);
-        if let Some(status) = &cut_off {
+        if let Some(status) = &cut_off_status {
             restrictions::hand_over_before_moving(self, node, &[id]);
             self.send_update(node, vec![id], status);
         }
@@ -180,15 +206,15 @@ impl Chat {
         }
     }
 
-    /// Splits the rooms that a client claims to have open into those reopened here and those
-    /// closed, with reasons.
+    /// Decides which of the rooms that a client claims to have open can stay open, and why the
+    /// others are closed. The caller opens them in the session.
     fn reopen_rooms(
         &mut self,
         node: &Node,
         now: Now,
         id: SessionId,
         opened: &[Opened],
-    ) -> (Vec<OpenedRoom>, Vec<RoomClosed>) {
+    ) -> ReopenedRooms {
         let account = self.sessions.account(id);
         let latest_timestamp = node.clock.last();
         let now_ms = node.clock.client_time_ms(now);
@@ -196,9 +222,11 @@ impl Chat {
         let mut rooms: Vec<OpenedRoom> = Vec::new();
         let mut closed = Vec::new();
         for Opened { room: name, since } in opened {
+            // The protocol reports a deleted room as a kick by nobody.
             if let Some(room) = self.state.deleted_since(name, *since)
                 && !self.state.hides_room(account, room)
             {
+                // An older client derives a room's ID from its name, and needs that ID translated.
                 self.record_alias(id, room, name);
                 let reason = ClosedWhy::Kicked { by: String::new(), reason: DELETED_REASON.into() };
                 closed.push(RoomClosed { room, name: name.clone(), why: reason });
@@ -211,41 +239,48 @@ impl Chat {
                 continue;
             }
 
-            let reason = match self.state.membership(room, account) {
-                // The user left, and their server died before telling this client. A timestamp that this server's
-                // clock has not reached is ignored, because it says nothing about when they left.
-                Some((key, Membership::Left))
-                    if *since < key.hlc && key.hlc <= latest_timestamp =>
-                {
-                    Some(ClosedWhy::Left)
+            // The user may have left after opening the room, at a server that died before telling
+            // this client. A timestamp that this server's clock has not reached is ignored, because
+            // it says nothing about when they left.
+            let has_left_since = match self.state.membership(room, account) {
+                Some((left_at, Membership::Left)) => {
+                    *since < left_at.hlc && left_at.hlc <= latest_timestamp
                 }
+                _ => false,
+            };
+            let reason = if has_left_since {
+                Some(ClosedWhy::Left)
+            } else {
                 // A removed user must rejoin first, whatever time the client claims.
-                _ => self.reopen_denial(now_ms, account, room, name),
+                self.reopen_denial(now_ms, account, room, name)
             };
 
             if let Some(reason) = reason {
-                // A room that is hidden from an external member resolves to none, but their client closes rooms by ID.
-                let room = if room == RoomId::new(0) { RoomId::public(name) } else { room };
+                // A client closes rooms by ID, but the real ID of a room that is hidden from an
+                // external member is not resolved. They get the ID that derives from the name.
+                let room = if room == NO_ROOM { RoomId::public(name) } else { room };
                 closed.push(RoomClosed { room, name: name.clone(), why: reason });
                 continue;
             }
             rooms.push(self.opened_room(id, room, name, *since));
         }
-        (rooms, closed)
+        ReopenedRooms { open: rooms, closed }
     }
 
-    /// Opens a room in a session, and makes its account present there.
+    /// Opens a room in a session, and makes its user present there unless it is an API session.
     pub(crate) fn enter_room(&mut self, id: SessionId, room: RoomId, open_room: OpenRoom) {
         let Some(account) = self.sessions.all.get(&id).map(|session| session.account) else {
             return;
         };
-        if self.sessions.open(id, room, open_room) && !self.sessions.is_api(id) {
+
+        let is_newly_open = self.sessions.open(id, room, open_room);
+        if is_newly_open && !self.sessions.is_api(id) {
             self.presence.enter(account, Some(room));
         }
     }
 
-    /// Describes an open room to a session. The room is reported under the session's alias for it, or else its current
-    /// name, or else `name`.
+    /// Describes an open room for a client. The room is reported under the name by which an older
+    /// client knows it (its alias), or else its current name, or else `name`.
     pub(crate) fn opened_room(
         &self,
         id: SessionId,
