@@ -1,10 +1,14 @@
 //! [`RequestContext`], which is a request handler's only access to the server.
 //!
-//! This file identifies the requester and checks their permissions. Each file in the `context` folder adds the methods
-//! for one further subject. Operations that need a session's private state are defined with that state, such as
-//! claiming a name in `auth/nick_claims.rs`.
+//! The *requester* is the user whose session sent the request. This file identifies them, finds the
+//! rooms that they name, and checks their permissions. Each file in the `context` folder adds the
+//! methods for one further subject, except that `commit.rs` defines [`CommitContext`], for handlers
+//! of persisted events. Operations that need a session's private state are defined with that state,
+//! such as claiming a name in `auth/nick_claims.rs`.
 //!
-//! A *room reference* is the string by which a request names a room, either by name or by ID.
+//! A *room reference* is the string by which a request names a room: either its name, or its ID and
+//! name as `#ID name`. A check fails with a [`Refusal`], which is the error for the client, or with
+//! [`Denied`], which is the reason before it has been put into words.
 
 mod apps;
 mod calls;
@@ -36,7 +40,7 @@ use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::Now;
 use crate::wire::session::{ErrorReason, Request, id_and_name};
 
-/// A request being executed, and a feature's access to the server.
+/// A request that is being executed, and its handler's access to the server.
 pub(crate) struct RequestContext<'a> {
     pub(super) chat: &'a mut Chat,
     pub(super) node: &'a mut Node,
@@ -51,11 +55,13 @@ pub(crate) struct RequestContext<'a> {
     pub(crate) raw_request: &'a Request,
     /// What is known about the message that the request refers to. See [`Self::find_message`].
     pub(crate) lookup: MessageLookup,
+    /// Which actions the request may record in the audit log.
     pub(crate) audit_filter: AuditFilter,
 }
 
 impl<'a> RequestContext<'a> {
-    /// Continues a request after a disk read. The resumed request can't write to the audit log.
+    /// Builds the context in which a request continues after a disk read. The resumed request can't
+    /// write to the audit log.
     pub(crate) fn resume(
         chat: &'a mut Chat,
         node: &'a mut Node,
@@ -92,7 +98,8 @@ impl RequestContext<'_> {
         self.chat.nick_of(account)
     }
 
-    /// Looks up an account by nickname, with or without a leading `@`.
+    /// Looks up an account by nickname, with or without a leading `@`. An account that is hidden
+    /// from the requester is not found.
     pub(crate) fn account_named(&self, nick: &str) -> Result<AccountId, Refusal> {
         let bare_nick = nick.strip_prefix('@').unwrap_or(nick);
         self.state().account_for(self.account(), bare_nick).ok_or_else(|| {
@@ -100,7 +107,7 @@ impl RequestContext<'_> {
         })
     }
 
-    /// Resolves a room name, whether or not the room exists.
+    /// The ID of the room with this name. If no such room exists, returns the ID that it would get.
     pub(crate) fn room_of(&mut self, name: &str) -> Result<RoomId, Refusal> {
         self.chat.room_of(self.node, self.id, name)
     }
@@ -113,35 +120,40 @@ impl RequestContext<'_> {
         self.chat.resolve_room(self.node, self.id, room_ref)
     }
 
-    /// Resolves a room reference, if the requester is allowed to know of the room.
+    /// Resolves a room reference to an existing room that the requester is allowed to know of.
     pub(crate) fn room(&mut self, room_ref: &str) -> Result<RoomId, Refusal> {
         let (room, name) = self.resolve_room(room_ref)?;
-        let is_by_name = name == room_ref;
-        let unknown =
-            || if is_by_name { access::no_such_room(name) } else { access::no_such_room_id() };
 
         // A room that is hidden from the requester gets the same refusal as one that doesn't exist.
-        self.state().name(room).ok_or_else(unknown)?;
-        self.check_access(room, Permission::Find).map_err(|denied| match denied {
-            Denied::Unknown => unknown(),
-            denied => denied.to_refusal(name, Permission::Find),
-        })?;
-        Ok(room)
+        let is_by_name = name == room_ref;
+        let not_found =
+            || if is_by_name { access::no_such_room(name) } else { access::no_such_room_id() };
+        if self.state().name(room).is_none() {
+            return Err(not_found());
+        }
+
+        match self.check_access(room, Permission::Find) {
+            Ok(()) => Ok(room),
+            Err(Denied::Unknown) => Err(not_found()),
+            Err(denied) => Err(denied.to_refusal(name, Permission::Find)),
+        }
     }
 
-    /// The name of a room that exists.
+    /// A room's current name. Fails if the room doesn't exist.
     pub(crate) fn name_of(&self, room: RoomId) -> Result<String, Refusal> {
         self.state().name(room).map(str::to_string).ok_or_else(access::no_such_room_id)
     }
 
-    /// Checks the requester's permission in a room given by ID.
+    /// Checks that a room exists, and that the requester has a permission in it.
     pub(crate) fn authorize(&self, room: RoomId, permission: Permission) -> Result<(), Refusal> {
-        self.state().name(room).ok_or_else(access::no_such_room_id)?;
+        if self.state().name(room).is_none() {
+            return Err(access::no_such_room_id());
+        }
         self.check_access(room, permission)
             .map_err(|denied| denied.to_refusal_by_id(self.state(), room, permission))
     }
 
-    /// Resolves a room reference and checks the requester's permission in it.
+    /// Resolves a room reference, and checks that the requester has a permission in that room.
     pub(crate) fn authorize_named(
         &mut self,
         room_ref: &str,
@@ -155,22 +167,24 @@ impl RequestContext<'_> {
         Ok(room)
     }
 
-    /// Checks that both the requester's account and their login allow a permission.
+    /// Checks that both the requester's account and the way that they logged in allow a permission.
     fn check_access(&self, room: RoomId, permission: Permission) -> Result<(), Denied> {
         let account = self.account();
         self.chat.check_access(self.clock_ms(), account, room, permission)?;
 
+        // The cluster's owner has a few permissions that otherwise need a role in the room itself.
+        // Without that role, they need a full login to use them, rather than an app password.
         let login_allows = access::role_suffices(self.state(), room, account, permission)
             || self.actor().scope.is_full();
         if login_allows { Ok(()) } else { Err(Denied::LimitedLogin) }
     }
 
-    /// The access rules, including removals that are not on disk yet.
+    /// The access rules, which also take account of kicks and bans that are not on disk yet.
     pub(crate) const fn access(&self) -> LiveAccess<'_> {
         self.chat.access()
     }
 
-    /// Checks any account's permission in a room, whatever its login.
+    /// Checks any account's permission in a room, regardless of how its user logged in.
     pub(crate) fn check_access_of(
         &self,
         account: AccountId,
@@ -180,7 +194,8 @@ impl RequestContext<'_> {
         self.chat.check_access(self.clock_ms(), account, room, permission)
     }
 
-    /// Checks that the requester may write to a user.
+    /// Checks that the requester may send direct messages to a user. Returns the proof of that,
+    /// which names their conversation.
     pub(crate) fn permit_direct(&self, recipient: AccountId) -> Result<Writable, Refusal> {
         self.chat.permit_direct(self.account(), recipient)
     }
@@ -190,20 +205,23 @@ impl RequestContext<'_> {
         self.chat.sessions.has_open(self.id, room)
     }
 
-    /// Whether a user is currently banned from a room, by account or by a mask.
+    /// Whether a user is currently banned from a room, either by account or by a mask, which is an
+    /// IRC-style pattern of banned users.
     pub(crate) fn is_banned(&self, room: RoomId, account: AccountId) -> bool {
         let removal = access::removal_of(self.state(), self.clock_ms(), account, room);
         removal.is_some_and(|removal| removal.ban.is_some())
             || access::is_banned_by_mask(self.state(), room, account)
     }
 
-    /// The address part of a new ban: see [`crate::chat::addresses`].
+    /// The address ban to store with a new ban of `account`, which keeps out new accounts from the
+    /// same IP address. Returns `None` if the user's address is unknown or shared.
     pub(crate) fn new_address_ban(&self, room: RoomId, account: AccountId) -> Option<AddressBan> {
         self.chat.new_address_ban(self.clock_ms(), room, account)
     }
 
-    /// The Unix millisecond from which an address ban applies to the requester in a room, or `None` if there is no
-    /// such ban. It is returned even if they have been admitted since.
+    /// The start of the address ban that applies to the requester in a room, in Unix milliseconds,
+    /// or `None` if there is none. The ban is reported even if they have since been admitted to the
+    /// room.
     pub(crate) fn address_banned_since(&self, room: RoomId) -> Option<u64> {
         self.chat.access().address_banned_since(self.clock_ms(), room, self.account())
     }
@@ -213,6 +231,7 @@ impl RequestContext<'_> {
     /// or refusing because something is missing.
     pub(crate) fn is_caught_up(&self) -> bool {
         let Some(session) = self.chat.sessions.all.get(&self.id) else { return false };
+        // `lacked` is what the client had seen but this server did not have at its welcome.
         self.node.broadcast.durable().covers_all(&session.causal.lacked)
     }
 }

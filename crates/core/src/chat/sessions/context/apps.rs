@@ -1,4 +1,8 @@
-//! Apps: their connections, and what is waiting to be sent to them.
+//! The methods of [`RequestContext`] through which a request handler talks to apps.
+//!
+//! An *app* is a program with an account of its own. An *interaction* is a user's command to an
+//! app, or a click on one of its buttons. An app receives interactions either over a socket that it
+//! keeps open to one of the servers, or as HTTP requests to its *request URL*.
 
 use chatty_protocol::features::apps::AppSocket;
 
@@ -9,30 +13,35 @@ use crate::types::id::AccountId;
 use crate::wire::frame::RawEphemeral;
 
 impl RequestContext<'_> {
-    /// An app's socket. It counts as closed if the server that recorded it has gone.
+    /// The stored state of an app's socket. The socket counts as closed if the server that stored
+    /// this state has restarted or can't be reached.
     pub(crate) fn app_socket(&self, app: AccountId) -> AppSocket {
         apps::socket(self.state(), self.node, app)
     }
 
-    /// Delivers an event about an app to the sessions on every server.
+    /// Delivers an interaction to an app, or an app's answer to a user. The event goes to the
+    /// sessions of its account, on this server and on all others.
     pub(crate) fn deliver_app_event(&mut self, event: RawEphemeral) {
         apps::interact::deliver(self.chat, self.node, self.now, &event);
         self.broadcast(event);
     }
 
-    /// How many commands and clicks are waiting to be sent to request URLs.
+    /// The number of interactions that are waiting to be sent to request URLs.
     pub(crate) const fn queued_app_requests(&self) -> usize {
         self.chat.app_requests.len()
     }
 
+    /// Queues an interaction, which this server then sends to the app's request URL.
     pub(crate) fn queue_app_request(&mut self, request: AppRequest) {
         self.chat.app_requests.push(request);
     }
 
+    /// The recent interactions. An app can answer these even in a room where it can't post.
     pub(crate) const fn interactions(&self) -> &RecentInteractions {
         &self.chat.interactions
     }
 
+    /// Like [`Self::interactions`], for recording one.
     pub(crate) const fn interactions_mut(&mut self) -> &mut RecentInteractions {
         &mut self.chat.interactions
     }

@@ -1,4 +1,5 @@
-//! The calls that this server takes part in.
+//! The methods of [`RequestContext`] through which a request handler reads and changes the state of
+//! voice and video calls. That state is kept by [`Calls`], and each call belongs to a conversation.
 
 use chatty_protocol::features::call::JoinCall;
 
@@ -7,10 +8,12 @@ use crate::chat::calls::{self, Calls};
 use crate::types::id::RoomId;
 
 impl RequestContext<'_> {
+    /// Who is in which call, as far as this server knows.
     pub(crate) const fn calls(&self) -> &Calls {
         &self.chat.calls
     }
 
+    /// Like [`Self::calls`], for changing that state.
     pub(crate) const fn calls_mut(&mut self) -> &mut Calls {
         &mut self.chat.calls
     }
@@ -20,6 +23,7 @@ impl RequestContext<'_> {
         calls::watch(self.chat, self.node, self.now, self.id);
     }
 
+    /// Adds the requesting session to the call that `join` names.
     pub(crate) fn join_call(&mut self, join: &JoinCall) {
         let account = self.account();
         let now_ms = self.clock_ms();

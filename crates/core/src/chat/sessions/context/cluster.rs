@@ -1,6 +1,12 @@
 //! The methods of [`RequestContext`] through which a request handler learns about the cluster: its
-//! servers, which events they have, and the secrets and addresses that go into links such as
+//! servers, which events they have, and the secrets and URLs that go into links such as
 //! invitations.
+//!
+//! "Link" has two meanings here. Two servers are *linked* while they have a connection to each
+//! other. A link that has a secret is a URL for a user to open.
+//!
+//! This server *relies on* the servers that it waits for in operations that need all of them. Those
+//! are all servers except the ones at other sites that have no vote.
 
 use std::sync::Arc;
 
@@ -19,7 +25,8 @@ use crate::types::token::TokenKey;
 use crate::types::vector::Vector;
 use crate::wire::session::ServerState;
 
-/// The key derivation context for new secrets.
+/// The label under which new secrets are derived from the cluster's key. It keeps them distinct
+/// from everything else that the key signs.
 const SECRET_CONTEXT: &str = "chatty 1 secrets of links";
 
 impl RequestContext<'_> {
@@ -27,11 +34,12 @@ impl RequestContext<'_> {
         self.node.config.me.cluster
     }
 
+    /// The cluster's servers.
     pub(crate) fn members(&self) -> &Members {
         self.node.members()
     }
 
-    /// The current roster, unless the cluster has none yet.
+    /// The ID of the current roster, or `None` if the cluster has none yet.
     pub(crate) fn roster_id(&self) -> Option<RosterId> {
         self.node.membership.roster().map(|roster| roster.id)
     }
@@ -41,11 +49,12 @@ impl RequestContext<'_> {
         self.node.links.len()
     }
 
-    /// Whether this server may lack recent events, because it is still catching up or a link is
-    /// down.
+    /// Whether this server may lack recent events, because it is not ready, for example while it
+    /// catches up, or is not linked to every other server.
     pub(crate) fn may_be_outdated(&self) -> bool {
-        self.node.reported_state() != ServerState::Ready
-            || self.link_count() + 1 < self.members().all.len()
+        let is_ready = self.node.reported_state() == ServerState::Ready;
+        let linked_and_self = self.link_count() + 1;
+        !is_ready || linked_and_self < self.members().all.len()
     }
 
     /// The events on this server's disk.
@@ -58,7 +67,8 @@ impl RequestContext<'_> {
         self.node.broadcast.on_disk_of(server, event.log) >= event.seq
     }
 
-    /// Whether a page of history from this server can be reported as complete.
+    /// Whether this server has everything that any server had on disk a short while ago, so that a
+    /// page of history from it can be reported as complete.
     pub(crate) fn is_history_complete(&self) -> bool {
         self.chat.is_complete(self.node, self.now)
     }
@@ -68,30 +78,34 @@ impl RequestContext<'_> {
         self.chat.has_all_replicated(self.node, self.now)
     }
 
-    /// The key that hashes secrets for storage.
+    /// The cluster's secret key, which signs tokens and hashes secrets for storage.
     pub(crate) fn token_key(&self) -> &TokenKey {
         &self.node.config.token_key
     }
 
-    /// The owner pass in a link's secret, if it belongs to this cluster.
+    /// Verifies the secret of an owner link, which makes its user the cluster's owner, and returns
+    /// its contents. Returns `None` if it is not an owner link of this cluster.
     pub(crate) fn pass(&self, secret: &Secret) -> Option<OwnerPass> {
         OwnerPass::open(secret, self.token_key(), self.node.config.me.cluster)
     }
 
-    /// A secret that only the requester learns. A retry yields the same one on any server.
+    /// Generates a secret for a new link. It is derived from the requester's account and the
+    /// request's change ID, so a retry yields the same secret on any server.
     pub(crate) fn new_secret(&self) -> Secret {
-        let seed = [self.account().to_bytes(), self.mid.unwrap_or_default().to_bytes()].concat();
-        Secret::of(&self.token_key().sign(SECRET_CONTEXT, &seed).to_be_bytes())
+        let mid = self.mid.unwrap_or_default();
+        let seed = [self.account().to_bytes(), mid.to_bytes()].concat();
+        let signature = self.token_key().sign(SECRET_CONTEXT, &seed);
+        Secret::of(&signature.to_be_bytes())
     }
 
-    /// The links with a secret, one for each way to reach the cluster.
+    /// Builds the links that carry a secret, one for each URL at which users reach the cluster.
     pub(crate) fn links(&self, purpose: LinkPurpose, secret: &Secret) -> Vec<Secret> {
-        let base_urls = self.chat.public_urls.iter().map(String::as_str);
-        let base_urls = base_urls.chain(self.chat.listeners.main_web_address());
+        let public_urls = self.chat.public_urls.iter().map(String::as_str);
+        let base_urls = public_urls.chain(self.chat.listeners.main_web_address());
         base_urls.map(|base_url| link(base_url, purpose, secret)).collect()
     }
 
-    /// The link to this server's own web app, if it has one.
+    /// Builds a link with a secret to this server's own web app. Returns `None` if it serves none.
     pub(crate) fn local_link(&self, purpose: LinkPurpose, secret: &Secret) -> Option<Secret> {
         let address = self.chat.listeners.web_address(&self.node.config.me.slot)?;
         Some(link(address, purpose, secret))
@@ -108,12 +122,12 @@ impl RequestContext<'_> {
         self.chat.invitations.record(invitation, account);
     }
 
-    /// The problems of this server and its linked peers.
+    /// The problems that this server and its linked peers report to the operator.
     pub(crate) fn problems(&self) -> Vec<Problem> {
         self.chat.problems.all()
     }
 
-    /// The findings that are not problems yet.
+    /// What the servers' self-checks have found that does not count as a problem yet.
     pub(crate) fn warnings(&self) -> Vec<Problem> {
         self.chat.problems.warnings()
     }
@@ -129,13 +143,14 @@ impl RequestContext<'_> {
         self.node.has_quorum()
     }
 
-    /// Whether a cut-off server's clients would be better off here: this server is part of a
-    /// working majority, and has the events in `needs` on its disk.
+    /// Whether a client of a cut-off server would be better off here. That is so if this server is
+    /// part of a working majority, and has the events that the client `needs` on its disk.
     pub(crate) fn confirms_majority(&self, needs: &Vector) -> bool {
         self.node.confirms_majority() && self.node.broadcast.durable().covers_all(needs)
     }
 
-    /// Whether this server is linked to all others, apart from sites without a vote.
+    /// Whether every server that this one relies on is reachable, and has announced which events it
+    /// has.
     pub(crate) fn is_linked_to_all(&self) -> bool {
         self.node.relied_links().all(|(link, _)| self.node.broadcast.has_announced(*link))
             && self.missing_servers().is_empty()
@@ -149,24 +164,32 @@ impl RequestContext<'_> {
     /// Whether every server that this one relies on is known to have an event.
     pub(crate) fn is_everywhere(&self, event: EventId) -> bool {
         let members = self.node.members();
-        members.all.iter().all(|server| {
-            !members.relies_on(&server.name) || self.is_on_disk_of(&server.name, event)
-        })
+        let mut relied_on = members.all.iter().filter(|server| members.relies_on(&server.name));
+        relied_on.all(|server| self.is_on_disk_of(&server.name, event))
     }
 
-    /// Whether a first-write-wins register is final: its event is on a majority of disks and on all
-    /// linked servers, and this server has everything that they had by then. Any earlier write is
-    /// therefore known here.
+    /// Whether a first-write-wins register has its final value, because any earlier write would be
+    /// known here by now. Returns `false` if the register has not been written.
     pub(crate) fn is_settled(&self, register: &RegisterKey) -> bool {
         let Some(event) = self.state().written_by(register).map(Key::event) else { return false };
-        let events: Vector = [(event.log, event.seq)].into_iter().collect();
+        let write: Vector = [(event.log, event.seq)].into_iter().collect();
         let broadcast = &self.node.broadcast;
 
-        // A disk that was rolled back does not count here either.
+        // The write must be on the disks of a majority.
+        if broadcast.not_replicated(&write) != 0 {
+            return false;
+        }
+
+        // Each linked server that this one relies on must have it too, unless its disk was rolled
+        // back to an older state.
         let is_counted = |peer: &&Peer| peer.standing != DiskHealth::RolledBack;
-        let mut linked = self.node.relied_links().map(|(_, peer)| peer).filter(is_counted);
-        broadcast.not_replicated(&events) == 0
-            && linked.all(|peer| broadcast.missing_on(&peer.slot, &events) == 0)
-            && broadcast.durable().covers_all(&broadcast.claimed_by_relied().without_imports())
+        let mut peers = self.node.relied_links().map(|(_, peer)| peer).filter(is_counted);
+        if !peers.all(|peer| broadcast.missing_on(&peer.slot, &write) == 0) {
+            return false;
+        }
+
+        // This server must have everything that they had by then, which includes any earlier write.
+        let held_by_peers = broadcast.claimed_by_relied().without_imports();
+        broadcast.durable().covers_all(&held_by_peers)
     }
 }

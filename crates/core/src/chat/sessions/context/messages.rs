@@ -1,4 +1,15 @@
-//! Messages, and what is added to them or announced about them.
+//! The methods of [`RequestContext`] through which a request handler writes messages and
+//! annotations, decides which messages may be shown, and announces typing.
+//!
+//! - To *append* is to add an event to this server's log. Later responses to the requester then
+//!   wait until the event is on disk.
+//! - A *note* is a poll's vote, its closing or a link preview, stored as an annotation.
+//! - A *plan* is a scheduled message or a reminder.
+//! - An *access change* is an event that may end someone's access, such as a ban. A message names
+//!   the access changes that precede it, and is *withheld* by a server that lacks one of them: see
+//!   `delivery/withheld.rs`.
+//! - A *marker* is a register that is written at the first use of a feature. It keeps servers that
+//!   are too old for that feature out of the cluster.
 
 use std::sync::Arc;
 
@@ -24,21 +35,18 @@ use crate::types::vector::Vector;
 use crate::wire::session::{ErrorReason, Level, Line, Request, Send, Target};
 
 impl RequestContext<'_> {
-    /// Handles the request as a message, whose ID is the request's ID for the change.
+    /// Sends a message from the requester, as if this request had been a `Send`. The request's
+    /// change ID becomes the message's ID, and `level` is how durable it must be before it is
+    /// acknowledged. Does nothing unless this is a feature request.
     pub(crate) fn send_message(&mut self, to: Target, text: String, level: Level, extras: Extras) {
-        if let Request::Feature(feature_request) = self.raw_request {
-            let send = Send {
-                request: feature_request.request,
-                to,
-                mid: feature_request.mid,
-                text,
-                level,
-            };
-            self.chat.send_request(self.node, self.now, self.id, send, extras);
-        }
+        let Request::Feature(feature_request) = self.raw_request else { return };
+
+        let send =
+            Send { request: feature_request.request, to, mid: feature_request.mid, text, level };
+        self.chat.send_request(self.node, self.now, self.id, send, extras);
     }
 
-    /// Appends a message that no client sent.
+    /// Appends a message that the server has composed, such as a webhook's, under the ID `mid`.
     pub(crate) fn append_message(
         &mut self,
         draft: attention::Draft<'_>,
@@ -49,42 +57,53 @@ impl RequestContext<'_> {
         Ok(())
     }
 
-    /// Appends an annotation on an account's behalf. The caller has checked its permission.
+    /// Appends an annotation on any account's behalf. The caller must have checked its permission.
+    ///
+    /// The first pair is the annotation's author and ID. The second is the message to annotate, and
+    /// what to do to it. `trailer` is given the length of the encoded annotation, and returns the
+    /// bytes to store after it.
     pub(crate) fn append_annotation(
         &mut self,
-        by: (AccountId, Mid),
-        annotation: (Identity, AnnotationKind),
+        author_and_id: (AccountId, Mid),
+        message_and_kind: (Identity, AnnotationKind),
         trailer: impl FnOnce(usize) -> Vec<u8>,
     ) -> Result<(), Refusal> {
+        // There is no timestamp that the annotation has to exceed.
+        let seen = Hlc::default();
         let key = self.chat.append_annotation(
             self.node,
             self.now,
-            Hlc::default(),
-            by,
-            annotation,
+            seen,
+            author_and_id,
+            message_and_kind,
             trailer,
         )?;
         self.await_own(key);
         Ok(())
     }
 
-    /// A value that keeps an edit's text from being guessed from its hash.
+    /// Generates the random bytes for an edit, which keep its text from being guessed from its hash
+    /// once it is erased.
     pub(crate) fn next_salt(&mut self) -> [u8; 16] {
         self.chat.salts.next()
     }
 
-    /// The annotation to store for a vote or a closing.
+    /// Encodes a note as an annotation. If all servers support data format 7, this uses the form in
+    /// which reactions can't displace the note, and may write that format's marker.
     pub(crate) fn note_annotation(&mut self, note: &MessageNote) -> AnnotationKind {
-        if self.begin_format_7() { note.to_lasting_annotation() } else { note.to_annotation() }
+        let has_format_7 = self.begin_format_7();
+        if has_format_7 { note.to_lasting_annotation() } else { note.to_annotation() }
     }
 
-    /// See [`format::begin_format_7`].
+    /// Returns whether every server supports data format 7. If so, the first call writes its
+    /// marker.
     pub(crate) fn begin_format_7(&mut self) -> bool {
         format::begin_format_7(self.chat, self.node, self.now)
     }
 
-    /// Appends the change that stores a scheduled message or a reminder, under the request's ID.
+    /// Appends the change that stores a plan of the requester, under the request's change ID.
     pub(crate) fn append_plan(&mut self, room: RoomId, change: &Change) -> Result<(), Refusal> {
+        // These write the markers of plans and of Activity, unless they exist.
         self.chat.begin_using_plans(self.node, self.now)?;
         self.begin_using_activity()?;
 
@@ -96,12 +115,13 @@ impl RequestContext<'_> {
             .append_change(self.now, seen, (room, account, mid), change)
             .map_err(|error| (ErrorReason::Invalid, error))?;
 
+        // Remember the change, so that a retry is recognized.
         self.chat.sessions.record_change(account, mid, key);
         self.await_own(key);
         Ok(())
     }
 
-    /// A scheduled message's text, with today's names in its mentions.
+    /// A scheduled message's text, with the current nicknames in its mentions.
     pub(crate) fn scheduled_text(&self, plan: &FoundScheduled) -> String {
         scheduler::execute::current_text(self.chat, plan)
     }
@@ -111,58 +131,70 @@ impl RequestContext<'_> {
         scheduler::execute::check_author(self.chat, self.clock_ms(), plan)
     }
 
-    /// Checks that writing to a room would not start one direct conversation too many.
+    /// Checks that writing to `room` would not start a direct conversation beyond the limit on
+    /// those.
     pub(crate) fn check_conversation_limit(&self, room: RoomId) -> Result<(), Refusal> {
         self.chat.check_conversation_limit(self.node, self.id, room)
     }
 
-    /// Has the preview of the first link in a message's text fetched.
+    /// Asks for a preview of the first link in a message's text, which is fetched later. `cause` is
+    /// the ID of the message or the edit that added the link.
     pub(crate) fn request_preview(&mut self, message: Identity, text: &str, cause: Mid) {
         previews::request(self.chat, self.node, message, text, cause);
     }
 
+    /// A room's topic, with its time and, if known, its author. Returns `None` if it has no topic.
     pub(crate) fn topic_details(&self, room: RoomId) -> Option<TopicDetails> {
         self.chat.topic_details(room)
     }
 
-    /// The query that counts the messages that a new value of a setting would erase, if it shortens retention.
+    /// Builds the disk query that counts the messages that a new value of a setting would erase.
+    /// Returns `None` if the value does not shorten retention. A `value` of `None` resets the
+    /// setting.
     pub(crate) fn erasure_query(&self, setting: Setting, value: Option<String>) -> Option<Query> {
         cluster_settings::erasure_query(self.chat, self.node, self.clock_ms(), setting, value)
     }
 
-    /// The events on this server's disk that clients may be shown.
+    /// The events on this server's disk that clients may be shown: each log up to its first
+    /// withheld entry.
     pub(crate) fn shown_events(&mut self) -> Arc<Vector> {
         self.chat.withheld.shown(self.node.broadcast.durable())
     }
 
-    /// The events that withheld messages no longer wait for.
+    /// The access changes that no server has any more, so that messages no longer wait for them.
     pub(crate) const fn lost_events(&self) -> &Vector {
         self.chat.withheld.lost()
     }
 
-    /// Removes the entries that wait for access changes which this server lacks.
+    /// Returns those of the entries that may be shown now. The others are withheld from here on,
+    /// and delivered when their access changes arrive.
     pub(crate) fn without_withheld(&mut self, entries: Vec<Line>) -> Vec<Line> {
         self.chat.withheld.filter_visible(self.node, entries)
     }
 
-    /// Whether this server has the access changes that a message names.
+    /// Whether all of these access changes are in effect on this server, or are lost.
     pub(crate) fn has_access_changes(&self, access: &[EventId]) -> bool {
         self.chat.withheld.has_all(self.node, access)
     }
 
-    /// The access changes that an ephemeral event for a room, or for a direct conversation, has to name. It does not travel in
-    /// this server's log, so they include that log's changes.
+    /// The access changes that an ephemeral event, such as a typing indicator, has to name. `room`
+    /// is `None` for a direct conversation.
     pub(crate) fn newest_access_changes(&mut self, room: Option<RoomId>) -> Vec<EventId> {
-        self.chat.withheld.newest_changes_except(&self.chat.state, self.node, room, None)
+        // A message need not name the changes in its own log, which always arrive before it. An
+        // ephemeral event is in no log, so nothing can be left out.
+        let implied_log = None;
+        self.chat.withheld.newest_changes_except(&self.chat.state, self.node, room, implied_log)
     }
 
-    /// Shows the sessions on this server that the requester is typing.
+    /// Tells the sessions on this server that the requester is typing. An app can give a `status`
+    /// text to show instead.
     pub(crate) fn show_typing(&mut self, room: RoomId, status: Option<String>) {
         let account = self.account();
         typing::show(self.chat, self.node, room, account, status);
     }
 
-    /// Delivers a signal to the gateway sessions on this server.
+    /// Delivers a signal, which is an IRC message that has only tags and is not stored, to the
+    /// gateway sessions on this server.
     pub(crate) fn deliver_signal(&mut self, signal: &SignalReceived) {
         signals::deliver(self.chat, self.node, signal);
     }

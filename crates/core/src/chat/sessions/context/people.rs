@@ -1,4 +1,6 @@
-//! Other users: who is online, what they show, and who watches their profiles.
+//! The methods of [`RequestContext`] through which a request handler learns about users: where they
+//! are online, whether a nickname is free, whose profiles the requester can see, and how users
+//! appear to gateway sessions. One more method tells a user that they are invited to a room.
 
 use chatty_protocol::features::members::lookup::User;
 
@@ -12,14 +14,15 @@ use crate::chat::state::Refusal;
 use crate::types::id::{AccountId, RoomId, ServerName};
 
 impl RequestContext<'_> {
-    /// The presence of users.
+    /// Which users are attached to which server, and which rooms they have open.
     pub(crate) const fn presence(&self) -> &Presence {
         &self.chat.presence
     }
 
-    /// The servers on which a user is attached, with this room open if one is given.
+    /// The servers on which a user is attached. If `room` is given, only those on which they have
+    /// that room open.
     pub(crate) fn servers_of(&self, account: AccountId, room: Option<RoomId>) -> Vec<ServerName> {
-        self.presence().servers(account, room, &self.node.config.me.slot)
+        self.presence().servers(account, room, self.server_name())
     }
 
     /// Whether a user is a member of a room or has it open.
@@ -36,7 +39,7 @@ impl RequestContext<'_> {
         self.chat.require_free_nick(self.node, account, name)
     }
 
-    /// The requester, as someone who looks at profiles.
+    /// The requester as a [`Viewer`], which decides whose profiles they can see.
     pub(crate) fn viewer(&self) -> Viewer<'_> {
         Viewer::new(self.chat, self.node, self.clock_ms(), self.account())
     }
@@ -46,20 +49,20 @@ impl RequestContext<'_> {
         &mut self.chat.sessions.subscriptions.people
     }
 
-    /// The users as gateway sessions see them.
+    /// What gateway sessions know about users, such as their IRC profiles and former nicknames.
     pub(crate) const fn gateway_users(&self) -> &Users {
         &self.chat.gateways.users
     }
 
-    /// One user as gateway sessions see them.
+    /// Describes one user for a gateway session.
     pub(crate) fn gateway_user(&self, account: AccountId) -> User {
         users::user(self.chat, account)
     }
 
     /// Tells a user's sessions on this server that the requester has invited them to a room.
     pub(crate) fn announce_invitation(&mut self, room: RoomId, invited: AccountId) {
-        let by = (self.account(), self.nick());
+        let inviter = (self.account(), self.nick());
         let now_ms = self.clock_ms();
-        entry::announce(self.chat, self.node, now_ms, room, by, invited);
+        entry::announce(self.chat, self.node, now_ms, room, inviter, invited);
     }
 }

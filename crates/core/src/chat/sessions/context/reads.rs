@@ -1,4 +1,14 @@
-//! Reading from the disk. The request is answered, or executed again, when the result arrives.
+//! The methods of [`RequestContext`] through which a request handler reads from the disk.
+//!
+//! A handler never waits for the disk. It starts a [`Query`] and returns, and the session's later
+//! requests wait. The read's [`ReadPurpose`] says what happens when the result arrives:
+//!
+//! - For a method that "responds", the result is sent to the client as the response.
+//! - For a *lookup*, the request is executed again from the start, with the result in the context's
+//!   `lookup` field.
+//!
+//! A [`Readable`] is a room together with the proof that the requester may read it. In a query,
+//! `within` limits the result to the events that are known to be on disk.
 
 use chatty_protocol::features::admin::audit::ReadAuditLog;
 
@@ -19,24 +29,25 @@ use crate::types::time::Key;
 use crate::types::vector::Vector;
 
 impl RequestContext<'_> {
-    /// Responds with a page of a room, read from disk.
+    /// Responds with up to `limit` of a room's entries that precede the key `before`.
     pub(crate) fn read_page(&mut self, room: Readable, before: Key, limit: usize) {
         let within = self.node.broadcast.durable().clone();
-        self.read(room, Query::Page { room: room.room(), before, limit, within });
+        self.respond_with_page(room, Query::Page { room: room.room(), before, limit, within });
     }
 
-    /// Responds with those of these messages that are still retained, read from disk.
+    /// Responds with those of the given messages that are still retained.
     pub(crate) fn read_entries(&mut self, room: Readable, messages: Vec<Identity>) {
-        self.read(room, Query::Lines(messages));
+        self.respond_with_page(room, Query::Lines(messages));
     }
 
-    /// Responds with some of a room's messages, read from disk.
+    /// Responds with the messages of a room that `selection` describes.
     pub(crate) fn read_selection(&mut self, room: Readable, selection: Selection) {
         let within = self.node.broadcast.durable().clone();
-        self.read(room, Query::Select { room: room.room(), selection, within });
+        self.respond_with_page(room, Query::Select { room: room.room(), selection, within });
     }
 
-    /// Like [`Self::read_selection`], for a room together with those that hold its earlier history.
+    /// Like [`Self::read_selection`], but also includes the `earlier` rooms, which hold the
+    /// imported history of the same conversation.
     pub(crate) fn read_merged(
         &mut self,
         room: Readable,
@@ -45,14 +56,20 @@ impl RequestContext<'_> {
     ) {
         let within = self.node.broadcast.durable().clone();
         let earlier = earlier.into_iter().map(Readable::room).collect();
-        self.read(room, Query::SelectMerged { room: room.room(), earlier, selection, within });
+        self.respond_with_page(
+            room,
+            Query::SelectMerged { room: room.room(), earlier, selection, within },
+        );
     }
 
-    /// Responds with the latest message of each conversation that the session receives, read from disk.
+    /// Responds with the latest message of each conversation that the session receives.
     pub(crate) fn read_latest(&mut self) {
+        // This reuses the query for a user's unread messages, with a limit of one per room. An
+        // empty vector says that nothing in a room has been read.
         let rooms = self.chat.shown_rooms(self.id).into_iter().map(|room| (room, Vector::new()));
         let query = Query::Waiting {
-            // Nobody's messages are left out.
+            // The query leaves out this account's own messages, so it is one that belongs to
+            // nobody.
             account: AccountId::new(0),
             rooms: rooms.collect(),
             within: self.chat.withheld.shown(self.node.broadcast.durable()),
@@ -63,14 +80,15 @@ impl RequestContext<'_> {
         self.start_read(ReadPurpose::Latest(self.request), query);
     }
 
-    /// Responds with a page holding the event with this key, read from disk.
+    /// Responds with a page that holds the one event with the key `at`.
     pub(crate) fn read_event(&mut self, room: Readable, at: Key) {
         let EventId { log, seq } = at.event();
-        self.read(room, Query::Events { log, from: seq, to: seq, bytes_max: 1 });
+        // A query stops after the event that reaches `bytes_max`, so it returns at least one.
+        self.respond_with_page(room, Query::Events { log, from: seq, to: seq, bytes_max: 1 });
     }
 
     /// Looks up the message that the request refers to. If the result is `Unknown`, a disk read has
-    /// started and the request will be executed again, so return for now.
+    /// started and the request will be executed again, so the handler should return.
     pub(crate) fn find_message(&mut self, message: Identity) -> MessageLookup {
         if self.lookup == MessageLookup::Unknown {
             self.look_up(Query::Lines(vec![message]));
@@ -78,7 +96,7 @@ impl RequestContext<'_> {
         self.lookup.clone()
     }
 
-    /// The text of the message that was found.
+    /// The text of the message that the lookup found, or an empty one if it found none.
     pub(crate) fn found_text(&self) -> &str {
         match &self.lookup {
             MessageLookup::Found(event) => event.text().unwrap_or_default(),
@@ -86,7 +104,7 @@ impl RequestContext<'_> {
         }
     }
 
-    /// What the message that was found says.
+    /// Like [`Self::found_text`], together with the kind of message.
     pub(crate) fn found_content(&self) -> Content<'_> {
         match &self.lookup {
             MessageLookup::Found(event) => Content::new(event.message_kind(), self.found_text()),
@@ -94,19 +112,21 @@ impl RequestContext<'_> {
         }
     }
 
-    /// Executes the request again with the first message that a query finds as its `lookup`.
+    /// Starts a lookup whose result is the first message that a query finds.
     pub(crate) fn look_up(&mut self, query: Query) {
         let purpose = ReadPurpose::Line(Box::new(self.raw_request.clone()));
         self.start_read(purpose, query);
     }
 
-    /// Executes the request again with all of these messages that are found as its `lookup`.
+    /// Starts a lookup whose result is all of the given messages that are found.
     pub(crate) fn look_up_all(&mut self, messages: Vec<Identity>) {
         let purpose = ReadPurpose::Lines(Box::new(self.raw_request.clone()));
         self.start_read(purpose, Query::Lines(messages));
     }
 
-    fn read(&mut self, room: Readable, query: Query) {
+    /// Starts a query whose result is sent as a page of a room. The page says whether this server's
+    /// history was complete at the time of the request.
+    fn respond_with_page(&mut self, room: Readable, query: Query) {
         let complete = self.chat.is_complete(self.node, self.now);
         let purpose = ReadPurpose::Page { request: self.request, room: room.room(), complete };
         self.start_read(purpose, query);
@@ -132,11 +152,13 @@ impl RequestContext<'_> {
         Box::new(comparison).advance(self.chat, self.node, self.id);
     }
 
-    /// Continues a request about Activity when its query has been answered.
+    /// Starts the query of a request about Activity. `pending` continues the request with the
+    /// result.
     pub(crate) fn read_activity(&mut self, pending: PendingActivity, query: Query) {
         self.start_read(ReadPurpose::Activity(Box::new(pending)), query);
     }
 
+    /// Starts a disk query for the requesting session.
     fn start_read(&mut self, purpose: ReadPurpose, query: Query) {
         self.chat.sessions.read(self.node, self.id, purpose, query);
     }

@@ -1,4 +1,5 @@
-//! This server: its configuration, its clock, and what it is able to write.
+//! The methods of [`RequestContext`] through which a request handler learns about this server: its
+//! clock, its configuration, and whether it can accept writes and use newer features.
 
 use super::RequestContext;
 use crate::chat::Chat;
@@ -11,7 +12,7 @@ use crate::types::id::{Origin, ServerName};
 use crate::wire::session::ErrorReason;
 
 impl RequestContext<'_> {
-    /// The cluster's clock, in Unix milliseconds.
+    /// The cluster time, in Unix milliseconds.
     pub(crate) fn clock_ms(&self) -> u64 {
         self.node.clock.client_time_ms(self.now)
     }
@@ -21,11 +22,13 @@ impl RequestContext<'_> {
         self.node.config.timing.max_skew_ms
     }
 
-    /// The latest time that a message ID may have, in Unix milliseconds.
+    /// The latest time that a new message's ID may contain, in Unix milliseconds. It is somewhat
+    /// ahead of the cluster time, to allow for clocks that differ.
     pub(crate) fn latest_id_ms(&self) -> u64 {
         self.node.latest_id_ms(self.now)
     }
 
+    /// Draws 128 bits from the server's seeded random number generator.
     pub(crate) fn random_bits(&mut self) -> u128 {
         self.node.rng.bits128()
     }
@@ -48,7 +51,7 @@ impl RequestContext<'_> {
         self.node.config.me.origin
     }
 
-    /// The addresses at which the servers' web apps can be reached.
+    /// Each server's TCP addresses for clients, and the address of its web app.
     pub(crate) const fn listeners(&self) -> &Listeners {
         &self.chat.listeners
     }
@@ -63,7 +66,8 @@ impl RequestContext<'_> {
         Chat::check_writable(self.node, self.request)
     }
 
-    /// Whether all servers are new enough for this kind of register.
+    /// Whether all servers are new enough for a kind of register. `kind` is one of the numbers that
+    /// `chat/registers/kinds.rs` declares.
     pub(crate) fn has_feature(&self, kind: u16) -> bool {
         self.node.check_feature(kind).is_ok()
     }
