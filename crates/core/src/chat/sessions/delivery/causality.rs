@@ -1,5 +1,8 @@
-//! A session's causal past: what it wrote here and what it saw elsewhere. Its next writes and
-//! responses are ordered after that.
+//! A session's *causal past*: the events that its client has written here or seen at other servers.
+//!
+//! The server keeps it so that the client never sees an effect before its cause. A response waits
+//! until the session's earlier writes are on disk. A new event gets a later timestamp than what the
+//! client saw elsewhere, so a reply sorts after its question even if this server's clock is behind.
 
 use std::sync::Arc;
 
@@ -11,18 +14,21 @@ use crate::types::vector::Vector;
 /// The events that a session's next writes and responses must follow.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct CausalPast {
-    /// The sequence number of this session's newest event in this server's log.
+    /// The sequence number of the session's newest event in this server's log, or 0 if it has
+    /// written none. Its responses wait until the log is on disk up to here.
     pub(crate) barrier: u64,
-    /// An event of this session that the other servers must receive before it gets further
+    /// An event of the session that the linked servers must receive before the session gets further
     /// responses.
     pub(crate) settling: Option<EventId>,
-    /// The timestamp that its events must exceed, from what it saw elsewhere.
+    /// The timestamp from the token with which the client attached. The session's events get later
+    /// ones.
     pub(crate) seen: Hlc,
-    /// What it saw elsewhere that this server lacked when it attached.
+    /// The events that the client had seen elsewhere, in those logs in which this server was still
+    /// behind when it sent the welcome.
     pub(crate) lacked: Vector,
-    /// What its newest token covers.
+    /// How far the tokens that followed the welcome have told the client to advance its cursor.
     pub(crate) token_vector: Arc<Vector>,
-    /// The clock time sent in its welcome, in Unix milliseconds.
+    /// The cluster time that the session's welcome reported, in Unix milliseconds.
     pub(crate) welcomed_ms: u64,
 }
 
@@ -32,7 +38,8 @@ impl Sessions {
         self.all.get(&id).map_or_else(Hlc::default, |session| session.causal.seen)
     }
 
-    /// Holds a session's next responses until this event is on disk.
+    /// Holds back a session's next responses until the event with this key is on disk. The event
+    /// must be the newest that the session has written to this server's log.
     pub(crate) fn await_own(&mut self, id: SessionId, key: Key) {
         if let Some(session) = self.all.get_mut(&id) {
             session.causal.barrier = key.seq;

@@ -1,10 +1,16 @@
-//! Deduplicates recent changes: one that is retried after a failover may be written twice, but is
-//! shown once.
+//! Shows a retried change only once in a room's timeline.
 //!
-//! The current change is remembered for each topic, rank, kick and retention policy. An identical one by
-//! the same user is suppressed but still takes effect. If another change arrives that sorts between
-//! the two, the suppressed one is shown after it, so that the last one shown is always the one in
-//! effect.
+//! A client that loses its server sends its change again to another one, so the change may be
+//! written twice. For each topic, role, kick and retention policy, this file remembers the change
+//! that was shown and is in effect. An identical change by the same user is a *duplicate*. It is
+//! not shown, but it still takes effect.
+//!
+//! That matters if a different change arrives late, and sorts between the two. Suppose that the
+//! topic is set to "tea" at time 1, and again at time 4, which is not shown. Then "milk" from time
+//! 2 arrives. The topic is still "tea", so the duplicate is now shown after "milk". In this way the
+//! timeline ends with the change that is in effect.
+//!
+//! `fanout.rs` calls [`RecentChanges::record`] for each of these changes before it delivers it.
 
 use std::collections::BTreeMap;
 
@@ -20,14 +26,15 @@ const CHANGES_MAX: usize = 4096;
 /// What to show for a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum DedupOutcome {
-    /// The change.
+    /// Show the change.
     Change,
-    /// Nothing: an identical change was already shown.
+    /// Show nothing, because an identical change was already shown.
     Repetition {
         /// The key of that change.
         of: Key,
     },
-    /// The change, followed by a suppressed duplicate that supersedes it.
+    /// Show the change, and then a duplicate of an earlier change, which was hidden until now and
+    /// overrides this one.
     Superseded {
         /// The duplicate.
         by: Line,
@@ -37,62 +44,72 @@ pub(crate) enum DedupOutcome {
 /// The change in effect, as far as this server knows.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct CurrentChange {
+    /// The copy of the change that clients were shown.
     shown: Line,
-    /// Its latest duplicate, if that sorts after it.
+    /// The hidden duplicate with the latest key, if one sorts after `shown`.
     duplicate: Option<Line>,
 }
 
-/// The recently shown change of each register.
+/// The change in effect for each register that was changed recently.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct RecentChanges(BTreeMap<RegisterKey, CurrentChange>);
 
 impl RecentChanges {
-    /// Records a change to a register, given the register's winner after it was applied.
+    /// Records a change to a register, and decides what to show for it. `winner` is the key of the
+    /// change that is in effect in the register, now that this one has been applied.
     pub(crate) fn record(
         &mut self,
         register: RegisterKey,
         entry: &Line,
         winner: Option<Key>,
     ) -> DedupOutcome {
-        let Some(CurrentChange { shown, duplicate: again }) = self.0.get_mut(&register) else {
+        let Some(current) = self.0.get_mut(&register) else {
+            // A change that has already lost to another is shown, but not remembered.
             if winner == Some(entry.key()) {
-                if self.0.len() >= CHANGES_MAX {
-                    self.0.pop_first();
-                }
-                self.0.insert(register, CurrentChange { shown: entry.clone(), duplicate: None });
+                self.remember(register, entry);
             }
             return DedupOutcome::Change;
         };
-        let of = shown.key();
+        let shown_key = current.shown.key();
 
-        // A user can come back and be kicked again, so only a kick with the same ID is a repetition.
-        let is_new_kick = entry.event.kind == Kick::KIND && shown.event.mid != entry.event.mid;
-        if shown.event.actor == entry.event.actor
-            && shown.event.body == entry.event.body
-            && !is_new_kick
-        {
-            if entry.key() > again.as_ref().map_or(of, Line::key) {
-                *again = Some(entry.clone());
+        if is_duplicate(entry, &current.shown) {
+            let latest_copy_key = current.duplicate.as_ref().map_or(shown_key, Line::key);
+            if entry.key() > latest_copy_key {
+                current.duplicate = Some(entry.clone());
             }
-            return DedupOutcome::Repetition { of };
+            return DedupOutcome::Repetition { of: shown_key };
         }
-        if entry.key() < of {
+
+        // An older change takes its place in the timeline before the one that is in effect.
+        if entry.key() < shown_key {
             return DedupOutcome::Change;
         }
 
-        match again.take().filter(|again| again.key() > entry.key()) {
-            Some(by) => {
-                *shown = by.clone();
-                DedupOutcome::Superseded { by }
+        // The change overrides the shown one. A hidden duplicate with a later key overrides it in
+        // turn.
+        match current.duplicate.take() {
+            Some(duplicate) if duplicate.key() > entry.key() => {
+                current.shown = duplicate.clone();
+                DedupOutcome::Superseded { by: duplicate }
             }
-            None => {
-                *shown = entry.clone();
+            _ => {
+                current.shown = entry.clone();
                 DedupOutcome::Change
             }
         }
     }
 
-    /// The author of the change in effect, if it is recent.
+    /// Starts to remember a register's change. If that needs space, the register that sorts first
+    /// is forgotten.
+    fn remember(&mut self, register: RegisterKey, entry: &Line) {
+        if self.0.len() >= CHANGES_MAX {
+            self.0.pop_first();
+        }
+        self.0.insert(register, CurrentChange { shown: entry.clone(), duplicate: None });
+    }
+
+    /// The author of the change that is in effect in a register, or `None` if that is not
+    /// remembered.
     pub(crate) fn by(&self, register: &RegisterKey) -> Option<AccountId> {
         self.0.get(register).map(|current| current.shown.event.actor)
     }
@@ -102,7 +119,14 @@ impl RecentChanges {
     }
 }
 
-/// The register that an event sets, if its duplicates are suppressed.
+/// Whether a change repeats the one that was shown for the same register.
+fn is_duplicate(entry: &Line, shown: &Line) -> bool {
+    // A user can come back and be kicked again, so only a kick with the same ID is a duplicate.
+    let is_new_kick = entry.event.kind == Kick::KIND && shown.event.mid != entry.event.mid;
+    shown.event.actor == entry.event.actor && shown.event.body == entry.event.body && !is_new_kick
+}
+
+/// The register that an event writes, or `None` if duplicates of such events are not hidden.
 pub(crate) const fn register_of(room: RoomId, body: &Body) -> Option<RegisterKey> {
     match body {
         Body::Topic(_) => Some(RegisterKey::Topic(room)),
@@ -127,6 +151,7 @@ mod tests {
 
     const REGISTER: RegisterKey = RegisterKey::Topic(RoomId::new(1));
 
+    /// A topic change, with `at` as both its timestamp and its sequence number.
     fn timeline_entry(at: u64, text: &str, actor: u128) -> Line {
         let event = Event {
             seq: at,
@@ -141,15 +166,16 @@ mod tests {
         Line { origin: Origin::new(1), event: Arc::new(event) }
     }
 
-    /// The positions of what is shown when ann's changes arrive in this order.
+    /// Records one user's topic changes, given by time and text, in this order of arrival. Returns
+    /// the times of those that are shown.
     fn shown(changes: &[(u64, &str)]) -> Vec<u64> {
-        let mut held = RecentChanges::default();
+        let mut recent = RecentChanges::default();
         let mut winner = None;
         let mut shown = Vec::new();
         for (at, text) in changes {
             let entry = timeline_entry(*at, text, 1);
             winner = winner.max(Some(entry.key()));
-            match held.record(REGISTER, &entry, winner) {
+            match recent.record(REGISTER, &entry, winner) {
                 DedupOutcome::Change => shown.push(*at),
                 DedupOutcome::Repetition { .. } => {}
                 DedupOutcome::Superseded { by } => shown.extend([*at, by.event.seq]),
@@ -162,7 +188,11 @@ mod tests {
     fn duplicate_is_suppressed_in_any_order() {
         assert_eq!(shown(&[(1, "tea"), (3, "tea"), (2, "tea")]), [1]);
         assert_eq!(shown(&[(3, "tea"), (1, "tea")]), [3]);
-        assert_eq!(shown(&[(1, "tea"), (2, "milk"), (3, "tea")]), [1, 2, 3], "it was changed");
+        assert_eq!(
+            shown(&[(1, "tea"), (2, "milk"), (3, "tea")]),
+            [1, 2, 3],
+            "returning to an earlier topic is not a duplicate"
+        );
     }
 
     #[test]
@@ -174,41 +204,41 @@ mod tests {
 
     #[test]
     fn identical_change_by_another_user_is_shown() {
-        let mut held = RecentChanges::default();
+        let mut recent = RecentChanges::default();
         let ann = timeline_entry(1, "tea", 1);
         let bob = timeline_entry(2, "tea", 2);
-        assert_eq!(held.record(REGISTER, &ann, Some(ann.key())), DedupOutcome::Change);
-        assert_eq!(held.record(REGISTER, &bob, Some(bob.key())), DedupOutcome::Change);
+        assert_eq!(recent.record(REGISTER, &ann, Some(ann.key())), DedupOutcome::Change);
+        assert_eq!(recent.record(REGISTER, &bob, Some(bob.key())), DedupOutcome::Change);
     }
 
     #[test]
     fn already_superseded_change_is_not_remembered() {
-        let mut held = RecentChanges::default();
+        let mut recent = RecentChanges::default();
         let old = timeline_entry(1, "tea", 1);
-        let beats = timeline_entry(2, "milk", 1);
-        let again = timeline_entry(3, "tea", 1);
-        assert_eq!(held.record(REGISTER, &old, Some(beats.key())), DedupOutcome::Change);
-        assert_eq!(held.record(REGISTER, &again, Some(again.key())), DedupOutcome::Change);
+        let winner = timeline_entry(2, "milk", 1);
+        let repeated = timeline_entry(3, "tea", 1);
+        assert_eq!(recent.record(REGISTER, &old, Some(winner.key())), DedupOutcome::Change);
+        assert_eq!(recent.record(REGISTER, &repeated, Some(repeated.key())), DedupOutcome::Change);
     }
 
     #[test]
     fn changes_remembered_are_bounded() {
-        let mut held = RecentChanges::default();
+        let mut recent = RecentChanges::default();
         let entry = timeline_entry(1, "tea", 1);
         for room in 0..=CHANGES_MAX as u128 {
-            held.record(RegisterKey::Topic(RoomId::new(room)), &entry, Some(entry.key()));
-            held.assert_invariants();
+            recent.record(RegisterKey::Topic(RoomId::new(room)), &entry, Some(entry.key()));
+            recent.assert_invariants();
         }
-        assert_eq!(held.0.len(), CHANGES_MAX);
+        assert_eq!(recent.0.len(), CHANGES_MAX);
     }
 
     #[test]
     #[should_panic(expected = "changes over their bound")]
     fn too_many_changes_violate_invariant() {
-        let mut newest = RecentCaches::new(&Limits::default(), Vector::new(), 0);
+        let mut caches = RecentCaches::new(&Limits::default(), Vector::new(), 0);
         let current = CurrentChange { shown: timeline_entry(1, "tea", 1), duplicate: None };
         let rooms = (0..=CHANGES_MAX as u128).map(|room| RegisterKey::Topic(RoomId::new(room)));
-        newest.changes.0.extend(rooms.map(|register| (register, current.clone())));
-        newest.assert_invariants();
+        caches.changes.0.extend(rooms.map(|register| (register, current.clone())));
+        caches.assert_invariants();
     }
 }

@@ -1,11 +1,20 @@
-//! Event fan-out: who receives an event, whether it is late, and how slow clients are handled.
+//! Fan-out: delivers each event that has reached this server's disk to the sessions that should see
+//! it. To *show* an entry is to deliver it to clients.
 //!
-//! A timeline entry is delivered once it is on this server's disk. Its item is built once for all
-//! sessions that see it identically. A session whose queue is full loses entries, not its connection.
-//! Once the queue drains, the client is told which rooms are affected ([`Gap`]) and refetches them.
+//! [`Chat::on_durable`] is the entry point. An event's kind determines its *audience*, such as the
+//! sessions that have its room open. Unless the event is a duplicate (`change_dedup.rs`) or must be
+//! withheld for now (`withheld.rs`), it is sent to that audience, and cached for clients that
+//! attach later. Its item is built once for all sessions that see it identically. Other effects of
+//! a feature's event are in the feature's file.
 //!
-//! An event's kind determines how it becomes a timeline entry, here and in `change_dedup.rs`. Other
-//! effects of a feature's event are in the feature's file.
+//! - An *update* is an entry that carries a message's edits, deletion or reactions.
+//! - A message *moves* if it was written twice, and the copy with the earlier key arrives second.
+//! - An entry is *late* for a session that has already been sent a much newer one of the same room.
+//! - A session whose send queue is full loses entries, not its connection. Once the queue drains,
+//!   the client is sent a [`Gap`] for each affected room, and refetches it.
+//!
+//! This file also tells sessions that a room was closed for them, or that their nickname has
+//! changed.
 
 use std::collections::BTreeSet;
 
@@ -27,21 +36,24 @@ use crate::types::time::{Hlc, Key, Now};
 use crate::types::vector::Vector;
 use crate::wire::session::{ClosedWhy, Gap, Item, Line, Moved, Named, RoomClosed, Shown};
 
-/// An entry this much older than the newest one shown is marked late.
+/// An entry is late if it is more than this many milliseconds older than the newest entry of its
+/// room that the session has been sent.
 const LATE_MS: u64 = 1000;
+/// The request ID in an item that is not a response to any request.
+const NO_REQUEST: RequestId = RequestId(0);
 
 /// A timeline entry and its audience.
 #[derive(Clone, Debug)]
 pub(crate) struct AddressedEntry {
     line: Line,
-    /// `None` if the event does not appear in timelines.
+    /// Who receives the entry, or `None` if its event does not appear in timelines.
     audience: Option<Audience>,
-    /// The entry's previous position, if it moved.
-    from: Option<Key>,
+    /// The message's previous key in the timeline, if it moved.
+    moved_from: Option<Key>,
 }
 
 impl AddressedEntry {
-    /// Addresses an entry to the audience that its kind has.
+    /// Pairs an entry with the audience for its kind of event.
     pub(crate) fn of(entry: Line) -> Self {
         let body = entry.event.body();
         Self::with_body(entry, body.as_ref())
@@ -70,21 +82,29 @@ impl AddressedEntry {
             )
             | None => None,
         };
-        Self { line: entry, audience, from: None }
+        Self { line: entry, audience, moved_from: None }
     }
 
     /// The item that puts this entry into a client's timeline.
-    fn timeline_item(&self, is_late: bool) -> Item {
-        let shown = Shown { line: self.line.clone(), late: is_late };
-        match self.from {
+    fn timeline_item(&self, lateness: Lateness) -> Item {
+        let shown = Shown { line: self.line.clone(), late: lateness == Lateness::Late };
+        match self.moved_from {
             Some(from) if !self.line.event.is_update() => Item::Moved(Moved { shown, from }),
             _ => Item::Event(shown),
         }
     }
 }
 
+/// Whether an entry is marked as late for a session. See [`LATE_MS`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Lateness {
+    OnTime,
+    Late,
+}
+
 /// The sessions that receive an entry.
 struct Receivers {
+    /// The sessions for which the entry is not late.
     on_time: Vec<SessionId>,
     /// The sessions that have already been sent a much newer entry of the room. See [`LATE_MS`].
     late: Vec<SessionId>,
@@ -97,8 +117,9 @@ impl Sessions {
         ids.filter(move |id| self.all.get(id).is_some_and(|session| session.client.direct))
     }
 
-    /// Charges an entry of `cost` bytes to the send queues of the sessions `ids`, and sorts them into those for which
-    /// it is on time and those for which it is late. Sessions that are not live or have fallen behind are left out.
+    /// Charges an entry of `cost` bytes to the send queues of the sessions `ids`, and sorts them
+    /// into those for which it is on time and those for which it is late. Sessions that are not
+    /// live or have fallen behind are left out.
     fn charge_queues(
         &mut self,
         node: &mut Node,
@@ -110,13 +131,16 @@ impl Sessions {
         let key = entry.key();
         let room = entry.event.room;
         let is_update = entry.event.is_update();
-        let limit = node.config.limits.session_queue_bytes;
-        let horizon_ms = now.wall_ms.saturating_add(node.clock.lead_max_ms());
+        let queue_bytes_max = node.config.limits.session_queue_bytes;
+        let latest_plausible_ms = now.wall_ms.saturating_add(node.clock.lead_max_ms());
+
+        // The server-wide accounting counts an entry once, however many queues it is in.
         let recipients = Recipients::of(&ids);
         let traffic = self.traffic;
 
         let mut late = Vec::new();
         let mut fell_behind = false;
+        // This keeps the on-time sessions in `ids`, and moves the late ones to `late`.
         ids.retain(|id| {
             let Some(session) = self.all.get_mut(id) else { return false };
             if !session.is_live() {
@@ -126,22 +150,26 @@ impl Sessions {
             // After one entry is dropped, drop all until the client is told. A later entry of the
             // same log in another room would otherwise advance its cursor past the lost one.
             let is_dropping = !session.pending.gapped.is_empty();
-            if session.pending.queue.bytes() + cost > limit || is_dropping {
+            if session.pending.queue.bytes() + cost > queue_bytes_max || is_dropping {
                 fell_behind |= !is_dropping;
+                // Remember the lowest dropped key of the room, from which the client has to
+                // refetch.
                 let gap_start = session.pending.gapped.entry(room).or_insert(key);
                 *gap_start = key.min(*gap_start);
                 return false;
             }
 
             session.pending.queue.add(traffic, cost, recipients);
-            if !is_update
-                && let Some(open_room) = session.rooms.get_mut(&room)
-                && track_lateness(open_room, key, horizon_ms)
-            {
-                late.push(*id);
-                return false;
+            if is_update {
+                return true;
             }
-            true
+
+            let Some(open_room) = session.rooms.get_mut(&room) else { return true };
+            let is_late = track_lateness(open_room, key, latest_plausible_ms);
+            if is_late {
+                late.push(*id);
+            }
+            !is_late
         });
 
         if fell_behind {
@@ -156,8 +184,12 @@ impl Sessions {
 }
 
 impl Chat {
-    /// Delivers and caches an event that has reached the disk. If the event is a message that already
-    /// has annotations, returns the message with them applied.
+    /// Delivers and caches an event that has reached the disk. `outcome` says how the store placed
+    /// it in the timeline, and `annotated` has the current annotations of the messages in its
+    /// batch.
+    ///
+    /// If the event is a message that already has annotations, returns the message with them
+    /// applied.
     pub(crate) fn on_durable(
         &mut self,
         node: &mut Node,
@@ -170,50 +202,57 @@ impl Chat {
         let mut timeline_entry = Line { origin: entry.log.origin, event: event.clone() };
         let body = event.body();
 
-        // Remember the IDs of messages and changes, so that a retry is recognized.
-        if let Some(identity) = event.identity() {
-            let content = || body.as_ref().map_or(0, content_hash);
-            self.sessions.recent.mids.record(identity, timeline_entry.key(), content);
+        // Remember the IDs of messages and changes, so that a retry is recognized. A message is
+        // remembered with a hash of its content, and a change without one.
+        if let Some(message) = event.identity() {
+            let hash = || body.as_ref().map_or(0, content_hash);
+            self.sessions.recent.mids.record(message, timeline_entry.key(), hash);
         }
         if let Some(change) = event.asked_as() {
             self.sessions.recent.mids.record(change, timeline_entry.key(), || 0);
         }
 
+        // A message's edits and reactions can arrive before it. `refresh` applies them.
         let is_annotated = timeline_entry.refresh(|message| annotated.get(message));
         let annotated_entry =
             is_annotated.then(|| Entry { event: timeline_entry.event.clone(), ..*entry });
 
-        let from = match outcome {
+        let moved_from = match outcome {
             Outcome::Alias { of } => {
-                // The message is already in the timeline.
+                // This is a second copy of a message that is already in the timeline, under the key
+                // `of`. A client that has seen either copy needs no other.
                 self.sessions.recent.entries.alias(of, timeline_entry.key());
                 return annotated_entry;
             }
             Outcome::Expired => return None,
             Outcome::Moved { from } => Some(from),
-            // A deleted message is delivered too, as an update, because its sender may have resent it.
+            // A deleted message is delivered too, as an update, because its sender may have resent
+            // it.
             Outcome::New | Outcome::Deleted | Outcome::NoMessage => None,
         };
 
-        let shown =
-            AddressedEntry { from, ..AddressedEntry::with_body(timeline_entry, body.as_ref()) };
-        match self.deduplicate(&shown.line, body.as_ref()) {
-            DedupOutcome::Change => self.show_to_all(node, now, &shown),
+        let addressed = AddressedEntry {
+            moved_from,
+            ..AddressedEntry::with_body(timeline_entry, body.as_ref())
+        };
+        match self.deduplicate(&addressed.line, body.as_ref()) {
+            DedupOutcome::Change => self.show_to_all(node, now, &addressed),
             DedupOutcome::Superseded { by } => {
-                self.show_to_all(node, now, &shown);
+                self.show_to_all(node, now, &addressed);
                 self.show_to_all(node, now, &AddressedEntry::of(by));
             }
             DedupOutcome::Repetition { of } => {
                 // A client that got this duplicate from another server does not need the original
                 // from this one.
-                self.sessions.recent.entries.alias(of, shown.line.key());
+                self.sessions.recent.entries.alias(of, addressed.line.key());
                 return None;
             }
         }
         annotated_entry
     }
 
-    /// Decides what to show for an event, given those already shown.
+    /// Records an event among the recent changes, and decides what to show for it. Most kinds of
+    /// event are not deduplicated, and are always shown.
     fn deduplicate(&mut self, entry: &Line, body: Option<&Body>) -> DedupOutcome {
         let register = body.and_then(|body| register_of(entry.event.room, body));
         let Some(register) = register else { return DedupOutcome::Change };
@@ -223,47 +262,49 @@ impl Chat {
 
     /// Delivers an entry to its audience and caches it for clients that attach later, unless it
     /// must be withheld for now.
-    pub(super) fn show_to_all(&mut self, node: &mut Node, now: Now, shown: &AddressedEntry) {
-        if shown.audience.is_none() {
+    pub(super) fn show_to_all(&mut self, node: &mut Node, now: Now, addressed: &AddressedEntry) {
+        if addressed.audience.is_none() {
             return;
         }
 
-        let is_withheld = self.withheld.withhold(node, &shown.line, shown.from);
+        let is_withheld = self.withheld.withhold(node, &addressed.line, addressed.moved_from);
         if !is_withheld {
-            self.show_now(node, now, shown);
+            self.show_now(node, now, addressed);
         }
     }
 
-    /// Delivers an entry that was withheld, unless it is an imported message.
+    /// Delivers an entry that is no longer withheld. An imported message is skipped, because it is
+    /// history rather than news.
     pub(crate) fn show_released(
         &mut self,
         node: &mut Node,
         now: Now,
         entry: Line,
-        from: Option<Key>,
+        moved_from: Option<Key>,
     ) {
         let is_imported_message = entry.origin.is_import() && !entry.event.is_update();
         if !is_imported_message || bug!(ImportReleasedLive) {
-            self.show_now(node, now, &AddressedEntry { from, ..AddressedEntry::of(entry) });
+            self.show_now(node, now, &AddressedEntry { moved_from, ..AddressedEntry::of(entry) });
         }
     }
 
-    /// Delivers an entry to its audience and caches it, without checking whether it must be withheld.
-    fn show_now(&mut self, node: &mut Node, now: Now, shown: &AddressedEntry) {
-        let Some(audience) = shown.audience else { return };
+    /// Delivers an entry to its audience and caches it, without checking whether it must be
+    /// withheld.
+    fn show_now(&mut self, node: &mut Node, now: Now, addressed: &AddressedEntry) {
+        let Some(audience) = addressed.audience else { return };
         let ids = match audience {
-            Audience::Room => self.sessions.index.in_room(shown.line.event.room).collect(),
-            Audience::Direct(from, to) => {
-                let mut ids: Vec<SessionId> = self.sessions.taking_direct(from).collect();
-                if to != from {
-                    ids.extend(self.sessions.taking_direct(to));
+            Audience::Room => self.sessions.index.in_room(addressed.line.event.room).collect(),
+            Audience::Direct(sender, recipient) => {
+                let mut ids: Vec<SessionId> = self.sessions.taking_direct(sender).collect();
+                if recipient != sender {
+                    ids.extend(self.sessions.taking_direct(recipient));
                 }
                 ids
             }
-            Audience::Updates => self.sessions_in(shown.line.event.room).into_iter().collect(),
+            Audience::Updates => self.sessions_in(addressed.line.event.room).into_iter().collect(),
         };
-        self.show(node, now, ids, shown);
-        self.sessions.recent.entries.push(shown.line.clone(), audience, shown.from);
+        self.show(node, now, ids, addressed);
+        self.sessions.recent.entries.push(addressed.line.clone(), audience, addressed.moved_from);
     }
 
     /// Delivers an entry to everyone who shares a room with its author.
@@ -274,29 +315,34 @@ impl Chat {
         let ids: BTreeSet<SessionId> =
             shared_rooms.flat_map(|(_, ids)| ids.iter().copied()).collect();
 
-        let shown = AddressedEntry { line: entry, audience: Some(Audience::Room), from: None };
-        self.show(node, now, ids.into_iter().collect(), &shown);
+        let addressed =
+            AddressedEntry { line: entry, audience: Some(Audience::Room), moved_from: None };
+        self.show(node, now, ids.into_iter().collect(), &addressed);
     }
 
-    /// Closes a room in an account's sessions. If `before` is given, sessions that opened the room at that time or
-    /// later keep it open.
+    /// Closes a room in an account's sessions, and tells them why. If `opened_before` is given,
+    /// sessions that opened the room at that time or later keep it open.
     pub(crate) fn close_rooms(
         &mut self,
         node: &mut Node,
         room: RoomId,
         account: AccountId,
-        before: Option<Hlc>,
+        opened_before: Option<Hlc>,
         reason: &ClosedWhy,
     ) {
         let ids: Vec<SessionId> = self.sessions.index.of(account).collect();
         for id in ids {
             let Some(session) = self.sessions.all.get(&id) else { continue };
             let Some(open_room) = session.rooms.get(&room) else { continue };
-            if before.is_some_and(|before| open_room.since >= before) {
+            if opened_before.is_some_and(|time| open_room.since >= time) {
                 continue;
             }
 
-            let Some(OpenRoom { name, .. }) = self.leave_room(id, room, None) else { continue };
+            // The user's presence in the room ends at once.
+            let present_until = None;
+            let Some(OpenRoom { name, .. }) = self.leave_room(id, room, present_until) else {
+                continue;
+            };
             let closed = RoomClosed { room, name, why: reason.clone() };
             self.deliver_answer(node, vec![id], Item::RoomClosed(closed));
         }
@@ -311,20 +357,22 @@ impl Chat {
 
             // A session that has requested a nickname learns the outcome from the response.
             let mut held_responses = session.pending.answers.iter();
-            let is_requested = held_responses
-                .any(|(_, response)| matches!(response, PendingResponse::Named(_)))
-                || session.claim.is_some();
-            if session.nick == nick || is_requested || !session.is_live() || bug!(LoserUntold) {
+            let awaits_name =
+                held_responses.any(|(_, response)| matches!(response, PendingResponse::Named(_)));
+            let has_requested_nick = awaits_name || session.claim.is_some();
+            if session.nick == nick || has_requested_nick || !session.is_live() || bug!(LoserUntold)
+            {
                 continue;
             }
 
             session.nick.clone_from(&nick);
-            let item = self.named(RequestId(0), account);
+            let item = self.named(NO_REQUEST, account);
             self.deliver_answer(node, vec![id], item);
         }
     }
 
-    /// The item that reports an account's nickname, and the name that it wanted if that is taken.
+    /// Builds the item that reports an account's nickname, and the name that it wanted if that is
+    /// taken.
     pub(crate) fn named(&self, request: RequestId, account: AccountId) -> Item {
         let nick = self.nick_of(account);
         let wanted = self.state.wanted_nick(account);
@@ -332,13 +380,22 @@ impl Chat {
         Item::Named(Named { request, nick, taken })
     }
 
+    /// The nickname under which an account is shown.
     pub(crate) fn nick_of(&self, account: AccountId) -> String {
         self.state.display_name(account)
     }
 
-    /// Delivers an entry to those of the sessions `ids` that are live and can take it.
-    fn show(&mut self, node: &mut Node, now: Now, mut ids: Vec<SessionId>, shown: &AddressedEntry) {
-        let entry = &shown.line;
+    /// Delivers an entry to those of the sessions `ids` that are live and have space in their
+    /// queues.
+    fn show(
+        &mut self,
+        node: &mut Node,
+        now: Now,
+        mut ids: Vec<SessionId>,
+        addressed: &AddressedEntry,
+    ) {
+        let entry = &addressed.line;
+        // Nothing from before the room's retention cutoff is shown.
         if !is_retained(&entry.event, self.state.cutoff_ms(entry.event.room)) {
             return;
         }
@@ -353,19 +410,22 @@ impl Chat {
             self.sessions.charge_queues(node, now, ids, entry, cost);
 
         if is_update {
-            // An API session stays in `on_time` and gets the update as an entry, because its event stream resumes
-            // from the entry's key.
-            let clients: Vec<_> = on_time.extract_if(.., |id| !self.sessions.is_api(*id)).collect();
-            if !clients.is_empty() {
-                self.output_translated(node, clients, update_item(entry), cost);
+            // Ordinary clients get an update as an item of its own kind. An API session stays in
+            // `on_time` and gets it as an entry, because its event stream resumes from the entry's
+            // key.
+            let ordinary_clients: Vec<_> =
+                on_time.extract_if(.., |id| !self.sessions.is_api(*id)).collect();
+            if !ordinary_clients.is_empty() {
+                self.output_translated(node, ordinary_clients, update_item(entry), cost);
             }
         }
 
+        // `output_translated` sends an item, with its room IDs translated for older clients.
         if !on_time.is_empty() {
-            self.output_translated(node, on_time, shown.timeline_item(false), cost);
+            self.output_translated(node, on_time, addressed.timeline_item(Lateness::OnTime), cost);
         }
         if !late.is_empty() {
-            self.output_translated(node, late, shown.timeline_item(true), cost);
+            self.output_translated(node, late, addressed.timeline_item(Lateness::Late), cost);
         }
     }
 
@@ -375,14 +435,14 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        shown: &AddressedEntry,
+        addressed: &AddressedEntry,
     ) {
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
-        let room = shown.line.event.room;
-        let is_in_audience = match shown.audience {
+        let room = addressed.line.event.room;
+        let is_in_audience = match addressed.audience {
             Some(Audience::Room) => session.rooms.contains_key(&room),
-            Some(Audience::Direct(from, to)) => {
-                session.client.direct && [from, to].contains(&session.account)
+            Some(Audience::Direct(sender, recipient)) => {
+                session.client.direct && [sender, recipient].contains(&session.account)
             }
             Some(Audience::Updates) => {
                 let is_direct = self.state.direct_with(room, session.account).is_some();
@@ -394,31 +454,33 @@ impl Chat {
             return;
         }
 
-        // `show` skips sessions that are not live, so an attaching one counts as live for this call.
+        // `show` skips sessions that are not live, so an attaching one counts as live for this
+        // call.
         let phase = std::mem::replace(&mut session.phase, Phase::Live);
-        self.show(node, now, vec![id], shown);
+        self.show(node, now, vec![id], addressed);
         if let Some(session) = self.sessions.all.get_mut(&id) {
             session.phase = phase;
         }
     }
 
-    /// Delivers the cached entries from `position` on, except those that the session's cursor covers.
-    /// Returns false, and delivers nothing, if some of them have been evicted from the cache.
+    /// Delivers to one session the cached entries from `cache_position` on, except those that its
+    /// cursor covers. Returns `false`, and delivers nothing, if some have been evicted from the
+    /// cache.
     pub(crate) fn show_from(
         &mut self,
         node: &mut Node,
         now: Now,
         id: SessionId,
-        position: u64,
+        cache_position: u64,
         cursor: &Vector,
     ) -> bool {
-        let Some(entries) = self.sessions.recent.entries.from(position) else { return false };
+        let Some(entries) = self.sessions.recent.entries.from(cache_position) else { return false };
         let entries: Vec<AddressedEntry> = entries
             .filter(|cached| !cached.is_covered(cursor))
             .map(|cached| AddressedEntry {
                 line: cached.entry.clone(),
                 audience: Some(cached.audience),
-                from: cached.from,
+                moved_from: cached.from,
             })
             .collect();
         for entry in entries {
@@ -427,13 +489,15 @@ impl Chat {
         true
     }
 
-    /// Accounts for bytes sent to a client, and reports any gaps once its queue has space.
+    /// Records that this many bytes of a session's queue have been sent. If entries were dropped
+    /// and the queue is now at most half full, reports the gaps.
     pub(crate) fn on_drained(&mut self, node: &mut Node, id: SessionId, bytes: usize) {
-        let limit = node.config.limits.session_queue_bytes;
+        let queue_bytes_max = node.config.limits.session_queue_bytes;
         let traffic = self.sessions.traffic;
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
         session.pending.queue.take(traffic, bytes);
-        let has_space = session.pending.queue.bytes() <= limit / 2;
+
+        let has_space = session.pending.queue.bytes() <= queue_bytes_max / 2;
         if session.pending.gapped.is_empty() || !has_space {
             return;
         }
@@ -443,7 +507,8 @@ impl Chat {
             self.send_gap(node, id, room, since);
         }
 
-        // Proofs imply that the client has everything before them, so they had to wait until it knew of the gaps.
+        // A proof is an item that implies that the client has everything before it. Proofs were
+        // held back until the client knew of the gaps.
         while let Some(session) = self.sessions.all.get_mut(&id)
             && let Some(proof) = session.pending.take_proof()
         {
@@ -451,28 +516,32 @@ impl Chat {
         }
     }
 
-    /// Reports that entries of a room were dropped, and how to refetch them.
+    /// Tells a client that it has missed entries of a room, and should refetch them from the key
+    /// `since` on.
     pub(crate) fn send_gap(&mut self, node: &mut Node, id: SessionId, room: RoomId, since: Key) {
         let Some(account) = self.sessions.all.get(&id).map(|session| session.account) else {
             return;
         };
+
+        // The other user, if the room is a direct conversation.
         let with = self.state.direct_with(room, account);
         self.deliver_answer(node, vec![id], Item::Gap(Gap { room, since, with }));
+        // Edits and reactions to older messages may have been lost too.
         self.send_updates_missed(node, id, room);
     }
 }
 
-/// Records an entry's position in its room, and returns whether it is late. Timestamps after `horizon_ms` are too far
-/// ahead of the clock to be trusted.
-fn track_lateness(room: &mut OpenRoom, key: Key, horizon_ms: u64) -> bool {
-    if room.newest.hlc.ms() > horizon_ms {
+/// Records that a session is sent the entry with this key, and returns whether the entry is late.
+/// Timestamps after `latest_plausible_ms` are too far ahead of the clock to be trusted.
+fn track_lateness(room: &mut OpenRoom, key: Key, latest_plausible_ms: u64) -> bool {
+    if room.newest.hlc.ms() > latest_plausible_ms {
         // This server's clock was ahead, and has been corrected.
         room.newest = Key::MIN;
     }
     let is_late = key.hlc.ms().saturating_add(LATE_MS) < room.newest.hlc.ms();
 
     // A timestamp far ahead of the clock must not make everything after it late.
-    if key > room.newest && key.hlc.ms() <= horizon_ms {
+    if key > room.newest && key.hlc.ms() <= latest_plausible_ms {
         room.newest = key;
     }
     is_late
