@@ -1,7 +1,12 @@
 //! Recognises the register writes that take access away, such as a ban or a password change.
 //!
-//! Each kind of register declares in `kinds.rs` what its writes can revoke. Room membership is a
-//! built-in register with no such declaration, so it is handled here.
+//! A server must not show a message to a user whose access had already ended. So a message lists
+//! such writes, and a server that lacks one withholds the message
+//! (`sessions/delivery/withheld.rs`). Clients also take them along as restrictions.
+//!
+//! There are two sorts of register. Those of features are declared in `kinds.rs`, where each kind
+//! says what its writes can revoke. *Built-in* registers have no such declaration. Of those, only
+//! room membership can revoke access, and its rule is in this file.
 
 use std::ops::RangeInclusive;
 
@@ -12,7 +17,7 @@ use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 
-/// A write that may have revoked access, with the key of its event.
+/// A write that may have revoked access. The [`Key`] identifies the event that made the write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Revocation {
     /// The write may stop a user from reading the register's room.
@@ -22,52 +27,61 @@ pub(crate) enum Revocation {
 }
 
 impl Revocation {
-    /// What the write of this value revoked, if anything.
+    /// Classifies the write that stored `value` in `register`. Returns `None` if the write revokes
+    /// nothing, or if this server does not know the kind of register.
     pub(crate) fn of(register: &RegisterKey, value: &Register) -> Option<Self> {
         match (register, value) {
             (_, Register::Member { key, state }) => {
                 (*state != Membership::Joined).then_some(Self::RoomAccess(*key))
             }
             (RegisterKey::Feature(number, _, subject), Register::Feature { key, merge, .. }) => {
-                match revokes(RegisterKind::of(*number)?) {
+                let kind = RegisterKind::of(*number)?;
+                match revoked_by(kind) {
                     Revokes::Nothing => None,
                     Revokes::RoomAccess => Some(Self::RoomAccess(*key)),
-                    Revokes::TokensIfSubject(revoking) => {
-                        (*subject == revoking).then_some(Self::Tokens(*key))
+                    // Only one register of such a kind ends tokens: for example, an account's
+                    // password does, but its name doesn't.
+                    Revokes::TokensIfSubject(revoking_subject) => {
+                        (*subject == revoking_subject).then_some(Self::Tokens(*key))
                     }
+                    // A device or an API token is revoked with `Merge::First`, so that no later
+                    // write can restore it. Its other writes use `Merge::Last`.
                     Revokes::TokensIfFinal => {
                         (*merge == Merge::First).then_some(Self::Tokens(*key))
                     }
                 }
             }
-            // Messages name no other built-in register, and none can be added.
+            // No other built-in register counts as a revocation, and there will be no new ones.
             _ => None,
         }
     }
 }
 
-/// The registers that can hold a [`Revocation::RoomAccess`] for a room.
+/// The key ranges of all registers that can hold a [`Revocation::RoomAccess`] for a room: one range
+/// for each kind that declares it, and one for the memberships of all accounts.
 pub(crate) fn room_access_registers(
     room: RoomId,
 ) -> impl Iterator<Item = RangeInclusive<RegisterKey>> {
     let first_member = RegisterKey::Member(room, AccountId::new(0));
     let last_member = RegisterKey::Member(room, AccountId::new(u128::MAX));
-    let revoking = kinds::ALL.iter().filter(|kind| revokes(kind) == Revokes::RoomAccess);
-    revoking
+    kinds::ALL
+        .iter()
+        .filter(|kind| revoked_by(kind) == Revokes::RoomAccess)
         .map(move |kind| RegisterKey::all_of(kind.number, room))
         .chain([first_member..=last_member])
 }
 
-/// What a kind declares, unless an injected bug hides it.
-fn revokes(kind: &RegisterKind) -> Revokes {
-    let is_hidden = match kind.number {
+/// What the writes of a kind can revoke. This is what the kind declares, unless a seeded bug hides
+/// the declaration.
+fn revoked_by(kind: &RegisterKind) -> Revokes {
+    let is_hidden_by_bug = match kind.number {
         kinds::ROOM_MODES | kinds::ROOM_MASKS => bug!(ModesUnnamed),
         kinds::DELETED_ACCOUNT | kinds::ERASED_ACCOUNT => bug!(DeletionUnnamed),
         kinds::ASSIGNMENT => bug!(AssignmentUnnamed),
         kinds::API_TOKEN => bug!(ApiRevocationUnnamed),
         _ => false,
     };
-    if is_hidden { Revokes::Nothing } else { kind.revokes }
+    if is_hidden_by_bug { Revokes::Nothing } else { kind.revokes }
 }
 
 #[cfg(test)]

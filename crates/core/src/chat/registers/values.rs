@@ -1,4 +1,8 @@
-//! The values of the registers that only features read.
+//! The value types of registers that have no module of their own in `chat/state`.
+//!
+//! `kinds.rs` says which register holds each type. The logic for a type is with the feature that
+//! uses it. Values are stored with postcard, so the order of fields and variants is part of the
+//! disk format. Fields that end in `_ms` are Unix milliseconds.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,11 +12,14 @@ use crate::types::time::Key;
 use crate::types::token::LoginClaims;
 use crate::types::vector::Vector;
 
-/// An invitation as stored.
+/// The terms of an invitation link: what it is for, until when, and for whom.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Invitation {
+    /// The room to which the link invites, or `None` if it invites to the chat as a whole.
     pub(crate) room: Option<RoomId>,
+    /// When the invitation expires.
     pub(crate) until_ms: u64,
+    /// The most users who can use the invitation.
     pub(crate) people: u32,
     pub(crate) lets_in: InvitationAudience,
 }
@@ -20,67 +27,81 @@ pub(crate) struct Invitation {
 /// Whom an invitation admits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum InvitationAudience {
-    /// Also users without an account, on listeners that refuse guests.
+    /// Existing accounts and newcomers. A newcomer can create an account even where guests are
+    /// refused.
     Anybody,
     /// Existing accounts only.
     Accounts,
 }
 
-/// What a personal invitation stores before the value of an ordinary one.
+/// The user for whom a personal invitation is meant. Such an invitation lets its recipient take
+/// over an imported identity. Its register holds this value, followed by an [`Invitation`].
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Invitee {
-    /// `ReplicatedState` reads this first field for its index.
+    /// The imported identity. This field must stay first, because `ReplicatedState` decodes it
+    /// alone to index the invitations.
     pub(crate) identity: AccountId,
-    /// The identity's last assignment at that time.
+    /// The event that had last assigned the identity to an account, or unassigned it, when the
+    /// invitation was created. `None` if there was none. Any later assignment ends the invitation.
     pub(crate) assignment: Option<Key>,
-    /// The change that created the invitation.
+    /// The ID of the change that created the invitation. The link's secret is derived from it.
     pub(crate) nonce: Mid,
-    /// How many invitations the identity had before. Those that were created concurrently share one claim.
+    /// How many invitations the identity had before this one. Invitations that were created
+    /// concurrently have the same number, and only one user can accept any of them.
     pub(crate) round: usize,
 }
 
-/// A link as it is stored.
+/// A password reset link. Only a hash of its secret is stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct StoredLink {
-    /// The keyed hash of the secret.
+    /// The keyed hash of the link's secret.
     pub(crate) digest: u128,
+    /// The account's name when the link was made. It is part of the secret.
     pub(crate) name: String,
+    /// When the link expires, or 0 if it was revoked.
     pub(crate) expires_ms: u64,
-    /// The password that it replaces, or `None` for a guest.
+    /// The ID of the change that set the password which the link resets. `None` if the account had
+    /// no password.
     pub(crate) replaces: Option<Mid>,
-    /// The owner who made it, or `None` for an operator.
+    /// The cluster's owner who made the link, or `None` if an operator made it on a server.
     pub(crate) by: Option<AccountId>,
-    /// How many owners the cluster has had. Comparing this keeps the link dead if its maker becomes owner again.
+    /// How many owners the cluster had had when the link was made. An owner's link ends when this
+    /// count changes, so it stays invalid even if its maker becomes the owner again.
     pub(crate) owners: usize,
 }
 
-/// An email address.
+/// A user's email address.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct StoredAddress {
     pub(crate) address: String,
-    /// It keeps the links to an address dead if that is removed and added again.
+    /// When the user asked to add the address. The links in emails to it are signed with this time,
+    /// so old links stay invalid if the address is removed and added again.
     pub(crate) requested_ms: u64,
 }
 
-/// The emails about missed messages that an account was sent.
+/// A record of the emails about missed messages that an account was sent, so that no message is
+/// mailed twice.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct SentEmails {
-    /// When the last one was sent.
+    /// When the last email was sent.
     pub(crate) at_ms: u64,
-    /// The newest of their messages in each log.
+    /// For each log, the key of the newest message that an email has dealt with.
     pub(crate) newest: Vec<Key>,
 }
 
-/// The value of a token's register, which holds `None` once the token is revoked.
+/// An API token, without its secret. Its register holds `None` instead once the token is revoked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct StoredApiToken {
+    /// The label that the user gave the token.
     pub(crate) name: String,
     pub(crate) created_ms: u64,
-    /// The login of the session that created it, or `None` for a guest.
+    /// The login of the session that created the token, or `None` for a guest. The token ends with
+    /// that login.
     pub(crate) login: Option<LoginClaims>,
 }
 
-/// The value of a subscription's register, which holds `None` once the subscription has ended.
+/// A device's subscription to push notifications. Its register holds `None` instead once the
+/// subscription has ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct StoredSubscription {
     pub(crate) subscription: Subscription,
@@ -88,24 +109,38 @@ pub(crate) struct StoredSubscription {
     pub(crate) login: Option<LoginClaims>,
 }
 
-/// The record of a used code. The last one-time code has the subkey [`CURRENT`], and recovery codes the following ones.
+/// A record that a code of an account's second factor was entered, which keeps the code from being
+/// used again.
+///
+/// An account has one such register for the latest one-time code from its authenticator app, and
+/// one for each used recovery code. A further one records wrong codes, so that the user can be
+/// warned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct CodeUse {
+    /// The ID of the change that set up the second factor. Records of an earlier setup are ignored.
     pub(crate) enrolment: Mid,
-    /// The time step of a one-time code. Codes up to it are used up.
+    /// The TOTP time step of a one-time code. The codes of this and all earlier steps are used up.
+    /// It is 0 for recovery codes and wrong codes.
     pub(crate) step: u64,
-    /// The login that used it.
+    /// The ID of the login attempt that entered the code. A prompt retry of that attempt can use
+    /// the code again.
     pub(crate) attempt: Mid,
+    /// When the code was entered.
     pub(crate) at_ms: u64,
 }
 
-/// A read time or a cursor.
+/// How far a user of a gateway, such as IRC, has got. The servers store this because such clients
+/// keep no state.
+///
+/// A position is either a *read time*, up to which the user has read one conversation, or the
+/// cursor of one device. A read time uses only `time_ms`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub(crate) struct Position {
-    /// The read time, or when the cursor was saved, in Unix milliseconds.
+    /// The read time, or when the cursor was saved.
     pub(crate) time_ms: u64,
-    /// The events that a cursor covers.
+    /// The events that the cursor covers, apart from the old logs that `floor` stands for.
     pub(crate) events: Vector,
-    /// A cursor also covers the logs that began before this one and are not in `events`.
+    /// Keeps the cursor short. A log that began before this origin and is missing from `events`
+    /// counts as completely covered.
     pub(crate) floor: Origin,
 }
