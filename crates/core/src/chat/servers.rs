@@ -1,4 +1,21 @@
-//! What the chat layers of the servers tell each other, and how they share the clients.
+//! Coordinates the chat layers of a cluster's servers: what they tell each other outside the logs,
+//! and which server a client should use.
+//!
+//! What servers tell each other:
+//!
+//! - `ephemeral` sends and dispatches the events that are never stored, such as typing indicators.
+//! - `site_batch` collects those events and presence changes for the servers at other sites.
+//! - `listeners` shares each server's TCP and web addresses.
+//! - `problems` shares what each server reports to the operator.
+//!
+//! When clients are asked to move:
+//!
+//! - `availability`: this server is withdrawn or cut off.
+//! - `balance`: this server has far more clients than the others.
+//! - `handover`: the list of servers has changed, or this server is being removed.
+//!
+//! `readiness` decides whether this server is up to date enough to send a scheduled message or an
+//! email.
 
 pub(crate) mod availability;
 pub(crate) mod balance;

@@ -1,17 +1,23 @@
-//! Client load balancing: a server with clearly more clients than the others asks some to move.
+//! Balances the clients of a site: a server with clearly more clients than the others asks some to
+//! move.
 //!
-//! After a rolling restart the last server has no clients, because clients stay where they moved.
-//! Servers exchange client counts ([`Load`]). A server that exceeds the mean by more than a quarter
-//! and by more than [`EXCESS_TOLERATED`] clients for [`IMBALANCE_DELAY`] asks a few clients per
-//! second to move to the emptiest server (`Leaving`, as at shutdown) until it reaches the mean.
+//! Clients stay at the server to which they last moved, so after a rolling restart the last server
+//! has none. The servers of a site therefore exchange their [`Load`], in which all sessions of one
+//! account count as one client.
 //!
-//! Nothing moves unless all linked servers accept clients and writes, and a server joining or
-//! leaving restarts the timer. Nothing moves either while a server was withdrawn or cut off so
+//! A server is *overloaded* if it exceeds the mean by more than a quarter and by more than
+//! [`EXCESS_TOLERATED`] clients. Once that has lasted for [`IMBALANCE_DELAY`], it *rebalances*:
+//! every second it sends a batch of clients a `Leaving` item that names a server below the mean,
+//! until it has reached the mean itself. For example, servers with 60, 60 and 0 clients end up with
+//! 40 each.
+//!
+//! Nothing moves unless all linked servers accept clients and writes, and the delay starts again
+//! when a server joins or leaves. Nothing moves either if a server was withdrawn or cut off so
 //! recently that it may happen again, because the clients would only have to come back.
 //!
-//! Recently attached clients ([`Timing::settled`](crate::config::Timing)) and those waiting for a
-//! response are exempt. Of the rest, the longest idle go first. An account is not asked again for
-//! [`MOVE_COOLDOWN`]: if it returns, it has a reason.
+//! Clients that attached recently ([`Timing::settled`](crate::config::Timing)) or wait for a
+//! response are not asked. Of the rest, the longest idle go first. An account is not asked again
+//! for [`MOVE_COOLDOWN`], because a client that comes back has a reason to prefer this server.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -32,11 +38,11 @@ const EXCESS_TOLERATED: u64 = 8;
 const IMBALANCE_DELAY: Duration = Duration::from_secs(10);
 /// The interval between batches of move requests.
 const STEP: Duration = Duration::from_secs(1);
-/// The batch size, small enough that no server notices.
+/// The most clients in a batch. It is small, so that their handshakes slow no server down.
 const STEP_CLIENTS: u64 = 5;
 /// How long an account is exempt after being asked to move.
 const MOVE_COOLDOWN: Duration = Duration::from_secs(3600);
-/// The maximum number of accounts remembered. At the limit, no others are asked.
+/// The most accounts that can be in their cooldown. At the limit, no others are asked to move.
 const COOLDOWNS_MAX: usize = 65_536;
 
 /// The load that servers reported, and the state of rebalancing.
@@ -45,13 +51,13 @@ pub(crate) struct Balance {
     /// The load last sent on each link.
     sent: BTreeMap<LinkId, Load>,
     /// The load last received on each link.
-    heard: BTreeMap<LinkId, Load>,
-    /// Since when this server has been clearly overloaded.
-    uneven_since: Option<Time>,
-    /// How many clients have been asked to move, while rebalancing is in progress.
-    moving: Option<u64>,
+    received: BTreeMap<LinkId, Load>,
+    /// Since when this server has been overloaded, or `None` if it is not.
+    overloaded_since: Option<Time>,
+    /// How many clients the current rebalancing has asked to move. `None` if none is in progress.
+    moves_requested: Option<u64>,
     /// The earliest time for the next batch of move requests.
-    step_at: Time,
+    next_batch_at: Time,
     /// When each account was last asked to move.
     cooldowns: BTreeMap<AccountId, Time>,
 }
@@ -61,19 +67,22 @@ pub(crate) struct Balance {
 enum BalanceStep {
     /// There is nothing to do now.
     Idle,
-    /// Ask one client to move to each of these servers.
+    /// Ask one client to move for each entry, to the server at the other end of that link. A link
+    /// can occur several times.
     RequestMoves(Vec<LinkId>),
     /// Balance is restored, after this many move requests.
     Done(u64),
 }
 
 impl Balance {
+    /// Records the load that the server at the other end of `link` has reported.
     pub(crate) fn record_load(&mut self, link: LinkId, load: Load) {
-        self.heard.insert(link, load);
+        self.received.insert(link, load);
     }
 
+    /// Forgets a lost link, and stops any rebalancing.
     pub(crate) fn link_down(&mut self, link: LinkId) {
-        self.heard.remove(&link);
+        self.received.remove(&link);
         self.sent.remove(&link);
         self.reset();
     }
@@ -83,46 +92,58 @@ impl Balance {
         self.sent.insert(link, load) != Some(load)
     }
 
-    fn reset(&mut self) -> BalanceStep {
-        self.uneven_since = None;
-        self.moving = None;
-        BalanceStep::Idle
+    /// Stops any rebalancing. The next one has to wait for [`IMBALANCE_DELAY`] again.
+    fn reset(&mut self) {
+        self.overloaded_since = None;
+        self.moves_requested = None;
     }
 
-    /// Compares the servers' loads. `mine` is the local load, and `links` lists all links with
-    /// their states.
-    fn next_step(&mut self, now: Time, mine: Load, links: &[(LinkId, LinkState)]) -> BalanceStep {
-        if mine.state != ServerState::Ready {
-            return self.reset();
+    /// Compares the servers' loads, starts or ends a rebalancing, and returns what to do now.
+    /// `links` has all links within the site, with their states.
+    fn next_step(
+        &mut self,
+        now: Time,
+        own_load: Load,
+        links: &[(LinkId, LinkState)],
+    ) -> BalanceStep {
+        if own_load.state != ServerState::Ready {
+            self.reset();
+            return BalanceStep::Idle;
         }
-        let Some(others) = self.peer_clients(links) else { return self.reset() };
+        let Some(others) = self.peer_clients(links) else {
+            self.reset();
+            return BalanceStep::Idle;
+        };
 
-        let own = u64::from(mine.clients);
+        let own_clients = u64::from(own_load.clients);
         let servers = others.len() as u64 + 1;
-        let total = others.iter().map(|(_, clients)| clients).sum::<u64>() + own;
+        let total = others.iter().map(|(_, clients)| clients).sum::<u64>() + own_clients;
 
-        if self.moving.is_none() {
-            if !is_clearly_overloaded(own, total, servers) {
-                return self.reset();
+        // Only the start requires an overload. A rebalancing then continues down to the mean.
+        if self.moves_requested.is_none() {
+            if !is_clearly_overloaded(own_clients, total, servers) {
+                self.reset();
+                return BalanceStep::Idle;
             }
-            let uneven_since = *self.uneven_since.get_or_insert(now);
-            if now.since(uneven_since) < IMBALANCE_DELAY {
+            let overloaded_since = *self.overloaded_since.get_or_insert(now);
+            if now.since(overloaded_since) < IMBALANCE_DELAY {
                 return BalanceStep::Idle;
             }
         }
 
-        let moves = *self.moving.get_or_insert(0);
+        // This starts the rebalancing, unless it is already in progress.
+        let moves = *self.moves_requested.get_or_insert(0);
         let mean = total.div_ceil(servers);
-        let excess = own.saturating_sub(mean);
+        let excess = own_clients.saturating_sub(mean);
         if excess == 0 {
             self.reset();
             return BalanceStep::Done(moves);
         }
-        if self.step_at > now {
+        if self.next_batch_at > now {
             return BalanceStep::Idle;
         }
 
-        self.step_at = now + STEP;
+        self.next_batch_at = now + STEP;
         BalanceStep::RequestMoves(choose_targets(&others, total, excess))
     }
 
@@ -131,7 +152,7 @@ impl Balance {
     fn peer_clients(&self, links: &[(LinkId, LinkState)]) -> Option<Vec<(LinkId, u64)>> {
         let mut peers = Vec::new();
         for (link, state) in links {
-            let load = self.heard.get(link)?;
+            let load = self.received.get(link)?;
             if load.state != ServerState::Ready || *state != LinkState::Up {
                 return None;
             }
@@ -140,12 +161,13 @@ impl Balance {
         Some(peers)
     }
 
-    /// Whether an account is in its cooldown.
+    /// Whether an account was asked to move within the last [`MOVE_COOLDOWN`].
     fn is_in_cooldown(&self, now: Time, account: AccountId) -> bool {
         self.cooldowns.get(&account).is_some_and(|at| now.since(*at) < MOVE_COOLDOWN)
     }
 
-    /// Records a move request. Returns false if the table is full.
+    /// Counts a move request, and starts the account's cooldown. Returns `false`, and records
+    /// nothing, if too many accounts are in their cooldown. The account must then not be asked.
     fn record_request(&mut self, now: Time, account: AccountId) -> bool {
         if self.cooldowns.len() >= COOLDOWNS_MAX {
             self.cooldowns.retain(|_, at| now.since(*at) < MOVE_COOLDOWN);
@@ -154,7 +176,7 @@ impl Balance {
         let fits = self.cooldowns.len() < COOLDOWNS_MAX;
         if fits {
             self.cooldowns.insert(account, now);
-            self.moving = self.moving.map(|moves| moves + 1);
+            self.moves_requested = self.moves_requested.map(|moves| moves + 1);
         }
         fits
     }
@@ -177,6 +199,14 @@ fn is_clearly_overloaded(own: u64, total: u64, servers: u64) -> bool {
     exceeds_by_a_quarter && exceeds_tolerance
 }
 
+/// This server's part in filling one server that is below the mean.
+struct Share {
+    /// How many more clients this server may send there.
+    places: u64,
+    /// The link to that server.
+    link: LinkId,
+}
+
 /// Chooses a server for each client of the next batch. `others` has the other servers' numbers of
 /// clients, `total` includes this server's, and `excess` is how far this server is above the mean.
 fn choose_targets(others: &[(LinkId, u64)], total: u64, excess: u64) -> Vec<LinkId> {
@@ -184,26 +214,29 @@ fn choose_targets(others: &[(LinkId, u64)], total: u64, excess: u64) -> Vec<Link
     let mean = total.div_ceil(servers);
     let others_excess: u64 = others.iter().map(|(_, clients)| clients.saturating_sub(mean)).sum();
 
-    // Each server above the mean fills a share of each deficit below it, in proportion to its own
-    // excess. All servers compute from the same numbers.
-    let mut shares: Vec<(u64, LinkId)> = Vec::new();
+    // Several servers may be above the mean. So that together they don't overfill a server below
+    // it, each fills only a share of that server's deficit, in proportion to its own excess. With
+    // 60, 60 and 0 clients, the deficit is 40, and each of the first two has a share of 20.
+    let mut shares: Vec<Share> = Vec::new();
     for &(link, clients) in others {
         let is_below_mean = clients * servers < total;
         if is_below_mean {
             let deficit = mean - clients;
-            shares.push(((deficit * excess).div_ceil(others_excess + excess), link));
+            let places = (deficit * excess).div_ceil(others_excess + excess);
+            shares.push(Share { places, link });
         }
     }
 
     let mut targets = Vec::new();
     for _ in 0..excess.min(STEP_CLIENTS) {
-        let largest = shares.iter_mut().max_by_key(|(share, link)| (*share, Reverse(*link)));
-        let Some((share, link)) = largest else { break };
-        if *share == 0 {
+        // Each client goes where the most places remain. The lowest link ID breaks a tie.
+        let largest = shares.iter_mut().max_by_key(|share| (share.places, Reverse(share.link)));
+        let Some(share) = largest else { break };
+        if share.places == 0 {
             break;
         }
-        *share -= 1;
-        targets.push(*link);
+        share.places -= 1;
+        targets.push(share.link);
     }
     targets
 }
@@ -215,16 +248,21 @@ impl Chat {
         Load { clients, state: node.reported_state() }
     }
 
-    /// Sends the load on a link if it has changed.
+    /// Sends this server's load on a link, unless it is unchanged or the link leads to another
+    /// site.
     pub(crate) fn send_load(&mut self, node: &mut Node, link: LinkId) {
         let load = self.load(node);
-        if !node.broadcast.is_remote(link) && self.balance.should_send(link, load) {
+        if node.broadcast.is_remote(link) {
+            return;
+        }
+        let has_changed = self.balance.should_send(link, load);
+        if has_changed {
             node.send_control(link, Frame::Load(load));
         }
     }
 
-    /// Sends the load on all links immediately, when this server stops or resumes accepting
-    /// clients.
+    /// Sends a changed load to the whole site without waiting for the next ping. Call this when
+    /// this server stops or resumes accepting clients.
     pub(crate) fn broadcast_load(&mut self, node: &mut Node) {
         let links: Vec<LinkId> = node.links.keys().copied().collect();
         for link in links {
@@ -234,20 +272,28 @@ impl Chat {
 
     /// Asks some clients to move to less loaded servers when due.
     pub(crate) fn balance(&mut self, node: &mut Node, now: Now) {
-        let settled = node.config.timing.settled;
-        if settled.is_zero() || node.links.is_empty() {
+        // How long a client must have been attached to be moved. Zero disables rebalancing.
+        let attached_min = node.config.timing.settled;
+        if attached_min.is_zero() || node.links.is_empty() {
             return;
         }
+
+        // A peer is unsteady if it was recently withdrawn or cut off.
         let has_unsteady_peer = node.local_links().any(|(_, peer)| node.is_unsteady(&peer.slot));
         if has_unsteady_peer && !bug!(RebalancesToUnsteady) {
             self.balance.reset();
             return;
         }
 
-        let links: Vec<(LinkId, LinkState)> =
-            node.local_links().map(|(link, _)| (*link, node.health.link(*link).0)).collect();
-        let mine = self.load(node);
-        let targets = match self.balance.next_step(now.time, mine, &links) {
+        let links: Vec<(LinkId, LinkState)> = node
+            .local_links()
+            .map(|(link, _)| {
+                let (state, _round_trip) = node.health.link(*link);
+                (*link, state)
+            })
+            .collect();
+        let own_load = self.load(node);
+        let targets = match self.balance.next_step(now.time, own_load, &links) {
             BalanceStep::Idle | BalanceStep::Done(0) => return,
             BalanceStep::Done(moves) => {
                 let message = format!("client load is balanced again: {moves} were asked to move");
@@ -257,17 +303,17 @@ impl Chat {
         };
 
         let is_exempt = |account| self.balance.is_in_cooldown(now.time, account);
-        let idle = self.sessions.movable(now.time, settled, is_exempt, targets.len());
-        let is_first_batch = self.balance.moving == Some(0);
-        if is_first_batch && !idle.is_empty() {
-            let clients = mine.clients;
+        let movable = self.sessions.movable(now.time, attached_min, is_exempt, targets.len());
+        let is_first_batch = self.balance.moves_requested == Some(0);
+        if is_first_batch && !movable.is_empty() {
+            let clients = own_load.clients;
             let message = format!(
                 "this server has far more clients ({clients}) than the others: asking a few per second to move"
             );
             node.log(Severity::Info, message);
         }
 
-        for ((id, account), link) in idle.into_iter().zip(targets) {
+        for ((id, account), link) in movable.into_iter().zip(targets) {
             self.request_move(node, now, id, account, link);
         }
     }
@@ -284,7 +330,8 @@ impl Chat {
         let Some(peer) = node.links.get(&link) else { return };
         let is_peer = |server: &&ServerAddr| server.name == peer.slot;
         let Some(server) = node.members().all.iter().find(is_peer).cloned() else { return };
-        if self.balance.record_request(now.time, account) {
+        let is_recorded = self.balance.record_request(now.time, account);
+        if is_recorded {
             self.deliver_answer(node, vec![id], Item::Leaving(Moving { servers: vec![server] }));
         }
     }

@@ -1,6 +1,13 @@
-//! Ephemeral events, which servers exchange and never persist: [`EphemeralBatch`].
+//! Sends and dispatches *ephemeral events*, which servers exchange directly and never store. Typing
+//! indicators and away statuses are examples.
 //!
-//! Each kind has a number that is never reused. A server skips the kinds that it does not know.
+//! Each kind of event has a number that is never reused. The module that owns a kind defines that
+//! number and the encoding of the payload, which is the field `what` of a [`RawEphemeral`]. A
+//! server skips the kinds that it does not know.
+//!
+//! Most events are collected in `Chat::ephemeral_outbox`, and broadcast at the end of the event
+//! loop's tick. A server that is not linked at that moment misses them, so each new link is sent
+//! the current state.
 
 use crate::chat::features::account::{approval, positions};
 use crate::chat::features::apps;
@@ -21,13 +28,13 @@ use crate::types::id::{LinkId, ServerName};
 use crate::types::time::Now;
 use crate::wire::frame::{EPHEMERAL_BATCH_MAX, EphemeralBatch, Frame, RawEphemeral};
 
-/// The maximum size of the events in one frame, unless a single event is larger.
+/// The most bytes of events in one frame. A single event that is larger gets a frame of its own.
 const FRAME_BYTES_MAX: usize = 128 * 1024;
-/// The size of an event in bytes, excluding its payload.
+/// The bytes that are counted for each event in addition to its payload.
 const EVENT_OVERHEAD: usize = 40;
 
 impl Chat {
-    /// Handles an ephemeral event from another server.
+    /// Passes an ephemeral event from the server `server_name` to the module that owns its kind.
     pub(crate) fn on_ephemeral(
         &mut self,
         node: &mut Node,
@@ -42,6 +49,7 @@ impl Chat {
                     self.on_remote_away(node, now, event.account, since_ms, reason);
                 }
             }
+            // A late event must not bring back what was forgotten about a deleted account.
             login_cache::LOGIN_EVENT | address_bans::ADDRESS_EVENT
                 if self.state.is_account_deleted(event.account) => {}
             login_cache::LOGIN_EVENT => self.login_cache.record_remote(now.wall_ms, &event),
@@ -75,7 +83,7 @@ impl Chat {
         }
     }
 
-    /// Broadcasts the events collected in `Chat::ephemeral_outbox`.
+    /// Empties `Chat::ephemeral_outbox`, and sends its events on `links`.
     pub(crate) fn broadcast_ephemeral(&mut self, node: &mut Node, links: &[LinkId]) {
         let events = std::mem::take(&mut self.ephemeral_outbox);
         if !links.is_empty() {
@@ -85,47 +93,57 @@ impl Chat {
 
     /// Sends the current ephemeral state to a newly linked server.
     pub(crate) fn send_ephemeral_state(&self, node: &mut Node, link: LinkId) {
-        let users = self
+        let about_users = self
             .marks
-            .unwritten()
+            .unwritten() // the read markers that are not persisted yet
             .chain(self.positions.events_for_new_link())
             .chain(self.away_statuses.events_for_new_link())
             .chain(self.pushes.notices.events_for_new_link())
-            .chain(self.login_cache.events_for_new_link());
-        let own = self.listeners.event_for_new_link(&node.config.me.slot);
-        let own = own
+            .chain(self.login_cache.events_for_new_link())
+            .chain(self.addresses.events_for_new_link());
+
+        let own_name = &node.config.me.slot;
+        let about_this_server = self
+            .listeners
+            .event_for_new_link(own_name)
             .into_iter()
             .chain(self.problems.event_for_new_link())
             .chain(self.problems.findings_event());
-        send(node, &[link], users.chain(self.addresses.events_for_new_link()).chain(own).collect());
 
+        let events: Vec<RawEphemeral> = about_users.chain(about_this_server).collect();
+        send(node, &[link], events);
+
+        // Only the servers of one site compare their progress.
         if !node.broadcast.is_remote(link) {
             availability::send_report(node, &[link]);
         }
     }
 }
 
+/// Sends events on each of `links`, in as many frames as they need.
 pub(crate) fn send(node: &mut Node, links: &[LinkId], events: Vec<RawEphemeral>) {
-    for events in frames(events) {
-        node.broadcast
-            .send_presence(links.to_vec(), Frame::Words(EphemeralBatch { words: events }));
+    for batch in split_into_frames(events) {
+        // `Words` is the protocol's name for ephemeral events. They travel as presence does.
+        let frame = Frame::Words(EphemeralBatch { words: batch });
+        node.broadcast.send_presence(links.to_vec(), frame);
     }
 }
 
-/// Splits events into frames.
-fn frames(events: Vec<RawEphemeral>) -> Vec<Vec<RawEphemeral>> {
+/// Splits events, in order, into groups that keep to a frame's limits on number and size.
+fn split_into_frames(events: Vec<RawEphemeral>) -> Vec<Vec<RawEphemeral>> {
     let mut frames: Vec<Vec<RawEphemeral>> = Vec::new();
-    let mut bytes = 0;
+    let mut last_frame_bytes = 0;
     for event in events {
-        bytes += EVENT_OVERHEAD + event.what.len();
-        match frames.last_mut() {
-            Some(frame) if frame.len() < EPHEMERAL_BATCH_MAX && bytes <= FRAME_BYTES_MAX => {
-                frame.push(event)
-            }
-            _ => {
-                bytes = EVENT_OVERHEAD + event.what.len();
-                frames.push(vec![event]);
-            }
+        let event_bytes = EVENT_OVERHEAD + event.what.len();
+        if let Some(last_frame) = frames.last_mut()
+            && last_frame.len() < EPHEMERAL_BATCH_MAX
+            && last_frame_bytes + event_bytes <= FRAME_BYTES_MAX
+        {
+            last_frame.push(event);
+            last_frame_bytes += event_bytes;
+        } else {
+            frames.push(vec![event]);
+            last_frame_bytes = event_bytes;
         }
     }
     frames
@@ -145,7 +163,7 @@ mod tests {
             RawEphemeral { account, room, number: 1, what: payload }
         };
         let lengths = |events: Vec<RawEphemeral>| -> Vec<usize> {
-            frames(events).iter().map(Vec::len).collect()
+            split_into_frames(events).iter().map(Vec::len).collect()
         };
         assert_eq!(lengths(Vec::new()), []);
         assert_eq!(

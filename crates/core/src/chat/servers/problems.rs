@@ -1,7 +1,15 @@
-//! The problems of this server and of its linked peers.
+//! Collects what this server and its linked peers report to the operator, so that any server can
+//! report on the whole cluster.
 //!
-//! The driver finds this server's problems. They are sent to all peers, so that any server can report
-//! those of the whole cluster.
+//! The monitoring outside the core checks this server, and passes in two kinds of report. Each is
+//! sent to all peers as an ephemeral event, when it changes and on every new link.
+//!
+//! - *Problems* need someone to act, as when a disk is full.
+//! - [`Findings`] are everything else, such as the server's version. They include *warnings*, which
+//!   have the same type as problems but are listed separately.
+//!
+//! [`Problem::merge`], which is used throughout, removes duplicates from a list and limits its
+//! length.
 
 use std::collections::BTreeMap;
 
@@ -9,30 +17,34 @@ use crate::types::id::{AccountId, RoomId, ServerName};
 use crate::types::problem::{Findings, Problem};
 use crate::wire::frame::RawEphemeral;
 
-/// The number of this [`RawEphemeral`], which has no account or room. Its payload is all of the
-/// sender's problems.
+/// The number of the [`RawEphemeral`] whose payload is all of the sender's problems. It has no
+/// account or room.
 pub(crate) const PROBLEMS_EVENT: u16 = 6;
-/// The same for its [`Findings`].
+/// The number of the [`RawEphemeral`] whose payload is the sender's [`Findings`]. It has no account
+/// or room.
 pub(crate) const FINDINGS_EVENT: u16 = 31;
 
-/// The problems that each server last reported.
+/// The problems and findings that each server last reported.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Problems {
-    own: Vec<Problem>,
+    own_problems: Vec<Problem>,
+    /// `None` until the monitoring has reported this server's findings.
     own_findings: Option<Findings>,
     pub(crate) peer_findings: BTreeMap<ServerName, Findings>,
-    /// Only linked servers that have problems.
-    remote: BTreeMap<ServerName, Vec<Problem>>,
-    /// Whether anything has changed since [`Self::take_changed`].
+    /// The problems of each linked server that has any.
+    peer_problems: BTreeMap<ServerName, Vec<Problem>>,
+    /// Whether any server's problems may have changed since [`Self::take_changed`]. Findings don't
+    /// count.
     is_changed: bool,
 }
 
 impl Problems {
     /// All problems, this server's first.
     pub(crate) fn all(&self) -> Vec<Problem> {
-        Problem::merge(self.own.iter().chain(self.remote.values().flatten()))
+        Problem::merge(self.own_problems.iter().chain(self.peer_problems.values().flatten()))
     }
 
+    /// All warnings, this server's first.
     pub(crate) fn warnings(&self) -> Vec<Problem> {
         Problem::merge(
             self.own_findings
@@ -42,68 +54,79 @@ impl Problems {
         )
     }
 
-    /// Returns the event for the peers if they have changed.
+    /// Replaces this server's findings. Returns the event to send to the peers, or `None` if the
+    /// findings are unchanged.
     pub(crate) fn set_findings(&mut self, mut findings: Findings) -> Option<RawEphemeral> {
         findings.warnings = Problem::merge(&findings.warnings);
         let before = self.own_findings.replace(findings);
-        (before != self.own_findings).then(|| self.findings_event())?
+        if before == self.own_findings {
+            return None;
+        }
+        self.findings_event()
     }
 
+    /// The event that reports this server's findings, or `None` if there are none yet.
     pub(crate) fn findings_event(&self) -> Option<RawEphemeral> {
-        let what = crate::types::to_bytes(self.own_findings.as_ref()?);
+        let payload = crate::types::to_bytes(self.own_findings.as_ref()?);
         Some(RawEphemeral {
             account: AccountId::new(0),
             room: RoomId::new(0),
             number: FINDINGS_EVENT,
-            what,
+            what: payload,
         })
     }
 
+    /// Replaces a peer's findings with those in its [`FINDINGS_EVENT`].
     pub(crate) fn receive_findings(&mut self, server: &ServerName, event: &RawEphemeral) {
         if let Ok(findings) = postcard::from_bytes(&event.what) {
             self.peer_findings.insert(server.clone(), findings);
         }
     }
 
-    /// Replaces this server's problems. Returns the event for the peers if they have changed.
+    /// Replaces this server's problems. Returns the event to send to the peers, or `None` if the
+    /// problems are unchanged.
     pub(crate) fn set_own(&mut self, problems: &[Problem]) -> Option<RawEphemeral> {
         let problems = Problem::merge(problems);
-        (problems != self.own).then(|| {
-            self.own = problems;
-            self.is_changed = true;
-            self.event()
-        })
+        if problems == self.own_problems {
+            return None;
+        }
+
+        self.own_problems = problems;
+        self.is_changed = true;
+        Some(self.problems_event())
     }
 
-    /// The event for a new link, if there is anything to send.
+    /// The event that tells a newly linked peer this server's problems, or `None` if it has none.
     pub(crate) fn event_for_new_link(&self) -> Option<RawEphemeral> {
-        (!self.own.is_empty()).then(|| self.event())
+        (!self.own_problems.is_empty()).then(|| self.problems_event())
     }
 
-    fn event(&self) -> RawEphemeral {
+    fn problems_event(&self) -> RawEphemeral {
         let account = AccountId::new(0);
         let room = RoomId::new(0);
-        let payload = crate::types::to_bytes(&self.own);
+        let payload = crate::types::to_bytes(&self.own_problems);
         RawEphemeral { account, room, number: PROBLEMS_EVENT, what: payload }
     }
 
-    /// Handles another server's event.
+    /// Replaces a peer's problems with those in its [`PROBLEMS_EVENT`].
     pub(crate) fn receive(&mut self, server: &ServerName, event: &RawEphemeral) {
         let Ok(problems) = postcard::from_bytes::<Vec<Problem>>(&event.what) else { return };
-        self.is_changed |= self.remote.remove(server).is_some();
+        let had_problems = self.peer_problems.remove(server).is_some();
+        self.is_changed |= had_problems;
         if !problems.is_empty() {
-            self.remote.insert(server.clone(), Problem::merge(&problems));
+            self.peer_problems.insert(server.clone(), Problem::merge(&problems));
             self.is_changed = true;
         }
     }
 
-    /// Drops what a server has reported.
+    /// Drops the problems and findings of a peer that is no longer linked.
     pub(crate) fn forget(&mut self, server: &ServerName) {
         self.peer_findings.remove(server);
-        self.is_changed |= self.remote.remove(server).is_some();
+        let had_problems = self.peer_problems.remove(server).is_some();
+        self.is_changed |= had_problems;
     }
 
-    /// Whether anything has changed since the last call.
+    /// Returns whether any server's problems may have changed since the last call.
     pub(crate) fn take_changed(&mut self) -> bool {
         std::mem::take(&mut self.is_changed)
     }
