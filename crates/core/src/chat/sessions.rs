@@ -1,20 +1,29 @@
-//! Client sessions: request handling, pending responses and message delivery.
+//! The client sessions of a server. A *session* is the server's state for one connected client,
+//! whatever its transport.
 //!
-//! A session is independent of its client's transport. Its requests are executed in order. Those
-//! that read shared state wait until the session's own writes are on disk, so that each response
-//! follows all effects of earlier requests (program order).
+//! A session begins without an account. The client *attaches* to give it one, is *welcomed* with a
+//! `Welcome` item, catches up on what it missed, and is then *live*: it receives new events as they
+//! happen.
 //!
-//! - `connect`: a session's lifecycle, from admission, attach, welcome and catch-up to disconnect,
-//!   and its tokens
+//! A session's requests are executed in order. Those that read shared state wait until the
+//! session's own writes are on disk, so each response reflects all earlier requests.
+//!
+//! This file defines [`Session`] and [`Sessions`], which holds all of them, with their basic
+//! accessors. The behaviour is in the submodules:
+//!
+//! - `connect`: a session's lifecycle, from admission to disconnect, and its tokens
 //! - `auth`: logins, passwords and their throttle, resets, nickname claims and guest expiry
 //! - `request`: a request's path through the inbox, size and rate limits, dispatch, disk reads and
 //!   writes to its response
-//! - `context`: what a handler can do, which is its only access to the rest of the server
-//! - `messages`: sending, annotating, mentions, deduplication, acknowledgements and marking as shown
+//! - `context`: what a request's handler can do, which is its only access to the rest of the server
+//! - `messages`: sending, annotating, mentions, deduplication, acknowledgements and marking as
+//!   shown
 //! - `rooms`: resolving room names, authorization, and creating and opening rooms
 //! - `restrictions`: unreplicated bans and the like, which clients take along to their next server
-//! - `gateway`: sessions of clients that keep no state, and visitors
-//! - `delivery`: fan-out, message updates, history pages, subscriptions, unread counts, long lists and send queues
+//! - `gateway`: sessions of clients that keep no state, and *visitors*, who are users without an
+//!   account
+//! - `delivery`: fan-out, message updates, history pages, subscriptions, unread counts, long lists
+//!   and send queues
 
 pub(crate) mod auth;
 pub(crate) mod request;
@@ -66,15 +75,21 @@ const NO_ACCOUNT: AccountId = AccountId::new(0);
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Session {
     phase: Phase,
+    /// The user's account, or [`NO_ACCOUNT`] before the attach.
     account: AccountId,
     client: ClientInfo,
-    /// Whether the client follows its account, and so receives its conversation list and the account's updates.
+    /// Whether the client *follows* its account, which means that it has subscribed to its
+    /// conversation list and the account's updates.
     follows: bool,
+    /// The rooms that the client has open.
     rooms: SmallMap<RoomId, OpenRoom>,
+    /// The client's queued requests, and the disk read that they wait for, if any.
     requests: RequestState,
+    /// The output that has not been sent to the client yet.
     pending: PendingOutput,
+    /// The events that the session's next writes and responses must come after.
     causal: CausalPast,
-    /// When it attached.
+    /// When the session attached. Until then, it is when the client connected.
     attached_at: Time,
     /// The nickname that the client was last told it has.
     nick: String,
@@ -85,38 +100,38 @@ pub(crate) struct Session {
     gateway: Option<Box<GatewaySession>>,
 }
 
-/// How a client connected, and what it accepts.
+/// How a client connected, and which optional parts of the protocol it has asked for.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct ClientInfo {
-    /// Its listener's policy and its address.
+    /// The client's address, and the policy of the listener that it connected to.
     admission: ClientAdmission,
-    /// How it identifies rooms.
+    /// Which IDs the client uses for rooms.
     addressing: RoomAddressing,
-    /// Whether it receives direct messages.
+    /// Whether the client receives direct messages.
     direct: bool,
-    /// Whether it receives edits, deletions, reactions and typing indicators.
+    /// Whether the client receives edits, deletions, reactions and typing indicators.
     message_updates: bool,
-    /// Whether it is told how durable its changes are.
+    /// Whether the client is told when its changes are stored and replicated.
     change_status: bool,
-    /// Whether it is notified when this server is cut off.
+    /// Whether the client is told when this server is cut off from the majority.
     majority: bool,
-    /// Whether it is sent the codes with which it can translate English texts.
+    /// Whether the client is sent the codes with which it can translate English texts.
     text_codes: bool,
-    /// Whether it has no human reader, so that what it receives still counts as unread.
+    /// Whether the client has no human reader, so that what it receives still counts as unread.
     unattended: bool,
 }
 
 /// The stage of a session's lifecycle.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Phase {
-    /// It has not attached yet.
+    /// The client has connected, but has not attached yet.
     New,
-    /// It is attaching: what it saw elsewhere is fetched, its name is written, and its backlog is
-    /// read.
+    /// The attach is in progress. The server fetches the events that the client saw at other
+    /// servers, writes the user's nickname, and reads what the client has missed.
     Attaching(Box<Attaching>),
-    /// It receives live events.
+    /// The session receives new events as they happen.
     Live,
-    /// It is being closed, and its requests are ignored.
+    /// The session is being closed, and its requests are ignored.
     Closing,
 }
 
@@ -124,9 +139,10 @@ enum Phase {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct OpenRoom {
     name: String,
-    /// When it was opened. A later kick closes it.
+    /// When the room was opened. Only a kick with a later timestamp closes it.
     since: Hlc,
-    /// The key of the newest entry delivered.
+    /// The key of the newest timeline entry that was delivered. An entry that is much older than
+    /// this is reported as late.
     newest: Key,
 }
 
@@ -134,22 +150,32 @@ pub(crate) struct OpenRoom {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Sessions {
     all: BTreeMap<SessionId, Session>,
+    /// Finds the sessions of an account, and those that have a room open.
     pub(crate) index: SessionIndex,
     /// The total size of all queued requests, in bytes.
     inbox_bytes: usize,
+    /// Counts the bytes that were queued for clients, to detect clients that have stopped reading.
     traffic: TrafficCounters,
+    /// The disk reads in progress.
     pub(super) reads: PendingReads,
+    /// Caches of the most recent timeline entries, message IDs and changes.
     recent: RecentCaches,
+    /// The sessions that follow their account, and their pending updates.
     followers: Followers,
+    /// What sessions watch, such as a room's member list, and which of it has changed.
     pub(crate) subscriptions: Subscriptions,
-    /// The pending acknowledgements of messages.
+    /// The messages whose senders have yet to be told that they are stored or replicated.
     acks: PendingAcks,
-    /// The pending acknowledgements of changes.
+    /// Like `acks`, for changes.
     change_acks: PendingAcks,
+    /// The changes that clients made at other servers, and that have not arrived here.
     missing_changes: MissingChanges,
+    /// The room creations, kicks and nickname claims that already count, but are not on disk yet.
     pub(super) uncommitted: Uncommitted,
     rates: RateLimits,
+    /// Makes senders wait while replication is not keeping up.
     backpressure: Backpressure,
+    /// The sessions that wait for the disk or for other servers, and the sessions' timers.
     schedule: SessionSchedule,
 }
 
@@ -157,8 +183,9 @@ impl Sessions {
     pub(crate) fn new(config: &Config, loaded: &LoadedState, now: Now) -> Self {
         let durable: Vector = loaded.logs.iter().map(|log| (log.log, log.upto)).collect();
 
-        // The cache of recent message IDs starts empty, so it must not vouch for any ID that could be on the disk. Such
-        // an ID may come from a clock that is ahead of this one.
+        // The cache of recent message IDs lets a new message skip the search for a duplicate on
+        // disk. It starts empty, so it only vouches for IDs from `mids_floor_ms` on. That must be
+        // later than any ID on the disk, even one from a clock that is ahead of this one.
         let mids_floor_ms = if durable.is_empty() {
             0
         } else {
@@ -207,12 +234,13 @@ impl Sessions {
         self.all.contains_key(&id)
     }
 
+    /// The number of sessions, including those that have not attached.
     pub(crate) fn len(&self) -> usize {
         self.all.len()
     }
 
-    /// The number of sessions that have an account, which excludes those that only request the
-    /// status.
+    /// The number of sessions that have attached. A client that only asks for the server's status
+    /// never does.
     pub(crate) const fn attached(&self) -> usize {
         self.index.attached()
     }
@@ -222,8 +250,12 @@ impl Sessions {
         self.index.accounts()
     }
 
-    /// Up to `max` sessions that can move to another server unnoticed, with their accounts. They have been attached for
-    /// at least `attached_min`, are idle, and their accounts are not exempt. The longest idle come first.
+    /// Chooses up to `max` sessions that can move to another server without their users noticing,
+    /// and returns each with its account. The longest idle come first.
+    ///
+    /// Such a session has been attached for at least `attached_min`, waits for no response or
+    /// acknowledgement, and its account is not exempt. Sessions of the HTTP API and of gateways run
+    /// inside this server, so they are never chosen.
     pub(crate) fn movable(
         &self,
         now: Time,
@@ -245,12 +277,14 @@ impl Sessions {
             }
         }
 
+        // `requests.last` is the time of the last request.
         movable.sort_unstable_by_key(|(id, session)| (session.requests.last, *id));
         movable.into_iter().take(max).map(|(id, session)| (id, session.account)).collect()
     }
 
     /// The earliest time at which a timer of the sessions is due.
     pub(crate) fn next_deadline(&self) -> Option<Time> {
+        // An attach waits only until a deadline for the events that its client saw elsewhere.
         let attach_deadlines =
             self.schedule.blocked.iter().filter_map(|id| match &self.all.get(id)?.phase {
                 Phase::Attaching(attaching) => attaching.deadline(),
@@ -266,16 +300,18 @@ impl Sessions {
         attach_deadlines.chain(other_deadlines.into_iter().flatten()).min()
     }
 
-    /// A session's account, or an ID that belongs to nobody if it has none.
+    /// A session's account, or [`NO_ACCOUNT`] if the session is unknown or has not attached.
     pub(crate) fn account(&self, id: SessionId) -> AccountId {
         self.all.get(&id).map_or(NO_ACCOUNT, |session| session.account)
     }
 
+    /// Whether a session has a room open.
     pub(crate) fn has_open(&self, id: SessionId, room: RoomId) -> bool {
         self.all.get(&id).is_some_and(|session| session.rooms.contains_key(&room))
     }
 
-    /// Opens a room in a session or replaces its state. Returns whether it was newly opened.
+    /// Opens a room in a session. If the room is already open, its [`OpenRoom`] is replaced.
+    /// Returns whether it was newly opened.
     fn open(&mut self, id: SessionId, room: RoomId, open_room: OpenRoom) -> bool {
         let Some(session) = self.all.get_mut(&id) else { return false };
         self.index.open(room, id);
@@ -301,6 +337,7 @@ impl Sessions {
 
     /// Drops a session's pending requests and responses, and marks it as closing.
     fn forget_all(&mut self, id: SessionId) {
+        // `with_aliases` lists the sessions whose room IDs have to be translated.
         self.index.with_aliases.remove(&id);
         self.drop_requests(id);
         if let Some(session) = self.all.get_mut(&id) {
@@ -317,6 +354,7 @@ impl Sessions {
         Some(open_room)
     }
 
+    /// Panics if the sessions' state is inconsistent or exceeds its bounds.
     pub(crate) fn assert_invariants(&self, limits: &Limits) {
         self.assert_inboxes(limits);
         self.assert_reads();
@@ -346,6 +384,8 @@ impl Sessions {
 }
 
 impl Session {
+    /// The session of a client that has just connected. `rate` limits its requests until it has an
+    /// account.
     fn new(rate: TokenBucket, now: Time) -> Self {
         Self {
             phase: Phase::New,
@@ -373,14 +413,15 @@ impl Session {
         }
     }
 
-    /// Whether it has no pending requests or responses.
+    /// Whether the session has no pending requests or responses.
     fn is_idle(&self, now: Time) -> bool {
         self.requests.is_idle(now) && self.pending.holds_nothing()
     }
 
-    /// Whether it has been sent its `Welcome`.
+    /// Whether the session has been sent its `Welcome`, and is not closing.
     fn is_welcomed(&self) -> bool {
         match &self.phase {
+            // The `Welcome` is sent before the last stage, which reads what the client missed.
             Phase::Attaching(attaching) => {
                 matches!(attaching.stage, connect::attach::Stage::Reading(..))
             }
@@ -389,7 +430,7 @@ impl Session {
         }
     }
 
-    /// Whether it receives live events.
+    /// Whether the session receives new events as they happen.
     fn is_live(&self) -> bool {
         self.phase == Phase::Live
     }

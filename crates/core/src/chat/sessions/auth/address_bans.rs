@@ -1,13 +1,17 @@
-//! Client addresses, used against ban evasion: a banned user who creates a new account is kept out
-//! of the room for up to a day, even if they register a name for it.
+//! Tracks the network address of each user, to stop ban evasion.
 //!
-//! An address is a keyed hash ([`TokenKey::address`](crate::types::token::TokenKey::address)).
-//! Servers exchange addresses as they do presence, without persisting them. Only a ban stores an
-//! address, that of the banned user. Shared addresses are ignored: loopback, and a proxy that does
-//! not name its client.
+//! A ban from a room can include an *address ban*. For up to a day, that keeps out every account
+//! that was created after the ban and connects from the banned user's address, even if it has a
+//! registered name.
 //!
-//! Each server sends all that it knows to a new link, because the server that saw a user may be
-//! gone. Events can therefore be late or duplicated. Each has a timestamp, and the latest wins.
+//! An address is only kept as a keyed hash
+//! ([`TokenKey::address`](crate::types::token::TokenKey::address)). Servers exchange the hashes as
+//! ephemeral events, and only an address ban stores one on disk. Addresses that many users share
+//! are ignored: loopback, and a proxy that does not name its client.
+//!
+//! A server sends all the addresses that it knows on each new link, because the server that saw a
+//! user may be gone. Reports can therefore be late or duplicated. Each has a timestamp, and the
+//! latest wins.
 
 use std::net::IpAddr;
 
@@ -20,27 +24,31 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::token::AddressHash;
 use crate::wire::frame::RawEphemeral;
 
-/// The number of the [`RawEphemeral`] that reports a user's address. Its payload is
-/// `(AddressHash, u64)`: the address, and since when they have had it, in Unix milliseconds.
+/// The number of the [`RawEphemeral`] that reports a user's address. Its payload is `(AddressHash,
+/// u64)`: the address, and when the user attached from it, in Unix milliseconds.
 pub(crate) const ADDRESS_EVENT: u16 = 4;
 
 /// Whether an address distinguishes users. The host's own addresses do not, because many users
 /// share them.
-pub(crate) fn is_identifying(from: IpAddr) -> bool {
-    let from = from.to_canonical();
-    !from.is_loopback() && !from.is_unspecified()
+pub(crate) fn is_identifying(address: IpAddr) -> bool {
+    // This turns an IPv4-mapped address, such as `::ffff:127.0.0.1`, into plain IPv4.
+    let address = address.to_canonical();
+    !address.is_loopback() && !address.is_unspecified()
 }
 
-/// Where each account was last seen.
+/// The address from which each account last attached, with the time in Unix milliseconds. The
+/// oldest entries are evicted when the cache is full.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Addresses(AccountCache<AddressHash>);
 
 impl Addresses {
+    /// The address from which an account last attached, if it is known.
     pub(crate) fn of(&self, account: AccountId) -> Option<AddressHash> {
         self.0.get(account).map(|(_, address)| *address)
     }
 
-    /// Records a local attach, and returns the event to send to the other servers.
+    /// Records that an account has attached to this server, and returns the event to send to the
+    /// other servers.
     pub(crate) fn record_local(
         &mut self,
         now_ms: u64,
@@ -64,8 +72,10 @@ impl Addresses {
         since_ms: u64,
     ) {
         // The address breaks ties, so that all servers agree on the winner.
-        let known = self.0.get(account).map(|(known_ms, known)| (known_ms, *known));
-        if known.is_none_or(|known| known < (since_ms, address)) {
+        let is_newer = self.0.get(account).is_none_or(|(known_ms, known_address)| {
+            (known_ms, *known_address) < (since_ms, address)
+        });
+        if is_newer {
             self.0.set(account, since_ms, address);
         }
     }
@@ -74,7 +84,7 @@ impl Addresses {
         self.0.forget(account);
     }
 
-    /// The events to send to a new link.
+    /// The events that tell a newly linked server all known addresses.
     pub(crate) fn events_for_new_link(&self) -> impl Iterator<Item = RawEphemeral> + '_ {
         self.0.iter().map(|(account, since_ms, address)| address_event(account, *address, since_ms))
     }
@@ -89,44 +99,46 @@ fn address_event(account: AccountId, address: AddressHash, since_ms: u64) -> Raw
     RawEphemeral { account, room: RoomId::new(0), number: ADDRESS_EVENT, what: payload }
 }
 
+// `LiveAccess` is the view of the server's state on which room permissions are checked.
 impl LiveAccess<'_> {
-    /// Whether a new account is excluded from a room because a user at the same address was banned.
-    /// Admission by a moderator overrides this.
+    /// Whether an address ban keeps an account out of a room. It does not if a moderator has
+    /// admitted the account.
     pub(crate) fn is_address_banned(&self, now_ms: u64, room: RoomId, account: AccountId) -> bool {
         self.address_banned_since(now_ms, room, account).is_some()
             && !members::was_admitted(self.state, room, account)
     }
 
-    /// The time of the address ban that applies to the account, ignoring admission, in Unix
-    /// milliseconds.
+    /// When the latest address ban that matches an account was issued, in Unix milliseconds, or
+    /// `None` if none matches. An admission by a moderator is not taken into account.
     pub(crate) fn address_banned_since(
         &self,
         now_ms: u64,
         room: RoomId,
         account: AccountId,
     ) -> Option<u64> {
-        // An address ban applies only to accounts created after it, so none that is still active
-        // can apply to an account this old. Most accounts are.
+        // A shortcut for most accounts. An address ban applies only to accounts that are younger
+        // than the ban, so any ban that could apply to an account this old has expired.
         if account.made_ms().saturating_add(ADDRESS_BAN_MS) < now_ms {
             return None;
         }
 
         let address = self.addresses.of(account)?;
-        let bans = self
-            .state
-            .address_bans
-            .of(room, address)
-            .filter_map(|banned| AddressBan::stored(self.state, now_ms, room, banned));
-        let applicable =
-            bans.filter(|address_ban| address_ban.applies_to(now_ms, address, account));
-        applicable.map(|address_ban| address_ban.since_ms).max()
+        let banned_at_address = self.state.address_bans.of(room, address);
+        banned_at_address
+            .filter_map(|banned| AddressBan::stored(self.state, now_ms, room, banned))
+            .filter(|address_ban| address_ban.applies_to(now_ms, address, account))
+            .map(|address_ban| address_ban.since_ms)
+            .max()
     }
 }
 
 impl Chat {
-    /// The address part of a new ban. `None` if the address is shared or the user was not seen
-    /// recently. When a longer ban replaces a short one, accounts created since the first stay
-    /// excluded.
+    /// The address ban to store with a new ban of `account`. `None` if there is no address to ban,
+    /// because the user's address is shared or they were not seen recently.
+    ///
+    /// If the account already has an active address ban, and has not been seen at another address,
+    /// that one is returned. So when a longer ban replaces a short one, the accounts that were
+    /// created in between stay excluded.
     pub(crate) fn new_address_ban(
         &self,
         now_ms: u64,
@@ -163,25 +175,29 @@ mod tests {
 
     #[test]
     fn local_addresses_identify_nobody() {
-        let known = ["127.0.0.1", "::1", "::", "::ffff:127.0.0.1", "10.0.0.1", "2001:db8::1"]
+        let identifying = ["127.0.0.1", "::1", "::", "::ffff:127.0.0.1", "10.0.0.1", "2001:db8::1"]
             .map(|text| is_identifying(text.parse().unwrap()));
-        assert_eq!(known, [false, false, false, false, true, true]);
+        assert_eq!(identifying, [false, false, false, false, true, true]);
     }
 
     #[test]
     fn address_ban_applies_to_newer_accounts_for_a_day() {
-        let there = address("10.0.0.1");
-        let address_ban = AddressBan { address: there, since_ms: NOW_MS };
-        let made = |ms| AccountId::at(ms, 5);
-        assert!(address_ban.applies_to(NOW_MS + 9, there, made(NOW_MS + 9)));
+        let home = address("10.0.0.1");
+        let address_ban = AddressBan { address: home, since_ms: NOW_MS };
+        let account_made_at = |ms| AccountId::at(ms, 5);
+        assert!(address_ban.applies_to(NOW_MS + 9, home, account_made_at(NOW_MS + 9)));
         assert!(
-            !address_ban.applies_to(NOW_MS + 9, there, made(NOW_MS - 1)),
+            !address_ban.applies_to(NOW_MS + 9, home, account_made_at(NOW_MS - 1)),
             "the account predates the ban"
         );
-        assert!(!address_ban.applies_to(NOW_MS + 9, address("10.0.0.2"), made(NOW_MS + 9)));
+        assert!(!address_ban.applies_to(
+            NOW_MS + 9,
+            address("10.0.0.2"),
+            account_made_at(NOW_MS + 9)
+        ));
         assert!(
-            !address_ban.applies_to(NOW_MS + ADDRESS_BAN_MS, there, made(NOW_MS + 9)),
-            "a day later"
+            !address_ban.applies_to(NOW_MS + ADDRESS_BAN_MS, home, account_made_at(NOW_MS + 9)),
+            "the address ban has expired after a day"
         );
     }
 
@@ -191,15 +207,16 @@ mod tests {
         let room = RoomId::new(7);
         let pat = AccountId::new(5);
         let address_ban = AddressBan { address: address("10.0.0.1"), since_ms: NOW_MS };
-        let mut write = |seq, until: Option<(u64, &str)>| {
-            let value = postcard::to_allocvec(&(until, until.map(|_| address_ban))).unwrap();
+        // Writes a ban (its end and reason) or lifts it, and lists who is banned at the address.
+        let mut write = |seq, ban: Option<(u64, &str)>| {
+            let value = postcard::to_allocvec(&(ban, ban.map(|_| address_ban))).unwrap();
             let key = Key { seq, ..Key::MIN };
             let value = Register::Feature { key, merge: Merge::Last, value, by: pat };
             state.write_for_tests(RegisterKey::Feature(BANS, room, pat.bits()), value);
             state.address_bans.of(room, address_ban.address).collect::<Vec<_>>()
         };
         assert_eq!(write(2, Some((0, "spam"))), [pat]);
-        assert_eq!(write(1, None), [pat], "older news is none");
+        assert_eq!(write(1, None), [pat], "an older write does not lift the ban");
         assert_eq!(write(3, None), []);
         assert_eq!(state.address_bans, AddressBanIndex::default());
     }
@@ -232,15 +249,16 @@ mod tests {
     fn address_is_relayed_after_its_server_is_gone() {
         let [mut one, mut two, mut three] = [(); 3].map(|()| Addresses::default());
         let pat = AccountId::new(7);
-        let there = address("10.0.0.1");
-        receive(&mut two, &[one.record_local(NOW_MS, pat, there)]);
+        let home = address("10.0.0.1");
+        receive(&mut two, &[one.record_local(NOW_MS, pat, home)]);
         receive(&mut three, &two.events_for_new_link().collect::<Vec<_>>());
-        assert_eq!(three.of(pat), Some(there));
+        assert_eq!(three.of(pat), Some(home));
     }
 
     #[test]
     fn address_ban_is_stored_after_ban_and_expires_with_it() {
         let address_ban = AddressBan { address: address("10.0.0.1"), since_ms: NOW_MS };
+        // Encodes a ban, followed by the address ban. A ban is its end (0 is never) and a reason.
         let ban =
             |ban: Option<(u64, &str)>| postcard::to_allocvec(&(ban, Some(address_ban))).unwrap();
         let read = |bytes: &[u8]| {
@@ -252,11 +270,11 @@ mod tests {
             state.write_for_tests(RegisterKey::Feature(BANS, room, by.bits()), value);
             AddressBan::stored(&state, NOW_MS + 9, room, by)
         };
-        assert_eq!(read(&ban(Some((0, "spam")))), Some(address_ban), "permanently");
+        assert_eq!(read(&ban(Some((0, "spam")))), Some(address_ban), "the ban is permanent");
         assert_eq!(read(&[ban(Some((NOW_MS + 9, "spam"))), vec![7]].concat()), Some(address_ban));
         assert_eq!([read(&ban(Some((NOW_MS, "spam")))), read(&ban(None))], [None; 2]);
-        let alone = postcard::to_allocvec(&Some((0_u64, "spam"))).unwrap();
-        assert_eq!(read(&alone), None, "the user's address is shared");
+        let without_address = postcard::to_allocvec(&Some((0_u64, "spam"))).unwrap();
+        assert_eq!(read(&without_address), None, "the user's address is shared");
     }
 
     #[test]

@@ -1,13 +1,18 @@
-//! Releases the names of guests who have been absent for thirty days.
+//! Frees the names of guests who have been absent for thirty days. A *guest* is an account without
+//! a registered name.
 //!
-//! A guest's last visit is written at most once a week, and only for accounts whose IDs show that
-//! they were created since this feature exists. Older accounts keep their names until the cluster's
-//! owner releases them (`features/admin/free_name.rs`). As with a retention cutoff, one server
-//! releases a name, if it is linked to a majority and its clock is right. A returning guest claims
-//! the name again.
+//! Each guest has a [`GuestUsage`] register. `Now` records a *visit*, at most once a week, and
+//! `Freed` gives the name up. A guest who returns after that claims the name again. A periodic
+//! check frees the names. For each guest, only one server is responsible for that, and only while
+//! it has a majority and its clock is right.
 //!
-//! Nothing is written while first-release servers may still rejoin. For guests from that period,
-//! the thirty days start when it ends.
+//! This applies only to accounts whose IDs mark them as guests. Those that were created before
+//! guests could expire keep their names until the cluster's owner frees them
+//! (`features/admin/free_name.rs`).
+//!
+//! Servers of the first release can't read any `Change` event, which is what writes a register. So
+//! nothing is written here until the cluster has used such an event for something else
+//! (`Node::uses_changes`). For guests from before then, the thirty days start at that point.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -19,11 +24,12 @@ use crate::node::Node;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::{Hlc, Now};
 
-/// How long a guest must be absent before their name is released.
+/// How long a guest must be absent before their name is freed.
 const FREED_AFTER: Duration = Duration::from_hours(30 * 24);
 /// The minimum interval between recorded visits.
 const VISIT_INTERVAL: Duration = Duration::from_hours(7 * 24);
-/// The maximum number of names per check. The rest wait for the next one.
+/// The most connected guests, and the most absent ones, that one check handles. The rest wait for
+/// the next check.
 const BATCH_MAX: usize = 1000;
 
 impl Chat {
@@ -39,64 +45,77 @@ impl Chat {
         }
     }
 
-    /// Whether a visit should be recorded. For a guest whose name was released, this waits until
-    /// they claim one again. Otherwise their old claim would revive and beat that of the name's
-    /// current holder.
+    /// Whether a visit should be recorded now, because the last one is at least [`VISIT_INTERVAL`]
+    /// old.
+    ///
+    /// No visit is due for a guest whose name was freed, until they claim one again. The visit
+    /// would revive their old claim, which would beat that of the name's current holder.
     fn is_visit_due(&self, node: &Node, now: Now, account: AccountId) -> bool {
         let keeps_name = self.state.has_registered(account);
         if !node.uses_changes() || keeps_name || self.state.is_freed(account) {
             return false;
         }
-        let last = self.state.last_used(account);
-        last.is_some_and(|last| now.wall_ms >= last.ms().saturating_add(millis(VISIT_INTERVAL)))
+
+        // The first visit is recorded by `start_guest_expiry` or `free_names`.
+        let Some(last_visit) = self.state.last_used(account) else { return false };
+        now.wall_ms >= last_visit.ms().saturating_add(millis(VISIT_INTERVAL))
     }
 
-    /// Releases the names of long-absent guests.
+    /// The periodic check. It records the visits of connected guests, and frees the names of
+    /// long-absent ones.
     pub(crate) fn free_names(&mut self, node: &mut Node, now: Now) {
         if !node.uses_changes() {
             return;
         }
 
-        // Record visits for users who never disconnect, or a server partitioned from this one would
-        // think them absent.
-        let here = self.sessions.index.all().map(|(account, _)| account);
-        let here = here.filter(|account| self.is_visit_due(node, now, *account));
-        let here: BTreeSet<AccountId> = here.take(BATCH_MAX).collect();
-        here.into_iter()
-            .for_each(|account| self.write_guest_usage(node, now, account, GuestUsage::Now));
+        self.record_visits_of_connected(node, now);
 
-        let last_ms = node.clock.client_time_ms(now).saturating_sub(millis(FREED_AFTER));
-        let idle = self.state.guests_idle_before(Hlc::at_ms(last_ms)).take(BATCH_MAX);
-        let idle: Vec<AccountId> = idle.collect();
-        for account in idle {
-            if self.is_cutoff_setter(node, now, RoomId::own(account)) {
-                // Guests who joined before visits could be recorded have none.
-                let is_in_use =
-                    self.presence.is_attached(account) || self.state.last_used(account).is_none();
-                self.write_guest_usage(
-                    node,
-                    now,
-                    account,
-                    if is_in_use { GuestUsage::Now } else { GuestUsage::Freed },
-                );
+        let cutoff_ms = node.clock.client_time_ms(now).saturating_sub(millis(FREED_AFTER));
+        let idle_guests: Vec<AccountId> =
+            self.state.guests_idle_before(Hlc::at_ms(cutoff_ms)).take(BATCH_MAX).collect();
+        for account in idle_guests {
+            // The responsible server is the one that would set the retention cutoff of the room
+            // that holds the account's registers.
+            if !self.is_cutoff_setter(node, now, RoomId::own(account)) {
+                continue;
             }
+
+            // A guest who joined before visits could be recorded has none, and gets the first now.
+            let keeps_name =
+                self.presence.is_attached(account) || self.state.last_used(account).is_none();
+            let usage = if keeps_name { GuestUsage::Now } else { GuestUsage::Freed };
+            self.write_guest_usage(node, now, account, usage);
         }
     }
 
+    /// Records the due visits of the guests who are attached to this server. Otherwise a server
+    /// that is partitioned from this one would take a guest who never disconnects for absent.
+    fn record_visits_of_connected(&mut self, node: &mut Node, now: Now) {
+        let connected = self.sessions.index.all().map(|(account, _)| account);
+        let due: BTreeSet<AccountId> = connected
+            .filter(|account| self.is_visit_due(node, now, *account))
+            .take(BATCH_MAX)
+            .collect();
+        for account in due {
+            self.write_guest_usage(node, now, account, GuestUsage::Now);
+        }
+    }
+
+    /// Writes a guest's register, if the cluster already uses `Change` events.
     fn write_guest_usage(
         &mut self,
         node: &mut Node,
         now: Now,
         account: AccountId,
-        used: GuestUsage,
+        usage: GuestUsage,
     ) {
         // This must not be the cluster's first use of a change, which would lock out first-release
         // servers.
         if node.uses_changes() {
             let by = Author::without_session(account);
             let register = registers::guest_usage(account);
-            // A failed write is retried another time.
-            let _ = self.write_change(node, now, by, register, &used);
+            // If the write fails, a later visit or check makes up for it.
+            let _ = self.write_change(node, now, by, register, &usage);
         }
     }
 }

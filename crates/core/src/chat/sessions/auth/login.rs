@@ -1,9 +1,16 @@
-//! Exchanges a name and password for a token, before the attach.
+//! Exchanges a name and a password for a token. The client does this before it attaches.
 //!
-//! An app password is too long to guess, and is accepted at once. For any other password, the
-//! throttle is checked first, then the cache of fast hashes from recent logins, then the slow hash.
-//! A plain name may match several accounts that were registered during a partition; the password
-//! selects one.
+//! A name can refer to several accounts, if they were registered on both sides of a partition.
+//! These are the login's *candidates*, and the password selects one. A login takes these steps:
+//!
+//! - An app password, which a server generated for one program, is accepted at once. It is too long
+//!   to guess.
+//! - Any other password is charged to the throttle, which may tell the client to wait.
+//! - Its *proof*, which is a fast hash, is looked up in the cache of recent logins.
+//! - If it is not there, the driver compares the password with the candidates' slow hashes, and
+//!   `on_login_checked` continues with the result.
+//! - Once the password has matched, [`complete_login`] checks any second factor and responds with
+//!   the token.
 //!
 //! Guessing does not reveal which names have a password: a name without one takes as long and costs
 //! as many attempts.
@@ -39,15 +46,17 @@ use crate::wire::session::{ErrorReason, RawRequest, Request};
 /// counted.
 const UNKNOWN_NAME_CONTEXT: &str = "chatty names without a password";
 /// The retry delay given to clients when the password work queue is full, in milliseconds.
-const QUEUE_MS: u32 = 1000;
+const QUEUE_FULL_RETRY_MS: u32 = 1000;
 
 /// A login whose password is being checked.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct PendingLogin {
     pub(crate) request: RequestId,
+    /// The request as the client sent it.
     raw_request: RawRequest,
-    login: LoginWithCode,
-    /// The candidate accounts, in the order of the hashes.
+    /// The request's content. A login without a second factor has an empty code.
+    decoded: LoginWithCode,
+    /// The candidate accounts, in the order in which their slow hashes are tried.
     candidates: Vec<LoginCandidate>,
 }
 
@@ -55,19 +64,22 @@ pub(crate) struct PendingLogin {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct LoginCandidate {
     account: AccountId,
-    /// The event that set its password.
-    event: Mid,
+    /// The ID of the change that set the account's password.
+    password_id: Mid,
     /// The fast hash of the supplied password for this account.
     proof: PasswordProof,
 }
 
 impl Chat {
-    /// Handles a token request from a client that has not attached.
+    /// Handles a login request from a client that has not attached.
     pub(crate) fn log_in(&mut self, node: &mut Node, now: Now, id: SessionId, request: &Request) {
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
         session.requests.last = now.time;
         let request_id = features::request_id(request).unwrap_or(RequestId(0));
-        let result = if session.requests.reading.is_some() {
+
+        // Before the attach, a session's only "read" is the check of a password.
+        let is_checking_password = session.requests.reading.is_some();
+        let result = if is_checking_password {
             Err(busy(
                 request_id,
                 text!("password-check-pending", "your last password is still being checked"),
@@ -93,31 +105,25 @@ impl Chat {
     ) -> Result<(), RequestRejection> {
         Self::check_ready(node, request_id)?;
         self.sessions.pay(now, id, request_id, rate_limit::cost(request))?;
-        let invalid = |reason: Text| refusal(request_id, ErrorReason::Invalid, reason);
-        if let Some(reason) = size::too_long(request) {
-            return Err(invalid(reason));
-        }
-
-        let malformed = || invalid("invalid login request".into());
-        let Request::Feature(raw_request) = request else { return Err(malformed()) };
-        let with_code = LoginWithCode::read(raw_request).ok_or_else(malformed)?;
-        let login = with_code.login.clone();
-        check_device(&login.device).map_err(|(_, reason)| invalid(reason))?;
+        let (raw_request, decoded) = decode_login(request_id, request)?;
+        let login = decoded.login.clone();
 
         let key = &node.config.token_key;
-        let candidate_for = |account, event| LoginCandidate {
+        let candidate_for = |account, password_id| LoginCandidate {
             account,
-            event,
-            proof: PasswordProof::of(key, account, event, &login.password),
+            password_id,
+            proof: PasswordProof::of(key, account, password_id, &login.password),
         };
 
         let mut candidates = Vec::new();
         let mut hashes = Vec::new();
         for account in self.state.login_candidates(&login.name) {
+            // An app password is stored as a device whose ID is the password's hash. It is not
+            // enough for a login that also asks to change the account's credentials.
             let app_device = app_passwords::device_of(&login.password);
-            let claims = self.state.claims_of(account, app_device);
-            if let Some(claims) = claims
-                && with_code.change.is_none()
+            let app_claims = self.state.claims_of(account, app_device);
+            if let Some(claims) = app_claims
+                && decoded.change.is_none()
             {
                 let response = logged_in(node, account, claims, DeviceScope::App);
                 self.answer(node, id, response.to_item());
@@ -131,27 +137,27 @@ impl Chat {
 
         // A pseudo-account stands in for a name without a password, so that it is throttled too.
         if candidates.is_empty() {
-            let nobody = key.sign(UNKNOWN_NAME_CONTEXT, fold(&login.name).as_bytes());
-            candidates.push(candidate_for(AccountId::new(nobody), Mid::default()));
+            let pseudo_id = key.sign(UNKNOWN_NAME_CONTEXT, fold(&login.name).as_bytes());
+            candidates.push(candidate_for(AccountId::new(pseudo_id), Mid::default()));
         }
 
-        let from = self.sessions.address_of(id);
+        let address = self.sessions.address_of(id);
         for candidate in &candidates {
-            self.try_password(now, candidate.account, from, Some(candidate.proof))
+            self.charge_password_attempt(now, candidate.account, address, Some(candidate.proof))
                 .map_err(|wait_ms| throttled(request_id, wait_ms))?;
         }
 
-        let cached = candidates
+        let cached_index = candidates
             .iter()
             .position(|candidate| self.login_cache.has_proof(candidate.account, candidate.proof));
         let pending = PendingLogin {
             request: request_id,
             raw_request: raw_request.clone(),
-            login: with_code,
+            decoded,
             candidates,
         };
-        if let Some(index) = cached {
-            return self.complete_login(node, now, id, &pending, index);
+        if let Some(index) = cached_index {
+            return self.on_password_matched(node, now, id, &pending, index);
         }
 
         let work = PasswordWork::Check { given: login.password, hashes };
@@ -160,20 +166,21 @@ impl Chat {
         Ok(())
     }
 
-    /// Charges a password attempt on an account to the throttle.
+    /// Charges a password attempt on an account to the throttle. With a `proof`, the throttle can
+    /// recognise the attempt when the client repeats it after waiting.
     ///
     /// # Errors
-    /// The number of milliseconds to wait.
-    pub(crate) fn try_password(
+    /// The attempt is throttled. The error is the number of milliseconds to wait.
+    pub(crate) fn charge_password_attempt(
         &mut self,
         now: Now,
         account: AccountId,
-        from: AddressHash,
-        password: Option<PasswordProof>,
+        address: AddressHash,
+        proof: Option<PasswordProof>,
     ) -> Result<(), u32> {
-        let was_here = self.login_cache.has_address(account, from);
-        let familiar = if was_here { Familiar::Yes } else { Familiar::No };
-        self.sessions.rates.login_throttle.attempt(now.time, account, from, password, familiar)
+        let is_familiar = self.login_cache.has_address(account, address);
+        let familiar = if is_familiar { Familiar::Yes } else { Familiar::No };
+        self.sessions.rates.login_throttle.attempt(now.time, account, address, proof, familiar)
     }
 
     /// Handles the result of the slow hash comparison.
@@ -182,37 +189,38 @@ impl Chat {
         node: &mut Node,
         now: Now,
         id: SessionId,
-        login: &PendingLogin,
+        pending: &PendingLogin,
         done: PasswordDone,
     ) {
         if !self.sessions.all.get(&id).is_some_and(|session| session.phase == Phase::New) {
             return; // the session has since attached with a token
         }
 
-        let request = login.request;
+        let request = pending.request;
         let result = match done {
-            PasswordDone::Matched(index) => self.complete_login(node, now, id, login, index),
+            PasswordDone::Matched(index) => self.on_password_matched(node, now, id, pending, index),
+            // A login never asks for a new hash, so `Hashed` does not occur.
             PasswordDone::Wrong | PasswordDone::Hashed(_) => {
-                let from = self.sessions.address_of(id);
-                for candidate in &login.candidates {
+                let address = self.sessions.address_of(id);
+                for candidate in &pending.candidates {
                     self.sessions.rates.login_throttle.record_failure(
                         now.time,
                         candidate.account,
-                        from,
+                        address,
                     );
                 }
                 Err(wrong_credentials(request))
             }
             PasswordDone::Busy => {
-                let from = self.sessions.address_of(id);
-                for candidate in &login.candidates {
-                    self.sessions.rates.login_throttle.refund_attempt(candidate.account, from);
+                let address = self.sessions.address_of(id);
+                for candidate in &pending.candidates {
+                    self.sessions.rates.login_throttle.refund_attempt(candidate.account, address);
                 }
 
                 Err(busy(
                     request,
                     text!("logins-busy", "too many users are logging in right now"),
-                    QUEUE_MS,
+                    QUEUE_FULL_RETRY_MS,
                 ))
             }
             PasswordDone::Failed(error) => {
@@ -231,26 +239,30 @@ impl Chat {
     }
 
     /// Continues a login whose password matched the candidate at `index`.
-    fn complete_login(
+    fn on_password_matched(
         &mut self,
         node: &mut Node,
         now: Now,
         id: SessionId,
-        login: &PendingLogin,
+        pending: &PendingLogin,
         index: usize,
     ) -> Result<(), RequestRejection> {
-        let PendingLogin { request, raw_request, login, candidates } = login;
-        let Some(LoginCandidate { account, event, proof }) = candidates.get(index).copied() else {
+        let PendingLogin { request, raw_request, decoded, candidates } = pending;
+        let Some(LoginCandidate { account, password_id, proof }) = candidates.get(index).copied()
+        else {
             return Err(wrong_credentials(*request));
         };
 
         // The password may have changed during the check.
-        if self.state.stored_password(account).is_none_or(|password| password.event != event) {
+        let current_id = self.state.stored_password(account).map(|password| password.event);
+        if current_id != Some(password_id) {
             return Err(wrong_credentials(*request));
         }
 
-        let from = self.sessions.address_of(id);
-        self.sessions.rates.login_throttle.record_success(account, from);
+        let address = self.sessions.address_of(id);
+        self.sessions.rates.login_throttle.record_success(account, address);
+
+        // The rest of the login runs as the handler of an ordinary request would.
         let mut context = RequestContext {
             chat: self,
             node,
@@ -260,33 +272,54 @@ impl Chat {
             mid: Some(raw_request.mid),
             raw_request: &Request::Feature(raw_request.clone()),
             lookup: MessageLookup::Unknown,
-            audit_filter: AuditFilter::new(Handler::audit(login)),
+            audit_filter: AuditFilter::new(Handler::audit(decoded)),
         };
 
-        complete_login(login, &mut context, account)
+        complete_login(decoded, &mut context, account)
             .map_err(|(code, reason)| refusal(*request, code, reason))?;
-        self.record_login(now, account, Some(proof), from);
+        self.record_login(now, account, Some(proof), address);
         Ok(())
     }
 
-    /// Records a successful login, and broadcasts it to the other servers.
+    /// Adds a successful login to the login cache, and tells the other servers. `proof` is `None`
+    /// if the client used a token instead of a password.
     pub(crate) fn record_login(
         &mut self,
         now: Now,
         account: AccountId,
         proof: Option<PasswordProof>,
-        from: AddressHash,
+        address: AddressHash,
     ) {
-        let event = self.login_cache.record_local(now.wall_ms, account, proof, from);
+        let event = self.login_cache.record_local(now.wall_ms, account, proof, address);
         self.ephemeral_outbox.extend(event);
     }
 }
 
 impl Sessions {
+    /// The hash of a session's network address.
     fn address_of(&self, id: SessionId) -> AddressHash {
         let session = self.all.get(&id);
         session.map_or_else(AddressHash::default, |session| session.client.admission.from)
     }
+}
+
+/// Decodes a login request, and checks its size and device name. Returns the request in its raw and
+/// its decoded form.
+fn decode_login(
+    request_id: RequestId,
+    request: &Request,
+) -> Result<(&RawRequest, LoginWithCode), RequestRejection> {
+    let invalid = |reason: Text| refusal(request_id, ErrorReason::Invalid, reason);
+    if let Some(reason) = size::too_long(request) {
+        return Err(invalid(reason));
+    }
+
+    let malformed = || invalid("invalid login request".into());
+    let Request::Feature(raw_request) = request else { return Err(malformed()) };
+    // This also reads a plain `Login`, as a login with an empty code.
+    let decoded = LoginWithCode::read(raw_request).ok_or_else(malformed)?;
+    check_device(&decoded.login.device).map_err(|(_, reason)| invalid(reason))?;
+    Ok((raw_request, decoded))
 }
 
 /// The refusal of a login that the throttle delays by `wait_ms`.

@@ -1,7 +1,12 @@
-//! Server-side support for the requests that a client can send before it attaches: password resets
-//! and name checks. It also makes reset links for operators.
+//! Supports the handlers of requests that a client can send before it attaches, such as password
+//! resets and name checks.
 //!
-//! The rules for resets are in [`crate::chat::features::reset`].
+//! Such a request has no account yet, and may rely on something that was just written at another
+//! server, such as a reset link. So this file lets a handler write as any account, and wait until
+//! this server has caught up with its peers.
+//!
+//! It also makes the reset links that an operator requests on a server's command line. The rules
+//! for resets are in `features/account/reset.rs`.
 
 use chatty_protocol::features::account::reset::ResetLink;
 use serde::Serialize;
@@ -10,6 +15,7 @@ use crate::chat::author::Author;
 use crate::chat::registers::values::StoredLink;
 use crate::chat::registers::{Trailing, TypedKey};
 use crate::chat::sessions::context::RequestContext;
+use crate::chat::sessions::request::refuse::SESSION;
 use crate::chat::state::Refusal;
 use crate::chat::{Chat, registers};
 use crate::node::Node;
@@ -19,13 +25,14 @@ use crate::types::token::AddressHash;
 use crate::types::vector::Vector;
 use crate::wire::session::{Attach, CLIENT_MINOR, Direct, ErrorReason};
 
-/// The key derivation context that makes the server's pseudo-random numbers unpredictable.
-const OPERATOR_LINKS: &str = "chatty 1 password reset links of operators";
+/// The key derivation context for the random part of an operator's link.
+const OPERATOR_LINK_CONTEXT: &str = "chatty 1 password reset links of operators";
 
 impl RequestContext<'_> {
-    /// Whether this session could attach without an account: guests are welcome, or it has
+    /// Whether this session could attach without an account, because guests are allowed or it has
     /// presented a valid link.
     pub(crate) fn admits_newcomer(&mut self) -> bool {
+        // Check the attach that a new user would send, which has no token. It is not executed.
         let attach = Attach {
             minor: CLIENT_MINOR,
             token: Vec::new(),
@@ -37,23 +44,25 @@ impl RequestContext<'_> {
         self.chat.check_admission(self.node, self.now, self.id, &attach).is_ok()
     }
 
-    /// Where the requester connects from.
+    /// The hash of the requester's network address.
     pub(crate) fn client_address(&self) -> AddressHash {
         let session = self.chat.sessions.all.get(&self.id);
         session.map(|session| session.client.admission.from).unwrap_or_default()
     }
 
-    /// The addresses that go into links.
+    /// The base URLs from which links are built, such as the cluster's URL.
     pub(crate) fn link_bases(&self) -> Vec<String> {
         link_bases(self.chat)
     }
 
-    /// The client's id for this change, which stays the same in retries.
+    /// The client's ID for the change that this request makes, which stays the same in retries.
+    /// `None` if the request makes no change.
     pub(crate) const fn change_id(&self) -> Option<Mid> {
         self.mid
     }
 
-    /// Writes a register in an account's own room, as that account.
+    /// Writes one of an account's own registers with that account as the author, whoever the
+    /// requester is.
     pub(crate) fn write_own_of<V: Serialize>(
         &mut self,
         account: AccountId,
@@ -63,12 +72,16 @@ impl RequestContext<'_> {
         self.change_as(Author::without_session(account), register, value).map(drop)
     }
 
-    /// Whether this server has everything that the linked servers wrote before they heard of an
-    /// event. If not, it asks them, and the request runs again when they have answered.
+    /// Makes sure that this server has everything that the linked servers wrote before they
+    /// received `event`.
+    ///
+    /// The first call asks them and returns `false`. The handler must then return, and the request
+    /// is executed again when they have answered. In that run, the same call returns `true`.
     pub(crate) fn has_heard_peers(&mut self, event: EventId) -> bool {
         let Some(session) = self.chat.sessions.all.get_mut(&self.id) else { return false };
-        let has_asked_peers = session.causal.settling.replace(event) == Some(event);
-        if has_asked_peers {
+        // `settling` is the event that the session last asked the peers about.
+        let last_asked_about = session.causal.settling.replace(event);
+        if last_asked_about == Some(event) {
             return true;
         }
 
@@ -78,48 +91,61 @@ impl RequestContext<'_> {
     }
 
     /// Like [`Self::has_heard_peers`], for everything that this and the linked servers had written
-    /// when the request arrived.
+    /// when the request arrived. If the session has asked the peers about any event before, it
+    /// returns `true` at once.
     pub(crate) fn has_caught_up(&mut self) -> bool {
         let session = self.chat.sessions.all.get(&self.id);
-        let seq = self.node.broadcast.next_seq() - 1;
         let has_asked_peers = session.is_some_and(|session| session.causal.settling.is_some());
-        has_asked_peers || self.has_heard_peers(EventId { log: self.node.own_log(), seq })
+        if has_asked_peers {
+            return true;
+        }
+
+        let seq = self.node.broadcast.next_seq() - 1;
+        let newest_own_event = EventId { log: self.node.own_log(), seq };
+        self.has_heard_peers(newest_own_event)
     }
 
-    /// Whether an event is on the disks of a majority of servers.
+    /// Whether an event is known to be on the disks of a majority of the voters.
     pub(crate) fn is_replicated(&self, event: EventId) -> bool {
         let events: Vector = [(event.log, event.seq)].into_iter().collect();
         self.node.broadcast.not_replicated(&events) == 0
     }
 }
 
-/// The cluster's URL and the web app's main address, as in invitations.
+/// The base URLs from which links are built: the cluster's public URLs, and the main address of its
+/// web app.
 fn link_bases(chat: &Chat) -> Vec<String> {
     let web = chat.listeners.main_web_address().map(str::to_owned);
     chat.public_urls.iter().cloned().chain(web).collect()
 }
 
-/// Makes a reset link for an operator who is logged in to this server's machine.
+/// Makes and stores a reset link for the account named `nick`, on behalf of an operator who is
+/// logged in to this server's machine.
 pub(crate) fn operator_link(
     chat: &mut Chat,
     node: &mut Node,
     now: Now,
     nick: &str,
 ) -> Result<ResetLink, Refusal> {
-    Chat::check_ready(node, super::super::request::refuse::SESSION)?;
+    // There is no client request here, so `SESSION` stands in for its ID.
+    Chat::check_ready(node, SESSION)?;
     let unknown = || (ErrorReason::NoSuchPerson, format!("No account is named {nick:?}.").into());
     let account = chat.state.account(nick).ok_or_else(unknown)?;
 
+    // The core only has pseudo-random numbers. Signing one makes it unpredictable.
     let seed = node.rng.bits128().to_be_bytes();
     let key = &node.config.token_key;
     let now_ms = node.clock.client_time_ms(now);
-    let random = key.sign(OPERATOR_LINKS, &seed).to_be_bytes();
-    let stored = StoredLink::new(&chat.state, key, now_ms, account, None, &random)?;
+    let random = key.sign(OPERATOR_LINK_CONTEXT, &seed).to_be_bytes();
 
-    let value = (stored, Trailing::ABSENT);
+    // An operator has neither an account nor a login to store as the link's maker.
+    let maker = None;
+    let link = StoredLink::new(&chat.state, key, now_ms, account, maker, &random)?;
+    let value = (link, Trailing::ABSENT);
     let by = Author::without_session(account);
     chat.write_change(node, now, by, registers::reset_link(account), &value)?;
 
-    let (stored, _) = value;
-    Ok(stored.reveal(account, &random, &link_bases(chat)))
+    // Only a hash of the secret is stored, so the secret is rebuilt from `random`.
+    let (link, _) = value;
+    Ok(link.reveal(account, &random, &link_bases(chat)))
 }
