@@ -93,7 +93,8 @@ pub(crate) struct Session {
     attached_at: Time,
     /// The nickname that the client was last told it has.
     nick: String,
-    /// The session's claim to a nickname, until it is known whether another account claimed the name first.
+    /// The session's claim to a nickname, until it is known whether another account claimed the
+    /// name first.
     claim: Option<NickClaim>,
     credentials: Credentials,
     /// Present if the client connects through a gateway, such as IRC.
@@ -318,8 +319,8 @@ impl Sessions {
         session.rooms.insert(room, open_room).is_none()
     }
 
-    /// The presence entries of all sessions, except those of the HTTP API. A session has one entry without a room for
-    /// being attached, and one for each room that it has open.
+    /// The presence entries of all sessions, except those of the HTTP API. A session has one entry
+    /// without a room for being attached, and one for each room that it has open.
     pub(crate) fn presence_entries(
         &self,
     ) -> impl Iterator<Item = (AccountId, Option<RoomId>)> + '_ {

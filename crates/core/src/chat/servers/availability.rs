@@ -132,7 +132,8 @@ fn announce_majority(chat: &mut Chat, node: &mut Node) {
     chat.send_update(node, sessions, &status);
 }
 
-/// Moves a withdrawn server's clients in groups, so that the other servers aren't flooded with handshakes.
+/// Moves a withdrawn server's clients in groups, so that the other servers aren't flooded with
+/// handshakes.
 fn send_clients_away(chat: &mut Chat, node: &mut Node, now: Time) {
     if !node.is_withdrawn() {
         chat.announced.to_send_away = None;
