@@ -1,4 +1,11 @@
-//! Each session's queue of waiting requests, and its idle time.
+//! A session's inbox: the requests that have arrived but have not been executed yet.
+//!
+//! A session's requests run in order, so a request waits here while an earlier one waits for the
+//! disk. `dispatch.rs` fills and drains the inbox. Each inbox is limited in requests and in bytes,
+//! and all inboxes of a server also share one limit in bytes.
+//!
+//! [`RequestState`] holds the inbox, and what else a session remembers from one request to the
+//! next.
 
 use std::collections::VecDeque;
 
@@ -10,31 +17,35 @@ use crate::types::id::{Mid, ReadToken, SessionId};
 use crate::types::time::{Key, Time};
 use crate::wire::session::Request;
 
-/// A queued request.
+/// A request in an inbox.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Queued {
     pub(crate) request: Request,
+    /// The request's size in memory.
     bytes: usize,
-    /// The rate-limit cost that it has yet to pay.
+    /// The rate-limit tokens that the request has yet to pay.
     pub(crate) cost: u64,
 }
 
-/// The request state of one session.
+/// One session's waiting requests, and what it remembers about earlier ones.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct RequestState {
-    /// Requests queued behind one that is waiting for the disk.
+    /// The requests that wait to be executed, oldest first.
     pub(crate) inbox: VecDeque<Queued>,
-    /// Their bytes in memory.
+    /// The total size of the requests in `inbox`.
     inbox_bytes: usize,
+    /// The disk read that the session is waiting for: the read's ID, and what to do with its
+    /// result.
     pub(crate) reading: Option<(ReadToken, ReadPurpose)>,
-    /// Its rate limit until it has an account, whose limit then applies.
+    /// The session's rate limit until it attaches. After that, its account's limit applies.
     pub(crate) rate: TokenBucket,
-    /// When it connected or last sent a request other than a ping.
+    /// When the client connected, or last sent a request other than a ping.
     pub(crate) last: Time,
-    /// A message that was refused as busy. Later messages are not accepted ahead of it until this
-    /// time.
+    /// A message that was refused as busy, and the time until which its retry is awaited. Until
+    /// then, later messages are not accepted ahead of it.
     pub(crate) awaited: Option<(Mid, Time)>,
-    /// The change last looked up on disk, and its key if it was found.
+    /// The ID of the last change that was looked up on disk to recognize a retry, and the key of
+    /// its event if it was found.
     pub(crate) looked_up: Option<(Mid, Option<Key>)>,
 }
 
@@ -51,22 +62,25 @@ impl RequestState {
         }
     }
 
-    /// Whether a request of this size can be queued, given `left` bytes of the server-wide budget.
-    pub(crate) fn fits(&self, limits: &Limits, bytes: usize, left: usize) -> bool {
-        self.inbox.len() < limits.session_requests
-            && self.inbox_bytes + bytes <= limits.session_request_bytes
-            && (bytes <= left || self.inbox.is_empty())
+    /// Whether the inbox has space for a request of `bytes` bytes. `server_bytes_left` is what
+    /// remains of the limit that all inboxes share.
+    pub(crate) fn fits(&self, limits: &Limits, bytes: usize, server_bytes_left: usize) -> bool {
+        let fits_session = self.inbox.len() < limits.session_requests
+            && self.inbox_bytes + bytes <= limits.session_request_bytes;
+        // An empty inbox is exempt, so that other sessions can't lock this one out.
+        let fits_server = bytes <= server_bytes_left || self.inbox.is_empty();
+        fits_session && fits_server
     }
 
-    /// Whether it has no request in progress.
+    /// Whether the session has no queued request, no disk read and no retry to wait for.
     pub(crate) fn is_idle(&self, now: Time) -> bool {
         self.inbox.is_empty()
             && self.reading.is_none()
             && self.awaited.is_none_or(|(_, until)| until <= now)
     }
 
-    /// Drops all pending requests, and returns their size in bytes.
-    fn forget(&mut self) -> usize {
+    /// Empties the inbox and abandons the disk read. Returns the bytes that the inbox held.
+    fn drop_pending(&mut self) -> usize {
         self.reading = None;
         self.inbox.clear();
         std::mem::take(&mut self.inbox_bytes)
@@ -81,7 +95,7 @@ impl RequestState {
 }
 
 impl Sessions {
-    /// Appends a request to a session's queue.
+    /// Appends a request to a session's inbox. The caller must have checked [`RequestState::fits`].
     pub(crate) fn enqueue_request(
         &mut self,
         id: SessionId,
@@ -95,7 +109,8 @@ impl Sessions {
         session.requests.inbox.push_back(Queued { request, bytes, cost });
     }
 
-    /// Puts a request that has already paid at the front of a session's queue.
+    /// Puts a request back at the front of a session's inbox, so that it is executed again. It is
+    /// not charged to the rate limit a second time.
     pub(crate) fn requeue_front(&mut self, id: SessionId, request: Request) {
         let Some(session) = self.all.get_mut(&id) else { return };
         let bytes = size::bytes(&request);
@@ -104,7 +119,7 @@ impl Sessions {
         session.requests.inbox.push_front(Queued { request, bytes, cost: 0 });
     }
 
-    /// The next request of a session.
+    /// Removes and returns the first request in a session's inbox.
     pub(crate) fn take_request(&mut self, id: SessionId) -> Option<Queued> {
         let requests = &mut self.all.get_mut(&id)?.requests;
         let queued = requests.inbox.pop_front()?;
@@ -121,7 +136,7 @@ impl Sessions {
     /// Drops all pending requests of a session.
     pub(crate) fn drop_requests(&mut self, id: SessionId) {
         if let Some(session) = self.all.get_mut(&id) {
-            self.inbox_bytes -= session.requests.forget();
+            self.inbox_bytes -= session.requests.drop_pending();
         }
     }
 

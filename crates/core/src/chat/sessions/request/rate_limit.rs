@@ -1,8 +1,12 @@
-//! Rate limits: token buckets, and the cost of each request.
+//! Rate limits: the token buckets of this server, and the cost of each request.
 //!
-//! The unit is one message. More expensive work, such as a register on every server or a page from
-//! disk, takes more from the same bucket. One rate per account thus bounds all the load it can
-//! cause, on any number of connections.
+//! Each account has a [`TokenBucket`], which all its sessions on this server share. A request takes
+//! tokens from it, and is refused as busy if there are too few. A message costs one token. More
+//! expensive work, such as writing a register on every server or reading a page from disk, costs
+//! more. So one rate bounds all the load that an account can cause, on any number of connections.
+//!
+//! [`RateLimits`] holds those buckets, and the separate limits on rooms, urgent messages, new
+//! accounts, lists, logins and new conversations.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -18,18 +22,22 @@ use crate::types::time::{Now, Time};
 use crate::types::translatable::Text;
 use crate::wire::session::Request;
 
-/// The maximum number of per-room buckets. At the limit, idle ones are dropped.
+/// At this number of per-room buckets, the full ones are dropped. That loses nothing, because a new
+/// bucket starts full.
 const ROOM_RATES_MAX: usize = 4096;
 
-/// The maximum number of per-account buckets. At the limit, idle ones are dropped.
+/// At this number of per-account buckets, the full ones are dropped.
 pub(crate) const ACCOUNT_RATES_MAX: usize = 65_536;
 
 /// How many urgent messages a sender can send at once.
 pub(crate) const URGENT_BURST: u32 = 10;
-/// After those, they can send one in this many seconds.
+/// After [`URGENT_BURST`] urgent messages, a sender can send one more per this many seconds.
 const URGENT_INTERVAL_S: u32 = 60;
 
-/// A token bucket: `rate` a second, `burst` at once.
+/// A bucket that holds up to `burst` tokens, and refills at `rate` tokens per second.
+///
+/// It stores no count of tokens, only the time at which it will be full again. Taking tokens moves
+/// that time forward. A bucket is *in debt* if more tokens have been taken than it held.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct TokenBucket {
     rate: u32,
@@ -48,41 +56,45 @@ impl TokenBucket {
         Self { rate, burst, full_at: Time::from_micros(0) }
     }
 
-    fn span(&self, units: u64) -> Duration {
-        Duration::from_micros(units.saturating_mul(1_000_000) / u64::from(self.rate.max(1)))
+    /// The time in which the bucket regains this many tokens.
+    fn refill_time(&self, tokens: u64) -> Duration {
+        Duration::from_micros(tokens.saturating_mul(1_000_000) / u64::from(self.rate.max(1)))
     }
 
-    /// Takes this many tokens, or returns the milliseconds to wait. A cost above the capacity needs
-    /// a full bucket, and leaves it in debt.
-    pub(crate) fn take(&mut self, now: Time, units: u64) -> Result<(), u32> {
-        self.check(now, units)?;
-        self.force_take(now, units);
+    /// Takes this many tokens. If there are too few, takes none, and the error is the milliseconds
+    /// to wait. A cost above the capacity needs a full bucket, and leaves it in debt.
+    pub(crate) fn take(&mut self, now: Time, tokens: u64) -> Result<(), u32> {
+        self.check(now, tokens)?;
+        self.force_take(now, tokens);
         Ok(())
     }
 
-    /// Checks that this many tokens are available, or returns the milliseconds to wait.
-    pub(crate) fn check(&self, now: Time, units: u64) -> Result<(), u32> {
-        let depth = self.span(u64::from(self.burst.max(1)));
-        let debt = self.full_at.since(now);
-        let allowed = depth.saturating_sub(self.span(units).min(depth));
+    /// Checks that this many tokens are available. The error is the milliseconds to wait.
+    pub(crate) fn check(&self, now: Time, tokens: u64) -> Result<(), u32> {
+        // A cost above the capacity only needs a full bucket.
+        let capacity = u64::from(self.burst.max(1));
+        let needed = tokens.min(capacity);
 
-        // One token of slack, so that rounding does not refuse a client that keeps exactly to the
-        // rate.
-        if debt > allowed + self.span(1) {
-            let wait = debt.saturating_sub(allowed);
+        // The bucket holds enough if it is at most this far from being full.
+        let until_full_max = self.refill_time(capacity).saturating_sub(self.refill_time(needed));
+        let until_full = self.full_at.since(now);
+
+        // One token of slack keeps rounding from refusing a client that keeps exactly to the rate.
+        if until_full > until_full_max + self.refill_time(1) {
+            let wait = until_full.saturating_sub(until_full_max);
             return Err(u32::try_from(wait.as_millis()).unwrap_or(u32::MAX).max(1));
         }
         Ok(())
     }
 
     /// Takes this many tokens even if that causes a debt, which delays later requests.
-    pub(crate) fn force_take(&mut self, now: Time, units: u64) {
-        self.full_at = self.full_at.max(now) + self.span(units);
+    pub(crate) fn force_take(&mut self, now: Time, tokens: u64) {
+        self.full_at = self.full_at.max(now) + self.refill_time(tokens);
     }
 
-    /// Returns unused tokens.
-    pub(crate) fn refund(&mut self, units: u64) {
-        let micros = u64::try_from(self.span(units).as_micros()).unwrap_or(u64::MAX);
+    /// Puts back tokens that were taken but not used.
+    pub(crate) fn refund(&mut self, tokens: u64) {
+        let micros = u64::try_from(self.refill_time(tokens).as_micros()).unwrap_or(u64::MAX);
         self.full_at = Time::from_micros(self.full_at.as_micros().saturating_sub(micros));
     }
 
@@ -94,17 +106,21 @@ impl TokenBucket {
 /// All rate limits of this server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct RateLimits {
+    /// The limit on the messages in each room.
     pub(crate) rooms: BTreeMap<RoomId, TokenBucket>,
+    /// The limit on each account's requests.
     pub(crate) accounts: BTreeMap<AccountId, TokenBucket>,
-    /// The limit on each sender's urgent messages, in seconds.
+    /// The limit on each sender's urgent messages. A bucket can't refill more slowly than one token
+    /// per second, so an urgent message costs [`URGENT_INTERVAL_S`] tokens.
     urgent: BTreeMap<AccountId, TokenBucket>,
-    /// The limit on new accounts.
+    /// The server-wide limit on new accounts.
     pub(crate) guests: TokenBucket,
-    /// The limit on list entries scanned.
+    /// The server-wide limit on scanning lists. Each entry costs one token.
     pub(crate) lists: TokenBucket,
     /// The limit on password attempts.
     pub(crate) login_throttle: LoginThrottle,
-    /// The direct conversations that each account started on this server since its startup.
+    /// The direct and group conversations that each account has started on this server since the
+    /// server started. Their number is limited.
     pub(crate) conversations_started: BTreeMap<AccountId, BTreeSet<RoomId>>,
 }
 
@@ -121,7 +137,7 @@ impl RateLimits {
         }
     }
 
-    /// The bucket for a room's messages.
+    /// The bucket for a room's messages. If the room has none, one is created with this rate.
     pub(crate) fn room(&mut self, now: Time, room: RoomId, rate: u32) -> &mut TokenBucket {
         if self.rooms.len() >= ROOM_RATES_MAX {
             self.rooms.retain(|_, bucket| !bucket.is_full(now));
@@ -129,36 +145,39 @@ impl RateLimits {
         self.rooms.entry(room).or_insert(TokenBucket::new(rate))
     }
 
-    /// The bucket for an account's requests, which is `fresh` if the account has been idle.
+    /// The bucket for an account's requests. If the account has none, it gets `initial`.
     pub(crate) fn account(
         &mut self,
         now: Time,
         account: AccountId,
-        fresh: TokenBucket,
+        initial: TokenBucket,
     ) -> &mut TokenBucket {
         if self.accounts.len() >= ACCOUNT_RATES_MAX {
             self.accounts.retain(|_, bucket| !bucket.is_full(now));
         }
-        self.accounts.entry(account).or_insert(fresh)
+        self.accounts.entry(account).or_insert(initial)
     }
 
-    /// Checks that an account can send an urgent message, or returns the milliseconds to wait.
+    /// Checks that an account can send an urgent message. The error is the milliseconds to wait.
     pub(crate) fn check_urgent(&self, now: Time, account: AccountId) -> Result<(), u32> {
         self.urgent
             .get(&account)
             .map_or(Ok(()), |bucket| bucket.check(now, URGENT_INTERVAL_S.into()))
     }
 
-    /// Counts an urgent message.
+    /// Charges an urgent message to its sender's limit.
     pub(crate) fn count_urgent(&mut self, now: Time, account: AccountId) {
         if self.urgent.len() >= ACCOUNT_RATES_MAX {
             self.urgent.retain(|_, bucket| !bucket.is_full(now));
         }
-        let fresh = TokenBucket::with_burst(1, URGENT_BURST * URGENT_INTERVAL_S);
-        self.urgent.entry(account).or_insert(fresh).force_take(now, URGENT_INTERVAL_S.into());
+
+        let tokens_per_second = 1;
+        let initial = TokenBucket::with_burst(tokens_per_second, URGENT_BURST * URGENT_INTERVAL_S);
+        self.urgent.entry(account).or_insert(initial).force_take(now, URGENT_INTERVAL_S.into());
     }
 
-    /// Charges an attach to an account that has this rate.
+    /// Charges the cost of an attach directly to an account. `rate` is used if the account has no
+    /// bucket yet. A rejection applies to the whole session.
     pub(crate) fn pay_as(
         &mut self,
         now: Time,
@@ -167,12 +186,13 @@ impl RateLimits {
         cost: u64,
     ) -> Result<(), RequestRejection> {
         let bucket = self.account(now, account, TokenBucket::new(rate));
-        bucket.take(now, cost).map_err(|ms| busy(SESSION, too_fast(), ms))
+        bucket.take(now, cost).map_err(|wait_ms| busy(SESSION, too_fast(), wait_ms))
     }
 }
 
 impl Sessions {
-    /// Starts all buckets afresh with new rates.
+    /// Replaces the buckets with full ones that have these new limits. What has been counted of
+    /// urgent messages, logins and conversations is kept.
     pub(crate) fn reset_rates(&mut self, limits: &Limits) {
         let old = std::mem::replace(&mut self.rates, RateLimits::new(limits));
         self.rates.urgent = old.urgent;
@@ -183,19 +203,20 @@ impl Sessions {
             .for_each(|session| session.requests.rate = TokenBucket::new(limits.session_rate));
     }
 
-    /// The bucket for a session's requests. All sessions of an account share one, so reconnecting
-    /// does not refill it.
+    /// The bucket for a session's requests, or `None` if the session has ended. A session that has
+    /// not attached has its own. All sessions of an account share one, so reconnecting does not
+    /// refill it.
     fn bucket(&mut self, now: Time, id: SessionId) -> Option<&mut TokenBucket> {
         let session = self.all.get_mut(&id)?;
         if session.phase == Phase::New {
             return Some(&mut session.requests.rate);
         }
         let account = session.account;
-        let fresh = session.requests.rate;
-        Some(self.rates.account(now, account, fresh))
+        let initial = session.requests.rate;
+        Some(self.rates.account(now, account, initial))
     }
 
-    /// Charges a request to the session's bucket.
+    /// Charges a request to the session's bucket, or rejects it as busy.
     pub(crate) fn pay(
         &mut self,
         now: Now,
@@ -204,7 +225,7 @@ impl Sessions {
         cost: u64,
     ) -> Result<(), RequestRejection> {
         let Some(bucket) = self.bucket(now.time, id) else { return Ok(()) };
-        bucket.take(now.time, cost).map_err(|ms| busy(request, too_fast(), ms))
+        bucket.take(now.time, cost).map_err(|wait_ms| busy(request, too_fast(), wait_ms))
     }
 
     /// Charges a cost that was found during execution. The request is not refused for it, but later
@@ -224,12 +245,12 @@ pub(crate) const NEW_ROOM: u64 = 20;
 /// The cost of mentioning a whole room, for which every server considers each member.
 pub(crate) const ROOM_MENTION: u64 = 20;
 
-/// The rate-limit cost of a request.
+/// The number of tokens that a request costs before it is executed.
 pub(crate) fn cost(request: &Request) -> u64 {
     match request {
         Request::Attach(_) => 5,
         Request::Status(_) => 20,
-        // Only one runs at a time, in small steps.
+        // A verification reads the whole disk, but in small steps, and only one runs at a time.
         Request::Verify(_) => 100,
         request => feature(request).map_or(1, |handler| handler.cost()),
     }
@@ -247,21 +268,27 @@ mod tests {
         Time::from_micros(ms * 1000)
     }
 
-    /// The tokens that a greedy client gets in ten seconds.
-    fn taken(mut bucket: TokenBucket, units: u64) -> u64 {
-        (0..10_000)
-            .map(|at| (0..100).filter(|_| bucket.take(ms(at), units).is_ok()).count())
-            .sum::<usize>() as u64
-            * units
+    /// The tokens that a client gets in ten seconds, if it sends 100 requests of this cost in every
+    /// millisecond.
+    fn tokens_in_ten_seconds(mut bucket: TokenBucket, cost: u64) -> u64 {
+        let mut granted = 0;
+        for now_ms in 0..10_000 {
+            for _ in 0..100 {
+                if bucket.take(ms(now_ms), cost).is_ok() {
+                    granted += cost;
+                }
+            }
+        }
+        granted
     }
 
     #[test]
     fn bucket_yields_rate_and_burst_for_any_cost() {
-        for units in [1, 7, 50] {
-            let all = taken(TokenBucket::new(1000), units);
-            assert!((10_900..=11_100).contains(&all), "{all} in pieces of {units}");
-            let all = taken(TokenBucket::with_burst(10, 500), units);
-            assert!((550..=700).contains(&all), "{all} in pieces of {units}");
+        for cost in [1, 7, 50] {
+            let granted = tokens_in_ten_seconds(TokenBucket::new(1000), cost);
+            assert!((10_900..=11_100).contains(&granted), "{granted} tokens at a cost of {cost}");
+            let granted = tokens_in_ten_seconds(TokenBucket::with_burst(10, 500), cost);
+            assert!((550..=700).contains(&granted), "{granted} tokens at a cost of {cost}");
         }
     }
 
@@ -278,7 +305,7 @@ mod tests {
     fn oversized_cost_needs_full_bucket_and_leaves_debt() {
         let mut bucket = TokenBucket::new(10);
         assert_eq!(bucket.take(ms(0), 100), Ok(()));
-        assert!(bucket.take(ms(9_000), 10).is_err(), "it owes ten seconds");
+        assert!(bucket.take(ms(9_000), 10).is_err(), "100 tokens take ten seconds to refill");
         assert_eq!(bucket.take(ms(10_000), 10), Ok(()));
     }
 

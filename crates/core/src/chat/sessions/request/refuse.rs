@@ -1,8 +1,15 @@
-//! The responses to refused requests.
+//! Builds and sends the responses to refused requests.
 //!
-//! Every client gets a [`Refused`], with the closest error code that the first release knew. Newer
-//! clients may get two updates before it: a [`TextCode`], with which they can translate the
-//! message, and a [`RefusalDetail`] with the exact reason.
+//! A handler fails with a [`Refusal`], which is an error code and a text. A [`RequestRejection`]
+//! adds the request's ID and a retry delay. [`Chat::refuse`] sends it to the client as up to three
+//! items:
+//!
+//! 1. A [`TextCode`], with which the client can translate the text.
+//! 2. A [`RefusalDetail`], which has the exact error code.
+//! 3. A [`Refused`], which has the English text, and the closest code that chatty's first release
+//!    knew.
+//!
+//! Every client gets the last item. The first two go only to clients that understand them.
 
 use chatty_protocol::features::FeatureUpdate as _;
 use chatty_protocol::features::refusal_detail::RefusalDetail;
@@ -16,24 +23,24 @@ use crate::types::id::{RequestId, SessionId};
 use crate::types::translatable::Text;
 use crate::wire::session::{ErrorReason, Item, Refused};
 
-/// The request ID in a refusal of the whole session.
+/// Stands in for a request ID when the whole session is refused.
 pub(crate) const SESSION: RequestId = RequestId(0);
-/// The retry delay for a request that waits for the disk, in milliseconds.
+/// The default delay before a client retries a request that was refused as busy, in milliseconds.
 pub(crate) const BUSY_MS: u32 = 200;
 
-/// The response to a refused request.
+/// Everything that a client is told about a refused request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RequestRejection {
-    /// Which request, or [`SESSION`].
+    /// The refused request, or [`SESSION`].
     request: RequestId,
     pub(crate) code: ErrorReason,
     /// The human-readable reason.
     reason: Text,
-    /// The retry delay, if the refusal is temporary.
+    /// The milliseconds after which the client may retry, or 0 if the refusal is not temporary.
     pub(crate) retry_ms: u32,
 }
 
-/// Builds a refusal. If its code is `Busy`, it has the default retry delay.
+/// Builds a rejection. If its code is `Busy`, it has the default retry delay.
 pub(crate) fn refusal(
     request: RequestId,
     code: ErrorReason,
@@ -43,12 +50,12 @@ pub(crate) fn refusal(
     RequestRejection { request, code, reason: reason.into(), retry_ms }
 }
 
-/// A temporary refusal with a retry delay.
+/// Builds a temporary rejection, which tells the client to retry after `retry_ms`.
 pub(crate) fn busy(request: RequestId, reason: impl Into<Text>, retry_ms: u32) -> RequestRejection {
     RequestRejection { retry_ms: retry_ms.max(1), ..refusal(request, ErrorReason::Busy, reason) }
 }
 
-/// Drops the request ID.
+/// Keeps only the code and the text.
 impl From<RequestRejection> for Refusal {
     fn from(rejection: RequestRejection) -> Self {
         (rejection.code, rejection.reason)
@@ -56,7 +63,8 @@ impl From<RequestRejection> for Refusal {
 }
 
 impl Chat {
-    /// Refuses a request, after all earlier effects of its session.
+    /// Refuses a request. Like any response, the refusal waits for the session's earlier writes and
+    /// responses.
     pub(crate) fn refuse(&mut self, node: &mut Node, id: SessionId, rejection: RequestRejection) {
         for item in self.rejection_items(id, rejection) {
             self.answer(node, id, item);
@@ -82,46 +90,38 @@ impl Chat {
 
     /// The items that report a rejection to a session.
     fn rejection_items(&self, id: SessionId, rejection: RequestRejection) -> Vec<Item> {
-        let RequestRejection { request, code: cause, reason, retry_ms } = rejection;
+        let RequestRejection { request, code, reason, retry_ms } = rejection;
         let session = self.sessions.all.get(&id);
         let mut items = Vec::new();
 
         // An attached client retries a busy request without showing the text.
-        let is_retried = cause == ErrorReason::Busy && session.is_some_and(Session::is_live);
+        let is_retried = code == ErrorReason::Busy && session.is_some_and(Session::is_live);
         if !is_retried {
             items.extend(self.text_code(id, &reason));
         }
 
-        // These reasons tell a client how to go on with a login, so it needs them even before its
-        // version is known.
-        let is_login_step = matches!(
-            cause,
-            ErrorReason::CodeRequired
-                | ErrorReason::WrongCode
-                | ErrorReason::SecondFactorRequired
-                | ErrorReason::LoginExpired
-                | ErrorReason::NoAccountYet
-                | ErrorReason::ApprovalPending
-        );
-
-        let reads_detail = |session: &Session| {
-            session.supports_updates() || (is_login_step && session.client.text_codes)
-        };
-        if session.is_some_and(reads_detail) && cause.is_finer() {
-            items.push(RefusalDetail { request, why: cause }.to_item());
+        // A client needs the exact code of a login step even before its version is known. If it has
+        // asked for text codes, it is new enough to decode the detail.
+        let understands_detail = session.is_some_and(|session| {
+            session.supports_updates() || (is_login_step(code) && session.client.text_codes)
+        });
+        // A "finer" code is one that `Refused` can only approximate.
+        if understands_detail && code.is_finer() {
+            items.push(RefusalDetail { request, why: code }.to_item());
         }
 
         items.push(Item::Refused(Refused {
             request,
-            code: cause.into(),
+            code: code.into(),
             reason: reason.into(),
             retry_ms,
         }));
         items
     }
 
-    /// The update with which a session can translate a text. Gateways and unattended clients show
-    /// only English.
+    /// The update with which a session's client can translate a text. Returns `None` if the text
+    /// has no translation key, or if the client shows only English, as gateways and clients without
+    /// a human reader do.
     pub(crate) fn text_code(&self, id: SessionId, text: &Text) -> Option<Item> {
         let session = self.sessions.all.get(&id)?;
         let translates =
@@ -131,4 +131,17 @@ impl Chat {
         }
         Some(TextCode::of(text).to_item())
     }
+}
+
+/// Whether an error code tells a client how to go on with its login.
+const fn is_login_step(code: ErrorReason) -> bool {
+    matches!(
+        code,
+        ErrorReason::CodeRequired
+            | ErrorReason::WrongCode
+            | ErrorReason::SecondFactorRequired
+            | ErrorReason::LoginExpired
+            | ErrorReason::NoAccountYet
+            | ErrorReason::ApprovalPending
+    )
 }

@@ -1,5 +1,13 @@
-//! Responses, which are never dropped. They are sent in request order, each after the session's
-//! earlier effects. A client that sends requests without reading is disconnected.
+//! Sends responses to clients. Most names in this file call a response an *answer*.
+//!
+//! A session gets its responses in the order of its requests, each after the session's earlier
+//! writes are on disk. [`Chat::answer`] holds a response back until then, and [`Chat::release`]
+//! sends those that have become ready. Both end in [`Chat::deliver_answer`], which puts an item
+//! into the send queue at once.
+//!
+//! Timeline entries may be dropped for a slow client, which is then told of the *gap*. Responses
+//! are never dropped. Instead, a client is disconnected if too many bytes wait for it. For that
+//! purpose each item has a *cost*, which is an estimate of its size in bytes.
 
 use crate::chat::Chat;
 use crate::chat::lists::ListEntry;
@@ -15,38 +23,43 @@ use crate::types::time::Now;
 use crate::types::vector::Vector;
 use crate::wire::session::{Item, Line, Moved, TokenBytes};
 
-/// A session is disconnected when its responses alone reach this multiple of its queue limit.
-const ANSWERS_FACTOR: usize = 16;
+/// A session is disconnected when its unsent output exceeds this multiple of
+/// `Limits::session_queue_bytes`.
+const DISCONNECT_FACTOR: usize = 16;
 
 impl Chat {
-    /// Queues a response once the session's earlier events are durable and delivered.
+    /// Sends a response as soon as the session's earlier writes are on disk and its earlier
+    /// responses have been sent.
     pub(crate) fn answer(&mut self, node: &mut Node, id: SessionId, item: Item) {
         self.answer_later(node, id, PendingResponse::Item(item));
     }
 
+    /// Like [`Self::answer`], but also takes a response that is only built when it is sent.
     pub(crate) fn answer_later(&mut self, node: &mut Node, id: SessionId, answer: PendingResponse) {
-        let durable = node.broadcast.durable().upto(node.own_log());
+        let durable_seq = node.broadcast.durable().upto(node.own_log());
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
-        if session.pending.answers.is_empty() && session.causal.barrier <= durable {
+        let last_write_seq = session.causal.barrier;
+        if session.pending.answers.is_empty() && last_write_seq <= durable_seq {
             self.send_answer(node, id, answer);
             return;
         }
 
-        let cost = session.pending.hold_answer(session.causal.barrier, answer);
+        let cost = session.pending.hold_answer(last_write_seq, answer);
         self.sessions.schedule.blocked.insert(id);
         self.sessions.traffic.add(cost, Recipients::One);
-        self.check_held(node, id);
+        self.disconnect_if_over_limit(node, id);
     }
 
-    /// Disconnects a session whose unread responses exceed the limit.
-    fn check_held(&mut self, node: &mut Node, id: SessionId) {
+    /// Disconnects a session whose unsent output exceeds [`answers_max`].
+    fn disconnect_if_over_limit(&mut self, node: &mut Node, id: SessionId) {
         let limit = answers_max(&node.config.limits);
-        if self.sessions.all.get(&id).is_some_and(|s| s.pending.bytes() > limit) {
-            self.cut_off(node, id);
+        if self.sessions.all.get(&id).is_some_and(|session| session.pending.bytes() > limit) {
+            self.disconnect_stalled(node, id);
         }
     }
 
-    fn cut_off(&mut self, node: &mut Node, id: SessionId) {
+    /// Disconnects a session whose client is not reading, and logs that.
+    fn disconnect_stalled(&mut self, node: &mut Node, id: SessionId) {
         node.log(
             Severity::Warn,
             format!("disconnected session {}: the client is not reading", id.0),
@@ -54,9 +67,11 @@ impl Chat {
         self.drop_session(node, id);
     }
 
-    /// Ends a session that does not read, and drops its queue.
+    /// Ends a session, and discards its send queue instead of waiting for the client to read it.
     pub(crate) fn drop_session(&mut self, node: &mut Node, id: SessionId) {
-        self.end_session(id, None);
+        // The session's presence ends at once.
+        let present_until = None;
+        self.end_session(id, present_until);
         if let Some(session) = self.sessions.all.get_mut(&id) {
             session.pending.queue = SessionQueue::default();
         }
@@ -69,24 +84,29 @@ impl Chat {
         self.sessions.all.get(&id).is_some_and(|session| session.pending.bytes() > limit)
     }
 
-    /// Delivers an item that implies the client has everything before it in a log. While messages
-    /// are being dropped that would be false, so it waits until the gap has been reported.
+    /// Delivers a *proof*: an item from which the client concludes that it has all earlier events
+    /// of a log, such as the acknowledgement of its message. If entries have been dropped for the
+    /// session, that conclusion would be wrong, so the item waits until the gap has been reported.
     pub(crate) fn deliver_proof(&mut self, node: &mut Node, id: SessionId, item: Item) {
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
-        if session.pending.gapped.is_empty() {
+        let has_unreported_gap = !session.pending.gapped.is_empty();
+        if !has_unreported_gap {
             self.deliver_answer(node, vec![id], item);
             return;
         }
+
         let cost = session.pending.hold_proof(item);
         self.sessions.traffic.add(cost, Recipients::One);
-        self.check_held(node, id);
+        self.disconnect_if_over_limit(node, id);
     }
 
+    /// Builds the item for a response whose turn has come, and delivers it.
     fn send_answer(&mut self, node: &mut Node, id: SessionId, answer: PendingResponse) {
         let item = match answer {
             PendingResponse::Item(item) => item,
             PendingResponse::Named(request) => {
-                let Some(account) = self.sessions.all.get(&id).map(|s| s.account) else { return };
+                let Some(session) = self.sessions.all.get(&id) else { return };
+                let account = session.account;
                 let nick = self.nick_of(account);
                 if let Some(session) = self.sessions.all.get_mut(&id) {
                     session.nick = nick;
@@ -94,32 +114,37 @@ impl Chat {
                 self.named(request, account)
             }
             PendingResponse::Token => {
-                let Some((account, credential)) =
-                    self.sessions.all.get(&id).map(|s| (s.account, s.credentials.current))
-                else {
-                    return;
-                };
-                let token = seal(node, account, credential, node.broadcast.not_everywhere());
-                // It carries no cursor, because some messages may still be missing.
+                let Some(session) = self.sessions.all.get(&id) else { return };
+                // The token names the events that some server may lack, so that the client's next
+                // server can wait for them.
+                let not_everywhere = node.broadcast.not_everywhere();
+                let token =
+                    seal(node, session.account, session.credentials.current, not_everywhere);
+                // The cursor is left empty, because the client may still lack some messages.
                 Item::Token(TokenBytes { token, vector: Vector::new() })
             }
         };
         self.deliver_answer(node, vec![id], item);
     }
 
-    /// Sends the responses that are ready, and resumes the requests queued behind them.
+    /// Resumes every session that is waiting: sends its responses that are ready, and executes its
+    /// queued requests.
     pub(crate) fn release(&mut self, node: &mut Node, now: Now) {
-        let durable = node.broadcast.durable().upto(node.own_log());
+        let durable_seq = node.broadcast.durable().upto(node.own_log());
         let blocked: Vec<SessionId> = self.sessions.schedule.blocked.iter().copied().collect();
         for id in blocked {
+            // A session that is still attaching may be able to take its next step.
             self.advance(node, now, id);
+
             while let Some(session) = self.sessions.all.get_mut(&id)
-                && let Some(answer) = session.pending.take_answer(durable)
+                && let Some(answer) = session.pending.take_answer(durable_seq)
             {
                 self.send_answer(node, id, answer);
             }
 
-            if self.sessions.take_due_review(id) {
+            // A check of the session's login may have been put off until its responses were sent.
+            let is_review_due = self.sessions.take_due_review(id);
+            if is_review_due {
                 let now_ms = node.clock.client_time_ms(now);
                 let account = self.sessions.account(id);
                 self.review_sessions(node, now_ms, account);
@@ -128,80 +153,86 @@ impl Chat {
         }
     }
 
-    /// Delivers an item that must not be dropped. A session that does not read is disconnected
-    /// instead.
+    /// Puts an item into the send queues of these sessions, ahead of any responses that are held
+    /// back. The item is never dropped. A session for which it exceeds [`answers_max`] is
+    /// disconnected instead.
     pub(crate) fn deliver_answer(&mut self, node: &mut Node, mut ids: Vec<SessionId>, item: Item) {
         let cost = cost_of(&item);
         let limit = answers_max(&node.config.limits);
-        let to = Recipients::of(&ids);
+        let recipients = Recipients::of(&ids);
         let traffic = self.sessions.traffic;
-        let mut over = Vec::new();
+
+        // Count the item for each session, and keep only those that can take it.
+        let mut stalled = Vec::new();
         ids.retain(|id| {
             let Some(session) = self.sessions.all.get_mut(id) else { return false };
             if session.phase == Phase::Closing {
                 return false;
             }
 
-            session.pending.queue.add(traffic, cost, to);
+            session.pending.queue.add(traffic, cost, recipients);
             let fits = session.pending.bytes() <= limit;
             if !fits {
-                over.push(*id);
+                stalled.push(*id);
             }
             fits
         });
 
         if !ids.is_empty() {
-            self.sessions.traffic.add(cost, to);
+            self.sessions.traffic.add(cost, recipients);
             self.output_translated(node, ids, item, cost);
         }
 
-        for id in over {
-            self.cut_off(node, id);
+        for id in stalled {
+            self.disconnect_stalled(node, id);
         }
     }
 }
 
-/// The most bytes of answers that may wait for one session, queued or held back.
+/// The most bytes that may wait for one session, whether in its send queue or held back.
 pub(crate) const fn answers_max(limits: &Limits) -> usize {
-    limits.session_queue_bytes.saturating_mul(ANSWERS_FACTOR)
+    limits.session_queue_bytes.saturating_mul(DISCONNECT_FACTOR)
 }
 
-/// The base size of an item in bytes, excluding its lists.
+/// The cost in bytes that every item has, in addition to its lists and texts.
 pub(crate) const SMALL: usize = 128;
 /// The most bytes that an entry of a vector takes on the wire, unless its numbers are above 2^49.
 const VECTOR_ENTRY_BYTES: usize = 24;
+/// The cost in bytes of each message in an `Item::Replicated`: its ID, and a count of disks.
+const REPLICATED_ENTRY_BYTES: usize = 18;
 
-/// The size of an item for queue accounting, in bytes.
+/// An item's cost: its estimated size in bytes, which counts towards the limits of send queues.
 pub(crate) fn cost_of(item: &Item) -> usize {
     let entries_cost =
         |entries: &[Line]| entries.iter().map(|entry| entry.event.cost()).sum::<usize>();
-    SMALL
-        + match item {
-            Item::Event(shown) | Item::Moved(Moved { shown, .. }) => shown.line.event.cost(),
-            Item::Page(page) => entries_cost(&page.lines),
-            Item::RoomOpened(opened) => entries_cost(&opened.lines),
-            Item::Rooms(list) => list.rooms.iter().map(ListEntry::bytes).sum(),
-            Item::Participants(list) => list.people.iter().map(ListEntry::bytes).sum(),
-            Item::Status(status) => {
-                let rooms: usize = status.rooms.iter().map(ListEntry::bytes).sum();
-                rooms + status.vector.len() * VECTOR_ENTRY_BYTES
-            }
-            Item::Token(token) => token.token.len() + token.vector.len() * VECTOR_ENTRY_BYTES,
-            Item::Replicated(replicated) => replicated.mids.len() * 18,
-            Item::Welcome(welcome) => {
-                let rooms = welcome.rooms.iter().map(|room| room.name.len() + room.topic.len());
-                welcome.token.len() + rooms.sum::<usize>()
-            }
-            Item::TopicIs(topic) => topic.topic.len(),
-            Item::Fact(update) => update.what.len(),
-            Item::Refused(_)
-            | Item::Done(_)
-            | Item::Sent(_)
-            | Item::RoomClosed(_)
-            | Item::Named(_)
-            | Item::Gap(_)
-            | Item::Leaving(_)
-            | Item::Verified(_)
-            | Item::Pong(_) => 0,
+    let content_bytes: usize = match item {
+        Item::Event(shown) | Item::Moved(Moved { shown, .. }) => shown.line.event.cost(),
+        Item::Page(page) => entries_cost(&page.lines),
+        Item::RoomOpened(opened) => entries_cost(&opened.lines),
+        Item::Rooms(list) => list.rooms.iter().map(ListEntry::bytes).sum(),
+        Item::Participants(list) => list.people.iter().map(ListEntry::bytes).sum(),
+        Item::Status(status) => {
+            let rooms: usize = status.rooms.iter().map(ListEntry::bytes).sum();
+            rooms + status.vector.len() * VECTOR_ENTRY_BYTES
         }
+        Item::Token(token) => token.token.len() + token.vector.len() * VECTOR_ENTRY_BYTES,
+        Item::Replicated(replicated) => replicated.mids.len() * REPLICATED_ENTRY_BYTES,
+        Item::Welcome(welcome) => {
+            let rooms = welcome.rooms.iter().map(|room| room.name.len() + room.topic.len());
+            welcome.token.len() + rooms.sum::<usize>()
+        }
+        Item::TopicIs(topic) => topic.topic.len(),
+        // A feature's update, of which `what` is the encoded body.
+        Item::Fact(update) => update.what.len(),
+        Item::Refused(_)
+        | Item::Done(_)
+        | Item::Sent(_)
+        | Item::RoomClosed(_)
+        | Item::Named(_)
+        | Item::Gap(_)
+        | Item::Leaving(_)
+        | Item::Verified(_)
+        | Item::Pong(_) => 0,
+    };
+    SMALL + content_bytes
 }

@@ -1,5 +1,12 @@
-//! Handles a search: decides which conversations to read, and checks the hits again when the read
-//! ends.
+//! Handles a request to search messages.
+//!
+//! [`start`] turns the request into a query, with the conversations that the requester can read,
+//! and starts a disk read. Messages can be deleted and access can be lost during that read, so
+//! [`PendingSearch::finish`] checks the hits again before it responds.
+//!
+//! Some steps of `start` deal with the request themselves. They refuse it as busy, or start a disk
+//! read of their own, after which the request runs again. Such a step returns `Ok(None)`, and
+//! `start` then does nothing more.
 //!
 //! As in history, messages of blocked users are included, and clients hide them.
 
@@ -39,10 +46,10 @@ pub(crate) struct PendingSearch {
     pub(super) request: RequestId,
     /// The whole request, in case it has to be executed again.
     raw_request: Request,
-    /// The client's ID of the search.
-    id: u64,
+    /// The client's ID for the search, which the results repeat.
+    search_id: u64,
     query: Arc<SearchQuery>,
-    /// Whether the history was complete at the time of the request.
+    /// Whether this server was known to have all messages of the cluster when the search began.
     was_complete: bool,
 }
 
@@ -51,24 +58,26 @@ pub(crate) struct PendingSearch {
 struct AuthorFilter {
     /// Only messages of these accounts match, unless the list is empty.
     accounts: Vec<AccountId>,
-    /// Only messages that were sent under this folded name match.
+    /// Only messages that were sent under this name match. It is folded: normalized for comparison.
     former_name: Option<String>,
 }
 
-/// Starts the read for a search. It also returns `Ok` if a step has refused the request as busy, or has started a read
-/// of its own after which the request runs again.
+/// Starts the disk read for a search, unless a step has dealt with the request itself.
 pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result<(), Refusal> {
     let pattern = parse_pattern(search)?;
     let Some(mut author_filter) = resolve_authors(context, search)? else { return Ok(()) };
     let Some(rooms) = conversations_to_search(context, search)? else { return Ok(()) };
 
-    // A webhook's name is looked up among the rooms that are searched, so this has to come after them.
+    // If the author is a webhook, it is looked up in the rooms that are searched, which are only
+    // known now.
     if let Some(name) = &search.from
         && name.ends_with(webhooks::NAME_SUFFIX)
     {
-        if !webhooks::pay_scan(context) {
-            return Ok(());
+        let is_paid = webhooks::pay_scan(context);
+        if !is_paid {
+            return Ok(()); // The request has been refused as busy.
         }
+
         let name = fold(name.trim_start_matches('@'));
         author_filter.accounts = webhooks::authors_named(context.state(), &name, &rooms);
         // An empty list would allow all authors, so add an account that has no messages.
@@ -82,6 +91,8 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
         author_name: author_filter.former_name,
         keys: key_range(search),
         limit: search.limit.clamp(1, HITS_MAX) as usize,
+        // The search sees the events that are on disk now. It skips messages that wait for a change
+        // of access, unless that change is lost.
         within: Arc::clone(context.node.broadcast.durable()),
         lost: context.chat.withheld.lost().clone(),
     });
@@ -89,7 +100,7 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
     let purpose = ReadPurpose::Search(Box::new(PendingSearch {
         request: context.request,
         raw_request: context.raw_request.clone(),
-        id: search.id,
+        search_id: search.id,
         query: Arc::clone(&query),
         was_complete: context.chat.is_complete(context.node, context.now),
     }));
@@ -97,7 +108,8 @@ pub(crate) fn start(context: &mut RequestContext<'_>, search: &Search) -> Result
     Ok(())
 }
 
-/// Parses the words of a search. It needs at least one, unless the query is blank and there is a filter.
+/// Parses the words of a search. A search needs at least one word, unless its query is blank and it
+/// has a filter.
 fn parse_pattern(search: &Search) -> Result<Pattern, Refusal> {
     let pattern = Pattern::parse(&search.query);
     let has_filter = search.within.is_some()
@@ -114,8 +126,9 @@ fn parse_pattern(search: &Search) -> Result<Pattern, Refusal> {
     Ok(pattern)
 }
 
-/// Resolves the author that a search names, unless it is a webhook. Returns `None` if the request was refused as busy,
-/// or runs again after a disk read.
+/// Builds the filter for the author that a search names. If it names none, or a webhook, the filter
+/// allows all authors. Returns `None` if the request was refused as busy, or runs again after a
+/// disk read.
 fn resolve_authors(
     context: &mut RequestContext<'_>,
     search: &Search,
@@ -137,11 +150,12 @@ fn resolve_authors(
         match authors::find(context, name)? {
             None => return Ok(None),
             Some(Authors::Known(accounts)) => filter.accounts = accounts,
+            // The name occurs only on stored messages, for example because its user has a new one.
             Some(Authors::Former(_)) => filter.former_name = Some(fold(name)),
         }
     }
 
-    // A user's imported messages belong to the identities that are assigned to them.
+    // A user's imported messages belong to the imported identities that are assigned to them.
     let state = context.state();
     let identities: Vec<AccountId> =
         filter.accounts.iter().flat_map(|author| state.identities_of(*author)).collect();
@@ -149,8 +163,8 @@ fn resolve_authors(
     Ok(Some(filter))
 }
 
-/// The user with this full or first name. Returns `None` if there is none, or if the name is also a nickname, which
-/// takes precedence.
+/// The user with this full or first name. Returns `None` if there is none, or if the name is also a
+/// nickname, which takes precedence. Fails if several users have the name.
 fn user_with_full_name(
     context: &RequestContext<'_>,
     name: &str,
@@ -180,14 +194,17 @@ fn user_with_full_name(
     Err((ErrorReason::NoSuchPerson, reason))
 }
 
-/// The conversations that a search covers and the requester can read. Returns `None` if the request was refused as
-/// busy.
+/// The conversations that a search covers and the requester can read. Returns `None` if the request
+/// was refused as busy.
 fn conversations_to_search(
     context: &mut RequestContext<'_>,
     search: &Search,
 ) -> Result<Option<BTreeSet<RoomId>>, Refusal> {
     let Some(target) = &search.within else {
-        if !context.pay_list(context.state().count()) {
+        // Searching everywhere scans the list of all rooms, which is rate limited.
+        let room_count = context.state().count();
+        let is_paid = context.pay_list(room_count);
+        if !is_paid {
             return Ok(None);
         }
         return Ok(Some(readable_conversations(context)));
@@ -209,14 +226,16 @@ fn conversations_to_search(
     Ok(Some(room_ids(context.only_readable(candidates))))
 }
 
-/// The part of the timeline that a search covers: its time range, up to where an earlier search left off.
+/// The keys that a search covers: its time range, cut short at `search.before`. Hits are found
+/// newest first, so that is where the previous page of hits ended.
 fn key_range(search: &Search) -> Range<Key> {
     let since = first_key_at(search.since_ms.unwrap_or(0));
     let until = search.until_ms.map_or(Key::MAX, first_key_at);
-    since..search.before.map_or(until, |before| before.min(until))
+    let end = search.before.map_or(until, |before| before.min(until));
+    since..end
 }
 
-/// The smallest key of a Unix millisecond.
+/// The smallest key that an event from this Unix millisecond can have.
 fn first_key_at(ms: u64) -> Key {
     let hlc = Hlc::at_ms(ms.min(Key::MAX.hlc.ms()));
     Key { hlc, origin: Origin::new(0), seq: 0 }
@@ -246,7 +265,8 @@ fn room_ids(rooms: Vec<Readable>) -> BTreeSet<RoomId> {
 }
 
 impl PendingSearch {
-    /// Responds with the hits. The caller must have applied the updates that were delivered during the read.
+    /// Responds with the hits that the read has found. The caller must have applied to `found` the
+    /// edits and deletions that were delivered during the read.
     pub(super) fn finish(
         self,
         chat: &mut Chat,
@@ -260,23 +280,29 @@ impl PendingSearch {
         let can_read_all =
             self.query.rooms.iter().all(|room| chat.access().may_read(now_ms, account, *room));
         if !can_read_all {
-            // The user lost access to a room during the read, so the search starts again. Dropping that room's hits
-            // is not enough, because `next` would still reveal them.
+            // The user lost access to a room during the read, so the search starts again. Dropping
+            // that room's hits is not enough, because `found.next`, the key at which the next page
+            // starts, could still reveal them.
             chat.sessions.requeue_front(session, self.raw_request);
             return;
         }
 
+        // `is_cut` means that the read stopped at its limit of work.
         let is_complete = self.was_complete && !found.is_cut && chat.is_complete(node, now);
-        let mut results =
-            SearchResultsFields { id: self.id, hits: Vec::new(), next: found.next, is_complete }
-                .build();
+        let mut results = SearchResultsFields {
+            id: self.search_id,
+            hits: Vec::new(),
+            next: found.next,
+            is_complete,
+        }
+        .build();
 
-        let mut bytes = 0;
+        let mut page_bytes = 0;
         for entry in chat.withheld.filter_visible(node, found.lines) {
-            let Some(hit) = self.hit(chat, entry) else { continue };
-            bytes += hit.line.event.cost() + size_of_val(hit.matches.as_slice());
-            // The first hit is included whatever its size.
-            if bytes > PAGE_BYTES_MAX
+            let Some(hit) = self.confirm_hit(chat, entry) else { continue };
+            page_bytes += hit.line.event.cost() + size_of_val(hit.matches.as_slice());
+            // A full page ends before this hit. The first hit is included whatever its size.
+            if page_bytes > PAGE_BYTES_MAX
                 && let Some(last) = results.hits.last()
             {
                 results.next = Some(last.line.key());
@@ -285,14 +311,16 @@ impl PendingSearch {
             results.hits.push(hit);
         }
 
+        // Renew the client's token if needed, so that its next server waits for these messages.
         let entries: Vec<Line> = results.hits.iter().map(|hit| hit.line.clone()).collect();
         chat.cover_with_token(node, session, &entries);
         chat.answer(node, session, results.to_item());
         chat.answer(node, session, Item::Done(Plain { request: self.request }));
     }
 
-    /// The hit for a message, unless it was deleted, expired or stopped matching during the read.
-    fn hit(&self, chat: &Chat, entry: Line) -> Option<SearchHit> {
+    /// The hit for a message that the read has found. Returns `None` if the message was deleted,
+    /// expired or stopped matching during the read.
+    fn confirm_hit(&self, chat: &Chat, entry: Line) -> Option<SearchHit> {
         let event = &entry.event;
         if chat.state.is_account_erased(event.actor)
             || !is_retained(event, chat.state.cutoff_ms(event.room))

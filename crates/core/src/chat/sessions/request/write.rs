@@ -1,7 +1,12 @@
-//! Writes clients' changes to registers, the replicated values that hold the chat's state.
+//! Turns clients' changes into events that write registers.
 //!
-//! Each write is ordered after the register's current value, so that it takes effect. A feature's
-//! changes are written only once all servers support the feature.
+//! [`Chat::write`] writes a built-in register, such as a membership, for a session.
+//! [`Chat::write_change`] and [`Chat::append_change`] write a feature's register, which is allowed
+//! only once all servers support the feature. All of them end in [`Chat::append_write`].
+//!
+//! For most registers the latest write wins. So a new write gets a timestamp after that of the
+//! register's current value, even if that value came from a clock that is ahead. It is also dated
+//! after `seen`, the latest timestamp that its author is known to have seen.
 
 use serde::Serialize;
 
@@ -21,7 +26,10 @@ use crate::types::time::{Hlc, Key, Now};
 use crate::types::translatable::Text;
 use crate::wire::session::ErrorReason;
 
-/// A session's write to a built-in register.
+/// The request ID for a rejection that is converted to a [`Refusal`], which has no ID.
+const UNUSED_REQUEST_ID: RequestId = RequestId(0);
+
+/// Where a session writes a built-in register, and under which ID.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct RegisterWrite {
     pub(crate) register: RegisterKey,
@@ -32,9 +40,11 @@ pub(crate) struct RegisterWrite {
 }
 
 impl Sessions {
-    /// Remembers the event of a request, so that a retry finds it.
+    /// Remembers the key of a change's event, so that a retry of the change is recognized.
     pub(crate) fn record_change(&mut self, account: AccountId, mid: Mid, key: Key) {
-        self.recent.mids.record(Identity::of_change(account, mid), key, || 0);
+        // The cache is shared with messages, for which it also stores a hash of the content.
+        let no_content_hash = || 0;
+        self.recent.mids.record(Identity::of_change(account, mid), key, no_content_hash);
     }
 }
 
@@ -68,8 +78,8 @@ impl Chat {
         })
     }
 
-    /// Writes a register for a session, with the client's change ID if there is one. Its next
-    /// responses wait until the write is on disk.
+    /// Writes a built-in register for a session. If the client sent no change ID, one is generated.
+    /// The session's next responses wait until the write is on disk.
     pub(crate) fn write(
         &mut self,
         node: &mut Node,
@@ -79,7 +89,7 @@ impl Chat {
         body: impl Into<EncodedBody>,
     ) -> Result<(), Refusal> {
         let RegisterWrite { register, room, mid } = write;
-        Self::check_writable(node, RequestId(0))?;
+        Self::check_writable(node, UNUSED_REQUEST_ID)?;
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         let account = session.account;
         let seen = session.causal.seen;
@@ -97,9 +107,7 @@ impl Chat {
         Ok(())
     }
 
-    /// Writes a feature's register as this account, with the client's change ID if there is one,
-    /// ordered after what was seen. All feature changes go through here, and none before all
-    /// servers support the feature.
+    /// Writes a value to a feature's register, and returns the key of the event.
     pub(crate) fn write_change<V: Serialize>(
         &mut self,
         node: &mut Node,
@@ -108,11 +116,15 @@ impl Chat {
         register: TypedKey<V>,
         value: &V,
     ) -> Result<Key, Refusal> {
-        self.append_change(node, now, author, register.room(), register.change(value), None)
+        let audit_filter = None;
+        self.append_change(node, now, author, register.room(), register.change(value), audit_filter)
     }
 
-    /// Appends a feature's change, preceded by its audit record if it has one. If a request causes
-    /// the change, `filter` is that request's audit filter.
+    /// Appends a feature's change, preceded by its audit record if it has one, and returns the
+    /// change's key. Fails unless all servers support the feature.
+    ///
+    /// If a request causes the change, `audit_filter` limits the audit records to those that the
+    /// request's handler has declared.
     pub(crate) fn append_change(
         &mut self,
         node: &mut Node,
@@ -120,19 +132,21 @@ impl Chat {
         author: Author,
         room: RoomId,
         change: Change,
-        filter: Option<&mut AuditFilter>,
+        audit_filter: Option<&mut AuditFilter>,
     ) -> Result<Key, Refusal> {
         let Author { account, mid, seen } = author;
         let change_id = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
-        Self::check_writable(node, RequestId(0))?;
+        Self::check_writable(node, UNUSED_REQUEST_ID)?;
 
-        let register = RegisterKey::Feature(change.feature, room, change.about);
+        let subject = change.about;
+        let register = RegisterKey::Feature(change.feature, room, subject);
         let change = Change { nick: self.nick_of(account), ..change };
-        let mut record = describe_change(&self.state, account, room, &change);
-        if let Some(filter) = filter {
-            record = record.and_then(|record| filter.pass(record));
+
+        let mut audit_record = describe_change(&self.state, account, room, &change);
+        if let Some(filter) = audit_filter {
+            audit_record = audit_record.and_then(|record| filter.pass(record));
         }
-        if let Some(record) = record {
+        if let Some(record) = audit_record {
             record.write(&self.state, node, now, mid, seen);
         }
 
@@ -146,8 +160,8 @@ impl Chat {
         Ok(key)
     }
 
-    /// Appends a write that supersedes the register's current value, even if that is dated in the
-    /// future.
+    /// Appends a write that is dated after the register's current value, even if that is dated in
+    /// the future. Returns the key of the event in this server's log.
     pub(crate) fn append_write(
         &self,
         node: &mut Node,
@@ -157,22 +171,23 @@ impl Chat {
         identity: Identity,
         body: EncodedBody,
     ) -> Result<Key, Text> {
-        let about = (identity.room, identity.account, identity.mid);
+        let identity_fields = (identity.room, identity.account, identity.mid);
         let EncodedBody(kind, bytes) = body;
-        if let Ok(seen) = self.min_timestamp(node, now, seen, register) {
-            return node.append_kind(now, seen, about, (kind, bytes));
+        if let Ok(after) = self.min_timestamp(node, now, seen, register) {
+            return node.append_kind(now, after, identity_fields, (kind, bytes));
         }
 
         // The current value is too far ahead for this server's clock to follow. Write the event as
         // usual, and then a copy that is dated to override that value.
-        let key = node.append_kind(now, seen, about, (kind, bytes.clone()))?;
-        let winner = self.state.winner(&register).unwrap_or(key);
-        node.append_override(now, winner.hlc, identity, EncodedBody(kind, bytes));
+        let key = node.append_kind(now, seen, identity_fields, (kind, bytes.clone()))?;
+        let current_write = self.state.winner(&register).unwrap_or(key);
+        node.append_override(now, current_write.hlc, identity, EncodedBody(kind, bytes));
         Ok(key)
     }
 
-    /// The timestamp that a write to this register must exceed: both what the writer has seen and
-    /// the current value, which this server's clock may not have reached.
+    /// The timestamp that a write to this register must exceed: the later of `seen` and the
+    /// timestamp of the current value. Fails if the current value is too far ahead for this
+    /// server's clock to follow.
     pub(crate) fn min_timestamp(
         &self,
         node: &Node,
@@ -180,8 +195,8 @@ impl Chat {
         seen: Hlc,
         register: RegisterKey,
     ) -> Result<Hlc, Refusal> {
-        let Some(winner) = self.state.winner(&register) else { return Ok(seen) };
-        if !node.clock.is_within_skew(now, winner.hlc) {
+        let Some(current_write) = self.state.winner(&register) else { return Ok(seen) };
+        if !node.clock.is_within_skew(now, current_write.hlc) {
             let reason = text!(
                 "value-from-future",
                 "the current value was written by a clock that is far ahead; try again later"
@@ -189,9 +204,9 @@ impl Chat {
             return Err((ErrorReason::ClockSkew, reason));
         }
 
-        // The clock ignores a timestamp that is too far ahead. If `seen` is one, returning it would
-        // make the clock miss the winner's timestamp too.
+        // The clock ignores a timestamp that is too far ahead. If such a `seen` were returned, the
+        // write might not even be dated after the current value.
         let seen = if node.clock.is_within_skew(now, seen) { seen } else { Hlc::default() };
-        Ok(seen.max(winner.hlc))
+        Ok(seen.max(current_write.hlc))
     }
 }
