@@ -18,43 +18,50 @@ use crate::types::time::{Key, Now};
 use crate::types::to_bytes;
 use crate::wire::session::{ErrorReason, Item, Plain};
 
-/// The context with which the token key encrypts a restriction.
+/// The context with which the cluster's token key encrypts a restriction. Data that was encrypted
+/// for another purpose does not decrypt with it.
 const PURPOSE: &str = "chatty 1 restrictions";
-/// The maximum number of requests that wait for the disk. Further ones are refused as busy.
+/// The maximum number of resends that wait for the disk. Further ones are refused as busy.
 pub(super) const WAITING_MAX: usize = 4096;
 
-/// What a client carries. It is encrypted, because it may concern rooms and accounts that the
-/// client must not know of.
+/// The contents of a sealed restriction. They are encrypted, because they may concern rooms and
+/// accounts that the client must not know of.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Contents {
+pub(super) struct CarriedRestriction {
     /// The key of the original event.
     pub(super) key: Key,
-    /// The entry in the audit log. Copies of one entry count as one.
+    /// The restriction's record in the audit log, if it has one. The audit log shows the record
+    /// once, however often it is copied.
     pub(super) audit: Option<Event>,
+    /// The event that makes the restriction.
     pub(super) event: Event,
 }
 
-impl Contents {
+impl CarriedRestriction {
+    /// Encrypts the restriction, so that only servers of this cluster can read it.
     pub(super) fn seal(&self, node: &Node) -> Vec<u8> {
         node.config.token_key.encrypt(PURPOSE, &to_bytes(self))
     }
 
-    fn open(node: &Node, sealed: &[u8]) -> Option<Self> {
+    /// Decrypts a restriction. Returns `None` unless a server of this cluster has sealed it.
+    fn unseal(node: &Node, sealed: &[u8]) -> Option<Self> {
         postcard::from_bytes(&node.config.token_key.decrypt(PURPOSE, sealed)?).ok()
     }
 }
 
-/// A request whose restriction is on its way to the disk.
+/// A request that brought a restriction, and is answered once the restriction is on this disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct WaitingResend {
     pub(super) session: SessionId,
     request: RequestId,
-    /// The account that made the restriction, and its ID for that change.
+    /// The account that made the restriction.
     author: AccountId,
+    /// The author's ID for that change.
     mid: Mid,
-    /// The event on the server where the restriction was made.
+    /// The key of the event on the server where the restriction was made.
     original: Key,
-    /// The event that puts the restriction into force here.
+    /// The key of the event that settles the restriction here: the original, a copy, or a write
+    /// that wins over it.
     pub(super) local: Key,
 }
 
@@ -63,9 +70,9 @@ impl RequestContext<'_> {
     /// is on this server's disk.
     pub(crate) fn resend_restriction(&mut self, sealed: &[u8]) -> Result<(), Refusal> {
         let invalid = || (ErrorReason::Invalid, "no server of this chat has sealed that".into());
-        let contents = Contents::open(self.node, sealed).ok_or_else(invalid)?;
+        let carried = CarriedRestriction::unseal(self.node, sealed).ok_or_else(invalid)?;
         let (register, value) =
-            write_of(contents.key.event().log, &contents.event).ok_or_else(invalid)?;
+            write_of(carried.key.event().log, &carried.event).ok_or_else(invalid)?;
         if self.chat.restrictions.waiting.len() >= WAITING_MAX {
             return Err((
                 ErrorReason::Busy,
@@ -75,21 +82,21 @@ impl RequestContext<'_> {
 
         // Many clients may bring the same restriction, and any of them can bring it again. It is
         // copied only once.
-        let original = contents.key;
-        let is_held = self.node.broadcast.held_of(original.event().log) >= original.seq;
+        let original = carried.key;
+        let has_original = self.node.broadcast.held_of(original.event().log) >= original.seq;
         let waiting = &self.chat.restrictions.waiting;
-        let copied = waiting.iter().find(|other| other.original == original);
-        let local = if is_held {
+        let earlier_resend = waiting.iter().find(|resend| resend.original == original);
+        let local = if has_original {
             original
-        } else if let Some(other) = copied {
-            other.local
+        } else if let Some(resend) = earlier_resend {
+            resend.local
         } else if let Some(key) = deciding_write(self.state(), &register, &value, original) {
             key
         } else {
-            self.copy(&contents)?
+            self.append_restriction_copy(&carried)?
         };
 
-        let Event { actor: author, mid, .. } = contents.event;
+        let Event { actor: author, mid, .. } = carried.event;
         let resend =
             WaitingResend { session: self.id, request: self.request, author, mid, original, local };
         self.chat.restrictions.waiting.push(resend);
@@ -97,35 +104,39 @@ impl RequestContext<'_> {
         Ok(())
     }
 
-    /// Appends a restriction and its audit record here, with their original timestamps.
-    fn copy(&mut self, contents: &Contents) -> Result<Key, Refusal> {
+    /// Appends copies of a restriction and its audit record, with their original timestamps.
+    /// Returns the key of the restriction's copy.
+    fn append_restriction_copy(&mut self, carried: &CarriedRestriction) -> Result<Key, Refusal> {
         Chat::check_writable(self.node, self.request)?;
-        let mut event = contents.event.clone();
+        let mut event = carried.event.clone();
         if bug!(RestrictionRestamped) {
             event.hlc = self.node.clock.stamp(self.now, event.hlc);
         }
 
-        if let Some(audit) = &contents.audit {
+        if let Some(audit) = &carried.audit {
             self.node.append_copy(self.now, audit);
         }
         Ok(self.node.append_copy(self.now, &event))
     }
 }
 
-/// The write that makes a restriction unnecessary here: a copy of it, or a decision that beats it.
+/// The key of the register's current value, if that makes a new copy of the restriction
+/// unnecessary: it is a copy already, or it wins over the restriction. `value` is what the
+/// restriction writes, and `original` is the key of its event.
 fn deciding_write(
     state: &ReplicatedState,
     register: &RegisterKey,
     value: &Register,
     original: Key,
 ) -> Option<Key> {
-    let winner = state.winner(register)?;
-    let is_copy = winner.hlc == original.hlc;
+    let current_write = state.winner(register)?;
+    // A copy has another origin, but keeps the timestamp.
+    let is_copy = current_write.hlc == original.hlc;
     let is_beaten = !state.would_change(register, value) && !bug!(RestrictionRestamped);
-    (is_copy || is_beaten).then_some(winner)
+    (is_copy || is_beaten).then_some(current_write)
 }
 
-/// Answers the requests whose restrictions are in force now.
+/// Responds to the resends whose restrictions have reached this disk.
 pub(super) fn answer_durable(chat: &mut Chat, node: &mut Node, now: Now) {
     let durable = node.broadcast.durable();
     let waiting = &mut chat.restrictions.waiting;
@@ -133,8 +144,11 @@ pub(super) fn answer_durable(chat: &mut Chat, node: &mut Node, now: Now) {
         waiting.extract_if(.., |resend| durable.covers(resend.local.event())).collect();
 
     for WaitingResend { session, request, author, mid, local, .. } in ready {
-        // The client may have to move again before this server has replicated it.
-        super::hand_over(chat, node, session, local, None);
+        // The client may have to move again before this server has replicated the restriction.
+        let dependents_override = None;
+        super::hand_over(chat, node, session, local, dependents_override);
+
+        // The author's client also tracks the restriction as a change of its own.
         if chat.sessions.account(session) == author {
             change_acks::report(chat, node, now, session, mid, local);
         }
