@@ -1,4 +1,15 @@
-//! Rooms as sessions use them: name resolution, authorization, creation and opening.
+//! Rooms as client sessions use them.
+//!
+//! - `resolve` finds the room that a request means by a name or an ID.
+//! - `legacy_ids` translates room IDs for clients of chatty's first release.
+//! - `live_access` decides what a user may do in a room right now.
+//! - `authorize` applies those decisions to sessions, and closes rooms for users who have lost
+//!   access.
+//! - `create` creates rooms, within the limits on their number.
+//! - `open_close` opens, joins, closes and leaves rooms.
+//! - `resign` ends the role of a user who leaves a private room.
+//! - `dependents` updates group conversations and reports after members or roles have changed.
+//! - `modes` has the queries about sessions that the handlers of room settings need.
 
 pub(crate) mod authorize;
 pub(crate) mod create;

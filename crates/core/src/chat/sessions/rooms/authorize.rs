@@ -1,5 +1,13 @@
-//! Checks sessions' room permissions with [`crate::chat::access`], and evicts those that have lost
-//! access.
+//! Applies the access rules of [`crate::chat::access`] to sessions.
+//!
+//! The `authorize` methods check a permission for a session's user, and turn a denial into a
+//! refusal for the client. [`Chat::evict_unauthorized`] closes a room for users who have lost
+//! access to it. This file also says who is in a room, and describes a room for its member's
+//! conversation list.
+//!
+//! To *watch* a room is to have it open, with or without being a member. An *external member* is a
+//! user who sees only the rooms to which they were added. `now_ms` is always the cluster time in
+//! Unix milliseconds, against which bans expire.
 
 use std::collections::BTreeSet;
 
@@ -7,6 +15,7 @@ use chatty_protocol::features::room::policy::RoomRules;
 use chatty_protocol::features::timeline::conversations::ConversationKind;
 
 use super::live_access::LiveAccess;
+use super::resolve::NO_ROOM;
 use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{self, Denied, Permission, Removal};
@@ -21,7 +30,7 @@ use crate::types::time::Now;
 use crate::wire::session::ClosedWhy;
 
 impl Chat {
-    /// See [`LiveAccess::check`].
+    /// Checks a user's permission in a room. See [`LiveAccess::check`].
     pub(crate) fn check_access(
         &self,
         now_ms: u64,
@@ -32,6 +41,7 @@ impl Chat {
         self.access().check(now_ms, account, room, permission)
     }
 
+    /// The access rules, including the removals that are not on disk yet.
     pub(crate) const fn access(&self) -> LiveAccess<'_> {
         LiveAccess {
             state: &self.state,
@@ -40,7 +50,8 @@ impl Chat {
         }
     }
 
-    /// Describes a room from a member's point of view.
+    /// Describes a room for a member's conversation list: its join policy, their rank, and whether
+    /// they can post.
     pub(crate) fn room_for(
         &self,
         now_ms: u64,
@@ -51,16 +62,19 @@ impl Chat {
         let join_policy = RoomRules::of(&self.state, room).door;
         let rank = access::rank(&self.state, room, account, join_policy);
 
-        // The reason why the member can't post, or empty if they can.
-        let silence = match self.check_access(now_ms, account, room, Permission::Say) {
+        // The text is empty if the member can post.
+        let why_read_only = match self.check_access(now_ms, account, room, Permission::Say) {
             Ok(()) => String::new(),
-            Err(denied) => denied.to_refusal(&name, Permission::Say).1.into(),
+            Err(denied) => {
+                let (_, reason) = denied.to_refusal(&name, Permission::Say);
+                reason.into()
+            }
         };
-        ConversationKind::Room { name, door: join_policy, rank, silence }
+        ConversationKind::Room { name, door: join_policy, rank, silence: why_read_only }
     }
 
-    /// Checks a session's permission in a room, using the client's name for the room in the
-    /// refusal.
+    /// Checks a session's permission in a room. `name` is the client's name for the room, which a
+    /// refusal repeats.
     pub(crate) fn authorize(
         &self,
         node: &Node,
@@ -75,7 +89,8 @@ impl Chat {
         authorized.map_err(|denied| denied.to_refusal(name, permission))
     }
 
-    /// Checks that a session can post, and builds the response to its message if not.
+    /// Checks that a session can post in a room. Returns the permit to do so, or the rejection of
+    /// its message.
     pub(crate) fn authorize_send(
         &self,
         node: &Node,
@@ -100,23 +115,23 @@ impl Chat {
         id: SessionId,
         room: RoomId,
     ) -> Result<(), Refusal> {
-        // A direct conversation has no name and no rules. To an external member it would look like
-        // a hidden room.
-        if room != RoomId::new(0)
-            && self.state.name(room).is_none()
-            && !self.state.is_deleted(room)
-            && self.state.is_external(self.sessions.account(id))
-        {
+        let account = self.sessions.account(id);
+
+        // A direct conversation has no name and no rules. The check below would take it for a room
+        // that is hidden from an external member.
+        let is_direct_conversation =
+            room != NO_ROOM && self.state.name(room).is_none() && !self.state.is_deleted(room);
+        if is_direct_conversation && self.state.is_external(account) {
             return Ok(());
         }
 
         let now_ms = node.clock.client_time_ms(now);
-        let account = self.sessions.account(id);
         let authorized = self.check_access(now_ms, account, room, Permission::Read);
         authorized.map_err(|denied| denied.to_refusal_by_id(&self.state, room, Permission::Read))
     }
 
-    /// Why a room that a client claims to have open is closed, or `None` if it can stay open.
+    /// Checks a room that an attaching client had open in its previous session. Returns why the
+    /// room is closed now, or `None` if it can stay open.
     pub(crate) fn reopen_denial(
         &self,
         now_ms: u64,
@@ -127,6 +142,7 @@ impl Chat {
         let denied = self.check_access(now_ms, account, room, Permission::Watch).err()?;
         Some(match denied {
             Denied::Removal(Removal { by, reason, .. }, _) => ClosedWhy::Kicked { by, reason },
+            // Any other denial is reported as a kick by nobody.
             denied => {
                 let (_, reason) = denied.to_refusal(name, Permission::Watch);
                 ClosedWhy::Kicked { by: String::new(), reason: reason.into() }
@@ -134,28 +150,32 @@ impl Chat {
         })
     }
 
-    /// Whether a user is a member of a room or has it open on any server.
+    /// Whether a user is a member of a room or has it open on any server. An external member does
+    /// not count in a group conversation once they share no room with someone in it.
     pub(crate) fn is_participant(&self, room: RoomId, account: AccountId) -> bool {
-        (self.state.is_member(room, account) || self.presence.is_in(room, account))
-            && !self.state.is_cut_off(room, account)
+        let is_in_room = self.state.is_member(room, account) || self.presence.is_in(room, account);
+        // "Cut off" refers to that external member here, not to a server.
+        is_in_room && !self.state.is_cut_off(room, account)
     }
 
     /// The sessions that receive the messages of a room or a direct conversation.
     pub(crate) fn sessions_in(&self, room: RoomId) -> BTreeSet<SessionId> {
         match self.state.register(&RegisterKey::Direct(room)) {
             Some(Register::Direct { low, high }) => {
-                [*low, *high].into_iter().flat_map(|who| self.sessions.taking_direct(who)).collect()
+                let both_users = [*low, *high];
+                both_users.into_iter().flat_map(|user| self.sessions.taking_direct(user)).collect()
             }
             _ => self.sessions.index.in_room(room).collect(),
         }
     }
 
-    /// The accounts that have a room open.
+    /// The accounts that have a room open on this server.
     pub(crate) fn accounts_in(&self, room: RoomId) -> BTreeSet<AccountId> {
         self.sessions.index.in_room(room).map(|id| self.sessions.account(id)).collect()
     }
 
-    /// Closes a room for any of these accounts, and of their apps, that may not watch it.
+    /// Closes a room in the sessions of those of these accounts that may no longer watch it. The
+    /// apps that the accounts are responsible for are checked too.
     pub(crate) fn evict_unauthorized(
         &mut self,
         node: &mut Node,
@@ -168,16 +188,22 @@ impl Chat {
         let apps: Vec<_> = accounts.iter().flat_map(|user| self.state.apps_of(*user)).collect();
         for account in accounts.into_iter().chain(apps) {
             let authorized = self.check_access(now_ms, account, room, Permission::Watch);
-            if authorized.is_err() && !bug!(StrangersStay) {
-                if let Err(denied) = self.check_access(now_ms, account, room, Permission::Join) {
-                    self.send_removal_reason(node, room, account, &denied);
-                }
-                self.close_rooms(node, room, account, None, reason);
+            if authorized.is_ok() || bug!(StrangersStay) {
+                continue;
             }
+
+            // A user who can't simply join again is told what prevents it.
+            if let Err(denied) = self.check_access(now_ms, account, room, Permission::Join) {
+                self.send_removal_reason(node, room, account, &denied);
+            }
+
+            // The room is closed in every session, whenever it was opened.
+            let opened_before = None;
+            self.close_rooms(node, room, account, opened_before, reason);
         }
     }
 
-    /// Tells those of a user's sessions that have a room open why the user is removed from it.
+    /// Sends the reason for a user's removal from a room to their sessions that have it open.
     fn send_removal_reason(
         &mut self,
         node: &mut Node,

@@ -1,4 +1,15 @@
-//! Follows up a change of members or roles for other users, whose state is derived from those.
+//! Updates what depends on memberships and roles, after an event has changed them.
+//!
+//! Such an event can affect users whom it doesn't name, in two ways:
+//!
+//! - An external member, who sees only the rooms to which they were added, can use a group
+//!   conversation only while they share a room with everyone in it. Someone else's leave can end
+//!   that.
+//! - A report, which is a user's complaint about a message, goes to whoever is a moderator or an
+//!   administrator now. If no recipient is left, it *returns* to its reporter.
+//!
+//! For each persisted event, [`Reach::of`] says where to look, and [`Chat::update_dependents`]
+//! updates the affected sessions.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +18,7 @@ use chatty_protocol::features::moderation::reports::ReportsChanged;
 use crate::chat::access::reports::{is_returned, receives};
 use crate::chat::state::external::needs_shared_room;
 use crate::chat::state::imported_direct::is_group_direct;
-use crate::chat::{Chat, registers as kinds};
+use crate::chat::{Chat, registers};
 use crate::node::Node;
 use crate::types::event::{Change, Event, Join, Kick, Leave, Rank, Role};
 use crate::types::id::{AccountId, RoomId};
@@ -17,23 +28,29 @@ use crate::wire::session::ClosedWhy;
 /// Where an event may have changed members or roles.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Reach {
+    /// In this room only.
     Room(RoomId),
+    /// Anywhere in the cluster, because the event concerns a whole account.
     Chat,
 }
 
 impl Reach {
+    /// The reach of an event, or `None` if it can't change any members or roles.
     pub(crate) fn of(event: &Event) -> Option<Self> {
         match event.kind {
             Join::KIND | Leave::KIND | Kick::KIND | Role::KIND => Some(Self::Room(event.room)),
             Change::KIND => match postcard::from_bytes::<Change>(&event.body).ok()?.feature {
-                kinds::ROOM | kinds::BANS => Some(Self::Room(event.room)),
-                kinds::OWNER
-                | kinds::ADMINISTRATOR
-                | kinds::EXTERNAL
-                | kinds::SUSPENDED
-                | kinds::DELETED_ACCOUNT
-                | kinds::PROVIDER_STATE
-                | kinds::ASSIGNMENT => Some(Self::Chat),
+                // A room's rules, or a ban from it.
+                registers::ROOM | registers::BANS => Some(Self::Room(event.room)),
+                // An account's role or status, including its status at the single sign-on provider
+                // and the assignment of an imported identity.
+                registers::OWNER
+                | registers::ADMINISTRATOR
+                | registers::EXTERNAL
+                | registers::SUSPENDED
+                | registers::DELETED_ACCOUNT
+                | registers::PROVIDER_STATE
+                | registers::ASSIGNMENT => Some(Self::Chat),
                 _ => None,
             },
             _ => None,
@@ -42,15 +59,19 @@ impl Reach {
 }
 
 impl Chat {
+    /// Updates the group conversations and reports that an event with this reach may have affected.
     pub(crate) fn update_dependents(&mut self, node: &mut Node, now: Now, reach: Reach) {
         self.update_external_conversations(node, now, reach);
         self.update_reports(node, now, reach);
     }
 
-    /// An external member has a group conversation only while they share a room with everyone in it.
+    /// Closes the group conversations that external members can no longer use, and refreshes their
+    /// conversation lists.
     fn update_external_conversations(&mut self, node: &mut Node, now: Now, reach: Reach) {
-        let externals = self.state.subjects(kinds::EXTERNAL, RoomId::cluster()).map(AccountId::new);
-        let affected: Vec<_> = externals
+        // Each external member is the subject of a register in the cluster's pseudo-room.
+        let externals =
+            self.state.subjects(registers::EXTERNAL, RoomId::cluster()).map(AccountId::new);
+        let affected: Vec<AccountId> = externals
             .filter(|account| match reach {
                 Reach::Room(room) => !self.state.hides_room(*account, room),
                 Reach::Chat => true,
@@ -58,9 +79,10 @@ impl Chat {
             .collect();
 
         for account in affected {
-            let conversations =
-                self.state.memberships(account).filter(|room| is_group_direct(&self.state, *room));
-            for room in conversations.into_iter().collect::<Vec<_>>() {
+            let memberships = self.state.memberships(account);
+            let conversations: Vec<RoomId> =
+                memberships.filter(|room| is_group_direct(&self.state, *room)).collect();
+            for room in conversations {
                 let reason =
                     ClosedWhy::Kicked { by: String::new(), reason: needs_shared_room().into() };
                 self.evict_unauthorized(node, now, room, [account].into(), &reason);
@@ -69,57 +91,53 @@ impl Chat {
         }
     }
 
-    /// Notifies the reporters whose reports may have come back to them, or have found a recipient again. Also notifies
-    /// the moderators, because one may have joined or inherited the room, and the administrators, because the author
-    /// may have been suspended or deleted.
+    /// Tells the users whose list of open reports may have changed. The update goes to their
+    /// *followers*: the sessions that receive their account's updates.
     fn update_reports(&mut self, node: &mut Node, now: Now, reach: Reach) {
         let now_ms = node.clock.client_time_ms(now);
         let mut sessions = BTreeSet::new();
         for report in self.state.open_reports() {
             let room = report.route.room;
-            if reach != Reach::Chat && reach != Reach::Room(room) {
+            let is_in_reach = reach == Reach::Chat || reach == Reach::Room(room);
+            if !is_in_reach {
                 continue;
             }
 
+            // A moderator may just have joined or inherited the room.
             let moderators = self.state.members(room).filter(|user| {
+                let acts_as_administrator = false;
                 self.state.rank(room, *user) > Rank::Member
-                    && receives(&self.state, now_ms, *user, false, report.route)
+                    && receives(&self.state, now_ms, *user, acts_as_administrator, report.route)
             });
             sessions.extend(moderators.flat_map(|user| self.sessions.followers_of(user)));
 
+            // The author of the reported message may have been suspended or deleted.
             if reach == Reach::Chat {
                 let administrators = self.state.administrators().filter(|user| {
-                    receives(
-                        &self.state,
-                        now_ms,
-                        *user,
-                        self.state.can_administer(*user),
-                        report.route,
-                    )
+                    let acts_as_administrator = self.state.can_administer(*user);
+                    receives(&self.state, now_ms, *user, acts_as_administrator, report.route)
                 });
                 sessions.extend(administrators.flat_map(|user| self.sessions.followers_of(user)));
             }
 
-            let followers = self.sessions.followers_of(report.reporter);
-            if followers.is_empty() {
+            // The report may have returned to its reporter, or have found a recipient again. A
+            // reporter who can't see the event is told only if the report is with them now.
+            let reporter_sessions = self.sessions.followers_of(report.reporter);
+            if reporter_sessions.is_empty() {
                 continue;
             }
-
-            let sees_change = match reach {
+            let reporter_sees_event = match reach {
                 Reach::Room(_) => self.state.is_member(room, report.reporter),
                 Reach::Chat => !self.state.is_external(report.reporter),
             };
-            if sees_change || is_returned(&self.state, now_ms, &report) {
-                sessions.extend(followers);
+            if reporter_sees_event || is_returned(&self.state, now_ms, &report) {
+                sessions.extend(reporter_sessions);
             }
         }
 
         if !sessions.is_empty() {
-            self.send_update(
-                node,
-                sessions.into_iter().collect::<Vec<_>>(),
-                &ReportsChanged::default(),
-            );
+            let sessions: Vec<_> = sessions.into_iter().collect();
+            self.send_update(node, sessions, &ReportsChanged::default());
         }
     }
 }

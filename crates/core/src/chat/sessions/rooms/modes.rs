@@ -1,5 +1,8 @@
-//! Queries on sessions for room modes (settings such as the key and the member limit): which rooms
-//! are open, whom to notify of a change, and who set a recent topic.
+//! Queries about sessions for the handlers of room modes.
+//!
+//! *Modes* are a room's IRC-style settings, such as its password and its member limit. Their
+//! handlers are in `features/room`, and can't see the private state of sessions. These queries tell
+//! them which rooms are open, whom to notify of a change, and who set a recent topic.
 
 use chatty_protocol::features::room::modes::TopicDetails;
 
@@ -10,30 +13,34 @@ use crate::store::register::RegisterKey;
 use crate::types::id::{AccountId, RoomId, SessionId};
 
 impl Chat {
-    /// The rooms that are open on this server.
+    /// The rooms that any session on this server has open.
     pub(crate) fn open_rooms(&self) -> Vec<RoomId> {
         self.sessions.index.rooms.keys().copied().collect()
     }
 
-    /// Whether a room is open on this server.
+    /// Whether any session on this server has a room open.
     pub(crate) fn is_open(&self, room: RoomId) -> bool {
         self.sessions.index.rooms.contains_key(&room)
     }
 
-    /// The gateway sessions of those of a room's members who pass a filter.
+    /// The gateway sessions that have a room open, and whose user is a member of it and passes
+    /// `filter`.
     pub(crate) fn gateways_of_members(
         &self,
         room: RoomId,
         filter: impl Fn(AccountId) -> bool,
     ) -> Vec<SessionId> {
         let is_included = |account| self.state.is_member(room, account) && filter(account);
-        sessions_in(self, room).filter(|id| is_included(self.sessions.account(*id))).collect()
+        let gateway_sessions = sessions_in(self, room);
+        gateway_sessions.filter(|id| is_included(self.sessions.account(*id))).collect()
     }
 
-    /// A room's topic, with its author if it was set since this server started.
+    /// The details of a room's topic, or `None` if the topic is empty. They include the author's
+    /// nickname only if the topic is in the cache of recent changes, because its register does not
+    /// store an author.
     pub(crate) fn topic_details(&self, room: RoomId) -> Option<TopicDetails> {
         let author = self.sessions.recent.changes.by(&RegisterKey::Topic(room));
-        let by = author.and_then(|author| self.state.nick(author));
-        Some(TopicDetails { by, ..modes::topic_details(&self.state, room)? })
+        let author_nick = author.and_then(|author| self.state.nick(author));
+        Some(TopicDetails { by: author_nick, ..modes::topic_details(&self.state, room)? })
     }
 }

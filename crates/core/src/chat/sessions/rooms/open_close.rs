@@ -1,5 +1,18 @@
-//! Opening and closing rooms: the initial history, and the resulting joins and leaves. Costs and
-//! retries are in `features/room/open.rs`.
+//! Opens and closes rooms in a session, and writes the joins and leaves that go with that.
+//!
+//! A session receives the new entries of the rooms that it has *open*. Being a *member* is
+//! separate: that belongs to the account, and outlasts the session. A request opens a room either
+//! to *join* it, which also makes the user a member, or only to *watch* it.
+//!
+//! Opening takes up to three steps:
+//!
+//! 1. `open_room` checks the permission, and writes the join if one is needed.
+//! 2. `read_initial_history` reads the room's latest messages from disk.
+//! 3. `finish_open` adds the messages that arrived during that read, and responds.
+//!
+//! If a step has to wait or start over, the request goes back into the session's queue as a request
+//! to watch, so that it does not join twice. The handlers that call this file are in
+//! `features/room/open.rs`.
 
 use chatty_protocol::features::{Close, Open};
 
@@ -23,11 +36,15 @@ use crate::store::{Query, is_retained};
 use crate::text;
 use crate::types::event::{Body, Join, Leave};
 use crate::types::id::{Mid, RoomId, SessionId};
-use crate::types::time::{Key, Now};
+use crate::types::time::{Key, Now, Time};
 use crate::wire::session::{
     CloseMode, ErrorReason, Item, Line, Mode, PAGE_LINES_MAX, Plain, ROOMS_OPEN_MAX, RoomOpened,
     id_and_name,
 };
+
+/// Tells `Chat::leave_room` to end the session's presence in the room at once. Despite its name,
+/// that method only closes a room in one session, and does not end a membership.
+const NO_LINGER: Option<Time> = None;
 
 impl RequestContext<'_> {
     /// Opens a room for the requester, who joins or watches it.
@@ -35,30 +52,34 @@ impl RequestContext<'_> {
         self.chat.open_room(self.node, self.now, self.id, open, self.mid)
     }
 
-    /// Closes a room for the requester, and leaves it if requested.
+    /// Closes a room in the requester's session. If the request says so, it also ends their
+    /// membership.
     pub(crate) fn close_room(&mut self, close: &Close) -> Result<(), Refusal> {
         self.chat.close_room(self.node, self.now, self.id, close, self.mid)
     }
 
-    /// Leaves a room on all of the requester's devices, and returns whether they were a member.
+    /// Ends the requester's membership of a room, and closes the room in this session. Returns
+    /// `false`, and does nothing, if they were not a member.
     pub(crate) fn leave(&mut self, room: RoomId, reason: &str) -> Result<bool, Refusal> {
-        let left =
+        let was_member =
             self.chat.end_membership(self.node, self.now, self.id, room, self.mid, reason)?;
-        if left {
-            self.chat.leave_room(self.id, room, None);
+        if was_member {
+            self.chat.leave_room(self.id, room, NO_LINGER);
         }
-        Ok(left)
+        Ok(was_member)
     }
 
     /// Closes a room in this session only, if it is open.
     pub(crate) fn close_in_session(&mut self, room_ref: &str) -> Result<(), Refusal> {
         let (room, _) = self.chat.resolve_room(self.node, self.id, room_ref)?;
-        self.chat.leave_room(self.id, room, None);
+        self.chat.leave_room(self.id, room, NO_LINGER);
         Ok(())
     }
 }
 
 impl Chat {
+    /// Starts opening a room in a session. `mid` is the client's ID for the change, which a join
+    /// carries.
     fn open_room(
         &mut self,
         node: &mut Node,
@@ -71,15 +92,15 @@ impl Chat {
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         self.check_open_room_limit(session, room)?;
 
-        // A gateway is told of a room when its user becomes a member. The user is a member of such
-        // a conversation already, so it has to be announced here.
+        // A gateway session is normally told of a room when its user becomes a member. The user is
+        // a member of a group conversation from its start, so that has to be announced here.
         let needs_announcing = !session.rooms.contains_key(&room)
             && session.gateway.is_some()
             && is_group_direct(&self.state, room);
 
         let account = session.account;
         let now_ms = node.clock.client_time_ms(now);
-        let joinable = match open.mode {
+        let join_permit = match open.mode {
             Mode::Join => {
                 let permit = self.permit_joining(now_ms, account, room);
                 Some(permit.map_err(|denied| denied.to_refusal(name, Permission::Join))?)
@@ -94,19 +115,19 @@ impl Chat {
             GatewayContext::new(self, node, now).enter_room(id, room);
         }
 
-        if let Some(permit) = joinable {
+        if let Some(permit) = join_permit {
             if !self.state.is_member(room, account) {
                 Self::check_writable(node, open.request)?;
                 self.join(node, now, id, permit, name, mid)?;
             }
 
             // The membership must be on the disk before the room is shown as open.
-            let own = node.own_log();
-            let durable = node.broadcast.durable().upto(own);
+            let durable_seq = node.broadcast.durable().upto(node.own_log());
             let session = self.sessions.all.get(&id);
-            if session.is_some_and(|session| session.causal.barrier > durable) {
-                let open = Open { mode: Mode::Watch, ..open };
-                self.sessions.requeue_front(id, open.into());
+            let has_pending_write =
+                session.is_some_and(|session| session.causal.barrier > durable_seq);
+            if has_pending_write {
+                self.requeue_as_watch(id, open);
                 return Ok(());
             }
         }
@@ -115,7 +136,15 @@ impl Chat {
         Ok(())
     }
 
-    /// Checks that a session can open one more room, unless this one is open already.
+    /// Puts a request to open a room back at the front of the session's queue. When it runs again,
+    /// it only watches, because any join has been written.
+    fn requeue_as_watch(&mut self, id: SessionId, open: Open) {
+        let open = Open { mode: Mode::Watch, ..open };
+        self.sessions.requeue_front(id, open.into());
+    }
+
+    /// Checks that opening a room keeps a session within its limit on open rooms. In a gateway
+    /// session, group conversations and archived rooms don't count.
     fn check_open_room_limit(&self, session: &Session, room: RoomId) -> Result<(), Refusal> {
         let is_gateway = session.gateway.is_some();
         let is_exempt = |room: RoomId| {
@@ -135,7 +164,8 @@ impl Chat {
         Ok(())
     }
 
-    /// Reads the messages that the client asked for, if any. [`Self::finish_open`] comes next.
+    /// Starts reading the room's last `open.last` messages. [`Self::finish_open`] runs when they
+    /// have been read, or at once if the client asked for none.
     fn read_initial_history(
         &mut self,
         node: &mut Node,
@@ -144,6 +174,8 @@ impl Chat {
         open: Open,
         room: RoomId,
     ) {
+        // Whatever is delivered during the read is added to the cache of recent entries from this
+        // position on.
         let position = self.sessions.recent.entries.end();
         let limit = open.last.min(PAGE_LINES_MAX) as usize;
         let pending = PendingOpen { open, room, position };
@@ -174,45 +206,56 @@ impl Chat {
         let body = Body::Join(Join { nick });
 
         self.check_can_create(node, now, id, room, name, Naming::Implicit)?;
-        // The join carries the change ID and marks completion, because the server may crash
-        // between the two writes.
-        self.create_room(node, now, id, room, name, None)?;
+        // Only the join carries the change ID. If the server crashes between the two writes, a
+        // retry is then not taken for done.
+        let creation_mid = None;
+        self.create_room(node, now, id, room, name, creation_mid)?;
+
+        // A visitor is a gateway's user who has no account.
         if self.state.is_visitor(account) {
             GatewayContext::new(self, node, now).join_as_visitor(id, room)?;
         } else {
             let register = RegisterKey::Member(room, account);
             self.write(node, now, id, RegisterWrite { register, room, mid }, &body)?;
         }
+
+        // The join supersedes a kick that is still being written.
         self.sessions.uncommitted.kicking.remove(&(room, account));
         Ok(())
     }
 
-    /// Completes opening a room. Entries that arrived during the disk read are merged into the
-    /// initial history, not sent after it, because a token issued meanwhile covers them.
+    /// Completes opening a room, and responds with its initial history. `read_entries` are the
+    /// entries from disk, oldest first, and `has_more` says whether the room has older ones.
+    ///
+    /// Entries that arrived during the read are merged into that history, not sent after it. The
+    /// client may have been given a token in the meantime that counts them as received.
     pub(crate) fn finish_open(
         &mut self,
         node: &mut Node,
         now: Now,
         id: SessionId,
         pending: PendingOpen,
-        rows: Vec<Line>,
-        more: bool,
+        read_entries: Vec<Line>,
+        has_more: bool,
     ) {
         let PendingOpen { open, room, position } = pending;
         let limit = open.last.min(PAGE_LINES_MAX) as usize;
-        let rows = self.withheld.filter_visible(node, rows);
-        let recent = self.sessions.recent.entries.from(position);
-        let in_room = recent.map(|recent| recent.filter(|cached| cached.entry.event.room == room));
-        let entries = in_room.and_then(|recent| with_recent(rows, more, recent, limit));
-        let Some(mut entries) = entries.filter(|_| !self.state.is_deleted(room)) else {
-            // The cache overflowed during the read, or the room was deleted: start again.
-            let open = Open { mode: Mode::Watch, ..open };
-            self.sessions.requeue_front(id, open.into());
+        let read_entries = self.withheld.filter_visible(node, read_entries);
+
+        // `from` returns `None` if the cache has evicted entries that arrived during the read.
+        let merged = self.sessions.recent.entries.from(position).and_then(|delivered| {
+            let in_room = delivered.filter(|cached| cached.entry.event.room == room);
+            merge_delivered(read_entries, has_more, in_room, limit)
+        });
+        let Some(mut entries) = merged.filter(|_| !self.state.is_deleted(room)) else {
+            // The history can't be brought up to date, or the room was deleted: start again.
+            self.requeue_as_watch(id, open);
             return;
         };
 
-        let cutoff = self.state.cutoff_ms(room);
-        entries.retain(|entry| !entry.event.is_update() && is_retained(&entry.event, cutoff));
+        // Drop the entries that only update another message, and those that have expired.
+        let cutoff_ms = self.state.cutoff_ms(room);
+        entries.retain(|entry| !entry.event.is_update() && is_retained(&entry.event, cutoff_ms));
 
         // The user may have been removed during the read.
         let (_, name) = id_and_name(&open.room);
@@ -224,19 +267,25 @@ impl Chat {
                 return self.refuse(node, id, refusal(open.request, code, reason));
             }
         };
+
+        // A first-release client may need an alias for the room.
         self.open_under(node, id, room, name);
 
         let since = node.clock.last();
         let opened = self.opened_room(id, room, name, since);
-        let newest = entries.last().map_or(Key::MIN, Line::key);
-        let already_open = self.sessions.all.get(&id).and_then(|session| session.rooms.get(&room));
-        let newest = newest.max(already_open.map_or(Key::MIN, |view| view.newest));
 
+        // If the room is open already, the session may have been sent newer entries than these.
+        let newest_in_history = entries.last().map_or(Key::MIN, Line::key);
+        let already_open = self.sessions.all.get(&id).and_then(|session| session.rooms.get(&room));
+        let newest_delivered = already_open.map_or(Key::MIN, |open_room| open_room.newest);
+        let newest = newest_in_history.max(newest_delivered);
+
+        // Keep as many entries as fit into one page.
         let (entries, _) = newest_entries(entries);
         let complete = self.is_complete(node, now);
         let unreachable = node.unreachable();
-        let name = opened.name.clone();
-        let shown = entries.clone();
+        let shown_name = opened.name.clone();
+        let shown_entries = entries.clone();
 
         let item = RoomOpened {
             request: open.request,
@@ -246,11 +295,14 @@ impl Chat {
             unreachable,
         };
         self.deliver_answer(node, vec![id], Item::RoomOpened(item));
-        self.enter_room(id, permit.room(), OpenRoom { name, since, newest });
-        self.cover_with_token(node, id, &shown);
+        self.enter_room(id, permit.room(), OpenRoom { name: shown_name, since, newest });
+
+        // Renew the client's token if needed, so that its next server waits for these entries.
+        self.cover_with_token(node, id, &shown_entries);
     }
 
-    /// Ends the membership of a session's user, and returns whether they had one.
+    /// Ends the membership of a session's user. Returns `false`, and does nothing, if they are not
+    /// a member or are being kicked.
     fn end_membership(
         &mut self,
         node: &mut Node,
@@ -267,7 +319,8 @@ impl Chat {
             return Ok(false);
         }
         if room.is_conversation() {
-            // Its members never change, so leaving only closes it until its next message.
+            // A group conversation's members never change, so leaving only closes it until its next
+            // message.
             GatewayContext::new(self, node, now).announce_closed(room, account);
             return Ok(true);
         }
@@ -283,6 +336,7 @@ impl Chat {
         Ok(true)
     }
 
+    /// Closes a room in a session, ends the user's membership if the request says so, and responds.
     fn close_room(
         &mut self,
         node: &mut Node,
@@ -298,42 +352,49 @@ impl Chat {
 
         // Having left already is no error, because this may be a retry after a failover.
         let had_left = matches!(self.state.membership(room, account), Some((_, Membership::Left)));
-        let leaves_now =
-            close.mode == CloseMode::Leave && self.end_membership(node, now, id, room, mid, "")?;
+        let leaves_now = if close.mode == CloseMode::Leave {
+            let no_reason = "";
+            self.end_membership(node, now, id, room, mid, no_reason)?
+        } else {
+            false
+        };
         if !leaves_now && !is_open && !had_left {
             return Err((ErrorReason::NotIn, text!("not-in-room", "you are not in {name}", name)));
         }
 
-        self.leave_room(id, room, None);
+        self.leave_room(id, room, NO_LINGER);
         self.answer(node, id, Item::Done(Plain { request: close.request }));
         Ok(())
     }
 }
 
-/// Merges a recent disk read with the entries delivered since, giving the last `limit` messages
-/// that a read would find now.
+/// Merges the `entries` of a disk read with those that were `delivered` since it began. The result
+/// is the last `limit` messages, oldest first, as a read would find them now.
 ///
-/// `more` says that the room has messages before those read. A new message that is older than all
-/// those read then belongs to the previous page. Returns `None` if a message has moved to that
-/// page, because the one that takes its place was not read.
-fn with_recent<'a>(
+/// `has_more` says that the room has messages before those read. A message that is older than all
+/// those read then belongs to an earlier page. Returns `None` if a message has moved to that page,
+/// because the one that takes its place was not read.
+fn merge_delivered<'a>(
     mut entries: Vec<Line>,
-    more: bool,
-    since: impl Iterator<Item = &'a CachedEntry>,
+    has_more: bool,
+    delivered: impl Iterator<Item = &'a CachedEntry>,
     limit: usize,
 ) -> Option<Vec<Line>> {
-    let oldest = entries.first().filter(|_| more).map(Line::key);
+    let page_start = if has_more { entries.first().map(Line::key) } else { None };
     let read_count = entries.len();
-    for cached in since.filter(|cached| cached.entry.identity().is_some()) {
-        if let Some(from) = cached.from {
-            entries.retain(|entry| entry.key() != from);
+
+    // Only messages have an identity.
+    for cached in delivered.filter(|cached| cached.entry.identity().is_some()) {
+        // A message moves when a duplicate of it arrives with a smaller key.
+        if let Some(previous_key) = cached.from {
+            entries.retain(|entry| entry.key() != previous_key);
         }
 
+        // Insert the message in order, unless the read has found it already.
         let key = cached.entry.key();
-        if oldest.is_none_or(|oldest| oldest < key)
-            && let Err(position) = entries.binary_search_by_key(&key, Line::key)
-        {
-            entries.insert(position, cached.entry.clone());
+        let is_on_page = page_start.is_none_or(|start| start < key);
+        if is_on_page && let Err(index) = entries.binary_search_by_key(&key, Line::key) {
+            entries.insert(index, cached.entry.clone());
         }
     }
 

@@ -1,4 +1,8 @@
-//! A user who leaves a private room gives up their role in it, and a founder passes the room on.
+//! Ends the role of a user who leaves a private room.
+//!
+//! A moderator becomes an ordinary member before they leave. So does a founder, who first passes
+//! the room on to another member, the *heir*, if there is one. In a public room, a role outlasts
+//! the membership.
 
 use chatty_protocol::features::room::policy::{Door, RoomRules};
 
@@ -16,8 +20,10 @@ use crate::types::event::{Body, Rank, Role};
 use crate::types::id::{RequestId, RoomId, SessionId};
 use crate::types::time::Now;
 
-/// Writes the role changes that precede a user's leave. Only the leave carries the change ID, so
-/// that a retry completes the work of a server that crashed in between.
+/// Writes the role changes that precede the leave of a session's user, if any are needed.
+///
+/// These writes carry no change ID. Only the leave does, so that a retry completes the work of a
+/// server that crashed in between.
 pub(super) fn before_leave(
     chat: &mut Chat,
     node: &mut Node,
@@ -34,6 +40,7 @@ pub(super) fn before_leave(
         return Ok(());
     }
 
+    // Writes an event in which the leaver gives `account` this role.
     let set_role = |chat: &mut Chat, node: &mut Node, account, role| {
         let nick = chat.nick_of(leaver);
         let account_nick = chat.nick_of(account);
@@ -47,13 +54,18 @@ pub(super) fn before_leave(
             chat.state.next_founder(room, |member| is_removed(&chat.state, now_ms, member))
     {
         set_role(chat, node, heir, Rank::Founder)?;
+
+        // A separate register says who the founder is.
         let author = Author::without_session(leaver);
         chat.write_change(node, now, author, registers::founder(room), &heir)?;
     } else {
-        // A leave has one entry in the audit log, which for a founder is the transfer.
-        Chat::check_writable(node, RequestId(0))?;
+        // A leave gets one record in the audit log. A transfer of the room writes its own, so it is
+        // needed only here.
+        let unused_request_id = RequestId(0);
+        Chat::check_writable(node, unused_request_id)?;
         let record = Draft::new(AuditAction::ModeratorRemoved, leaver).target(leaver).room(room);
-        record.write(&chat.state, node, now, None, chat.sessions.seen(id));
+        let mid = None;
+        record.write(&chat.state, node, now, mid, chat.sessions.seen(id));
     }
     set_role(chat, node, leaver, Rank::Member)
 }
