@@ -91,17 +91,18 @@ impl RequestContext<'_> {
     }
 
     /// Like [`Self::has_heard_peers`], for everything that this and the linked servers had written
-    /// when the request arrived. If the session has asked the peers about any event before, it
-    /// returns `true` at once.
+    /// when the request arrived. Each request asks them once, however often it is executed.
     pub(crate) fn has_caught_up(&mut self) -> bool {
-        let session = self.chat.sessions.all.get(&self.id);
-        let has_asked_peers = session.is_some_and(|session| session.causal.settling.is_some());
-        if has_asked_peers {
+        let Some(session) = self.chat.sessions.all.get_mut(&self.id) else { return false };
+        let last_request_to_ask = session.causal.catching_up.replace(self.request);
+        if last_request_to_ask == Some(self.request) {
             return true;
         }
 
         let seq = self.node.broadcast.next_seq() - 1;
         let newest_own_event = EventId { log: self.node.own_log(), seq };
+        // An earlier request's answer about the same event says nothing about what was written since.
+        session.causal.settling = None;
         self.has_heard_peers(newest_own_event)
     }
 

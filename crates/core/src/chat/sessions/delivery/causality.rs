@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use crate::chat::sessions::Sessions;
-use crate::types::id::{EventId, SessionId};
+use crate::types::id::{EventId, RequestId, SessionId};
 use crate::types::time::{Hlc, Key};
 use crate::types::vector::Vector;
 
@@ -20,6 +20,8 @@ pub(crate) struct CausalPast {
     /// An event of the session that the linked servers must receive before the session gets further
     /// responses.
     pub(crate) settling: Option<EventId>,
+    /// The last request for which this server asked the linked servers for their newest events.
+    pub(crate) catching_up: Option<RequestId>,
     /// The timestamp from the token with which the client attached. The session's events get later
     /// ones.
     pub(crate) seen: Hlc,

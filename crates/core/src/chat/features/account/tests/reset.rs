@@ -247,6 +247,27 @@ fn a_server_without_a_majority_accepts_no_link() {
 }
 
 #[test]
+fn each_link_tried_on_a_connection_is_looked_for_at_the_other_servers() {
+    let (world, _, _, secret) = with_link();
+    let mut other = with_disk_of(2, &world);
+    let id = other.session();
+    let mut unknown = secret.bytes().unwrap();
+    *unknown.last_mut().unwrap() ^= 1;
+
+    for attempt in [1, 2] {
+        let secret = Secret::of(&unknown);
+        let reset = ResetPassword { secret, password: Secret::new(NEW), device: "tablet".into() };
+        other.sent.clear();
+        other
+            .submit(id, kit::feature_request(RequestId(attempt), Mid::new(attempt.into()), &reset));
+
+        assert!(outcome(&mut other, id).unwrap_err().contains("unknown"));
+        let asked = other.sent.iter().filter(|(_, frame)| matches!(**frame, Frame::Settle(_)));
+        assert_eq!(asked.count(), 1, "attempt {attempt}");
+    }
+}
+
+#[test]
 fn a_link_is_split_as_it_was_built() {
     let secret = Secret::of(b"tea");
     for base_url in ["chatty://127.0.0.1:7400/#00ff", "https://chat.example.org/"] {
