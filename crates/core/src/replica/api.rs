@@ -1,4 +1,7 @@
-//! What the HTTP API and the IRC gateway read outside their sessions. It checks access only where it says so.
+//! The lookups that the HTTP API and the IRC gateway make directly in the server's state.
+//!
+//! Both normally act through client sessions, in which the core checks every request. The methods
+//! here bypass the sessions, so they check access only where their documentation says so.
 
 use chatty_protocol::features::account::certificate::Fingerprint;
 use chatty_protocol::features::account::login::LoggedIn;
@@ -11,20 +14,26 @@ use crate::chat::sessions::gateway::users;
 use crate::types::id::{AccountId, Log, RoomId};
 
 impl Replica {
-    /// What everyone can know about a user.
+    /// Describes a user, with only the details that everyone may know.
     pub fn user(&self, account: AccountId) -> User {
         users::user(&self.chat, account)
     }
 
-    /// A room's name, if an account may know of the room.
+    /// A room's name. Returns `None` if the room has no name here, or `account` may not know of it.
     pub fn visible_room_name(&self, account: AccountId, room: RoomId) -> Option<String> {
         let state = &self.chat.state;
-        let is_visible = directory_visibility(state, account, room) != DirectoryVisibility::Nothing
-            || !(self.is_private_room(room) || state.is_external(account));
+        let is_in_directory =
+            directory_visibility(state, account, room) != DirectoryVisibility::Nothing;
+
+        // The name of an unlisted public room is no secret, except from external members.
+        let is_visible =
+            is_in_directory || (!self.is_private_room(room) && !state.is_external(account));
         state.name(room).filter(|_| is_visible).map(str::to_owned)
     }
 
-    /// The name of a room, or `@` and that of the other user in an account's direct conversation.
+    /// What a conversation is called for `account`: the room's name, or `@NAME` for a direct
+    /// conversation with the user `NAME`. A room whose name `account` may not know is called by its
+    /// ID.
     pub fn conversation_name(&self, account: AccountId, room: RoomId) -> String {
         let state = &self.chat.state;
         match state.direct_with(room, account) {
@@ -33,7 +42,10 @@ impl Replica {
         }
     }
 
-    /// Logs in a client that has proved that it holds this certificate's key.
+    /// Logs in to the account called `name` with a TLS client certificate. Returns `None` unless
+    /// the certificate is one of that account's devices.
+    ///
+    /// The caller must have verified that the client holds the certificate's key.
     pub fn certificate_login(&self, name: &str, certificate: Fingerprint) -> Option<LoggedIn> {
         certificate::log_in(&self.chat.state, &self.node, name, certificate)
     }
@@ -50,9 +62,9 @@ impl Replica {
         others.map(|other| (other, state.display_name(other))).collect()
     }
 
-    /// The logs to which this server and its linked peers are writing.
+    /// The logs that this server and its linked peers are writing in their current runs.
     pub fn running_logs(&self) -> Vec<Log> {
-        let peers = self.node.links.values().map(|peer| Log::of(peer.origin));
-        peers.chain([self.node.own_log()]).collect()
+        let peer_logs = self.node.links.values().map(|peer| Log::of(peer.origin));
+        peer_logs.chain([self.node.own_log()]).collect()
     }
 }

@@ -1,4 +1,9 @@
-//! What the operator's export needs besides the messages on disk.
+//! Describes rooms, users and images for the operator's export. The export reads the messages
+//! themselves from the disk.
+//!
+//! The export goes through all conversations with [`Replica::export_step`], and asks for details as
+//! it needs them. A *conversation* is a room or a direct conversation, and either has a [`RoomId`].
+//! Nothing here checks access, so private rooms are included.
 
 use chatty_protocol::features::profiles::{CustomEmoji, ImageId};
 use chatty_protocol::features::room::export::ExportStep;
@@ -13,32 +18,38 @@ use crate::types::id::{AccountId, EventId, RoomId};
 use crate::types::time::Now;
 
 impl Replica {
-    /// The first room or direct conversation after this one, including private ones.
+    /// Describes the conversation with the next ID after `after`, and lists its members. Pass
+    /// `None` to get the first conversation. After the last, the returned step has no room.
     pub fn export_step(&self, after: Option<RoomId>) -> ExportStep {
         let state = &self.chat.state;
-        let room = state.rooms().map(|(room, _)| room).find(|room| Some(*room) > after);
-        let next = room.into_iter().chain(state.direct_after(after)).min();
+
+        // Rooms and direct conversations are listed separately, each in the order of their IDs.
+        // If `after` is `None`, every `Some(room)` is greater.
+        let next_room = state.rooms().map(|(room, _)| room).find(|room| Some(*room) > after);
+        let next_direct = state.direct_after(after);
+        let next = next_room.into_iter().chain(next_direct).min();
         export_step(self.node.config.me.cluster, state, next)
     }
 
-    /// A room's details, with the favourites of all its members.
+    /// Describes a room's settings and pins, and which of its members have it as a favourite.
     pub fn export_details(&self, room: RoomId) -> ExportDetails {
         let state = &self.chat.state;
         let members = export_step(self.node.config.me.cluster, state, Some(room)).members;
         export_details(state, room, members.into_iter().map(|(account, _)| account))
     }
 
-    /// An account or an imported identity.
+    /// Describes an account or an imported identity.
     pub fn export_user(&self, now: Now, account: AccountId) -> ExportedUser {
         exported_user(&self.chat, self.time_ms(now), account)
     }
 
-    /// The custom emoji.
+    /// Lists the custom emoji.
     pub fn export_emoji(&self) -> Vec<CustomEmoji> {
         emoji_list(&self.chat.state).emoji
     }
 
-    /// The event that holds an image, or the one that has replaced it.
+    /// The event that holds a profile photo or a custom emoji. If `image` has been replaced, this
+    /// is the event with the current version. Returns `None` if there is no such event.
     pub fn export_image(&self, image: ImageId) -> Option<EventId> {
         images::event_of(&self.chat.state, image.subject)
     }

@@ -1,4 +1,14 @@
-//! Connects the driver's file storage to the [`FileLedger`] and to access control.
+//! Connects the storage of uploaded files to the core.
+//!
+//! The driver, which does the replica's I/O, stores and transfers the bytes. The core keeps the
+//! [`FileLedger`], which records the files that exist and the servers that have them. The driver
+//! reports its progress here, learns which files to delete, and asks whether a client may upload or
+//! download a file.
+//!
+//! A file belongs to one message, and is identified by that message's [`Identity`]. It is *whole*
+//! on a server that has all of its bytes. A *ticket* is the credential that a client presents for a
+//! transfer. Profile photos and custom emoji are not files but are stored in events, so only their
+//! tickets are checked here.
 
 use chatty_protocol::features::profiles::ImageId;
 
@@ -21,20 +31,20 @@ impl Replica {
         &self.node.broadcast.files
     }
 
-    /// Records whether a message's file is whole and synced on this disk. At startup, report all
-    /// whole files before the first link.
+    /// Records whether a message's file is whole and synced on this disk. At startup, the driver
+    /// must report all whole files before it reports the first link to a peer.
     pub fn set_file_whole(&mut self, message: &Identity, is_whole: bool) {
         self.node.broadcast.files.set_whole(message, is_whole);
     }
 
-    /// Records that a client has uploaded a part to this server, so that the others fetch it. If
-    /// that completed the file, call [`Self::set_file_whole`] first.
+    /// Records that a client has uploaded a part of a file to this server, so that the other
+    /// servers fetch it. If that part completed the file, call [`Self::set_file_whole`] first.
     pub fn on_file_upload(&mut self, now: Now, message: &Identity) {
         self.node.broadcast.files.on_upload(now.time, message);
     }
 
-    /// Records that this many bytes of a file were fetched from another server. That keeps a change
-    /// of voters open while it waits for the file.
+    /// Records that this server has fetched `bytes` more bytes of a file from another server. A
+    /// change of voters that waits for the file stays open as long as there is such progress.
     pub fn on_file_fetch(&mut self, message: &Identity, bytes: u64) {
         self.node.broadcast.files.on_fetch(message, bytes);
     }
@@ -44,26 +54,27 @@ impl Replica {
         self.node.broadcast.files.free_bytes = Some(bytes);
     }
 
-    /// Takes the files whose messages were deleted or have expired since the last call. Their bytes
-    /// may be deleted once [`crate::store::files::look_up`] names an event that
-    /// [`Self::is_replicated`].
+    /// Takes the files whose messages were deleted or have expired since the last call.
+    ///
+    /// The driver may delete such a file only once its removal is replicated. It finds the removing
+    /// event with [`crate::store::files::look_up`], and checks it with [`Self::is_replicated`].
     pub fn take_removed_files(&mut self) -> Vec<Identity> {
         self.node.broadcast.files.take_removed()
     }
 
-    /// Whether an event is on a quorum's disks.
+    /// Whether an event is on the disks of a majority of the voters.
     pub fn is_replicated(&self, event: EventId) -> bool {
         self.node.broadcast.replicated_upto(event.log) >= event.seq || bug!(FileDeletedEarly)
     }
 
-    /// How far a message's file has got, and how many reachable servers hold it whole. Returns `None`
-    /// if this server has no such file.
+    /// The state of a message's file, and the number of reachable servers on which it is whole.
+    /// Returns `None` if this server knows of no such file.
     pub fn file_state(&self, now: Now, message: &Identity) -> Option<(FileState, usize)> {
         self.node.file_state(now.time, message)
     }
 
-    /// The event that holds a profile photo or a custom emoji, if it is current and the holder of this image ticket
-    /// can see it.
+    /// Finds the event that holds a profile photo or a custom emoji, for the holder of `ticket`.
+    /// Returns `None` if the image has been replaced or removed, or the holder may not see it.
     ///
     /// # Errors
     /// The ticket is not valid, or this server is catching up.
@@ -76,11 +87,11 @@ impl Replica {
         images::locate(&self.chat, &self.node, self.time_ms(now), ticket, image)
     }
 
-    /// Checks that a ticket's holder may transfer its file now. `entry` is the file's message, if
-    /// this disk has it.
+    /// Checks that a ticket's holder may upload or download the ticket's file now. `entry` is the
+    /// file's message, if this disk has it.
     ///
     /// # Errors
-    /// Why not.
+    /// The transfer is not allowed now. The refusal gives the reason.
     pub fn authorize_transfer(
         &self,
         now: Now,

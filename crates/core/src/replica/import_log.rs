@@ -1,9 +1,17 @@
 //! Lets the driver, which does the replica's I/O, import messages from another chat.
 //!
-//! The driver calls [`Replica::begin_import`], and waits until the servers have
-//! [stored](Replica::check_stored) the [events so far](Replica::held_events). It then
-//! passes a [`MessagePlan`] of each message to
-//! [`Replica::import_messages`], oldest first, and finally waits until those are stored.
+//! Imported messages keep their original times. Timestamps only increase within a log, so each
+//! import writes a log of its own, the [`ImportLog`]. The driver takes these steps:
+//!
+//! 1. It calls [`Replica::begin_import`] to get that log.
+//! 2. It waits until [`Replica::check_stored`] succeeds for [`Replica::held_events`], so that the
+//!    other servers have everything that was written so far.
+//! 3. It passes the messages to [`Replica::import_messages`], oldest first. Each is described by a
+//!    [`MessagePlan`].
+//! 4. It waits again as in step 2.
+//!
+//! A log is *forked* if two different events have the same number in it, as happens when a server's
+//! machine is cloned. Such a log can't be replicated.
 
 use chatty_protocol::features::admin::audit::AuditAction;
 
@@ -29,27 +37,33 @@ pub enum ImportBlocked {
     Disk,
     /// These linked servers are behind. Try again.
     Servers(Vec<ServerName>),
-    /// A majority of the servers is not reachable. That may pass.
+    /// A majority of the voters can't be reached, or lacks some events. That may be temporary.
     Quorum,
     /// The import must end, for this reason.
     Refused(String),
 }
 
 impl Replica {
-    /// Starts an import log. The first import writes a marker that keeps older servers away from
-    /// the cluster and its data, because they would deliver its messages as new.
+    /// Starts an import, and returns the log for its messages.
+    ///
+    /// The cluster's first import also writes a *marker*: a register whose existence keeps older
+    /// servers away from the cluster and its data. They would deliver imported messages as new.
     ///
     /// # Errors
-    /// This server can't write, or another is too old.
+    /// [`Self::check_import`] fails, this disk lacks imported events, or a marker can't be written.
     pub fn begin_import(&mut self, now: Now) -> Result<ImportLog, ImportBlocked> {
         let now = self.node.tick(now);
         self.check_import()?;
         let Self { node, chat } = self;
-        // An earlier run on another server may have written messages that this disk lacks.
-        if node.broadcast.lag_with_imports() > node.broadcast.lag() {
+
+        // An earlier import on another server may have written messages that this disk lacks.
+        // Both lags count the peers' events that are missing here, but `lag` omits imported ones.
+        let lacks_imported_events = node.broadcast.lag_with_imports() > node.broadcast.lag();
+        if lacks_imported_events {
             return Err(ImportBlocked::Disk);
         }
 
+        // No user is the author of the markers.
         let nobody = AccountId::new(0);
         let refused = |(_, reason): Refusal| ImportBlocked::Refused(reason.into());
         if !chat.state.has(registers::imports_used()) {
@@ -58,33 +72,37 @@ impl Replica {
             chat.write_change(node, now, by, marker, &()).map_err(refused)?;
         }
 
+        // Imported replies, reactions and files need a marker of their own.
         chat.begin_using_annotations(node, now, nobody).map_err(refused)?;
-        Draft::by_operator(AuditAction::ImportStarted).write(
-            &chat.state,
-            node,
-            now,
-            None,
-            Hlc::default(),
-        );
+
+        // No client request causes the audit record, so it has no change ID and no timestamp to
+        // follow.
+        let change_id = None;
+        let nothing_seen = Hlc::default();
+        let record = Draft::by_operator(AuditAction::ImportStarted);
+        record.write(&chat.state, node, now, change_id, nothing_seen);
         Ok(ImportLog::new(node))
     }
 
     /// Checks that this server can import now.
     ///
     /// # Errors
-    /// This server is stopping, behind, without a quorum or unable to write, or another is too old.
+    /// This server is stopping, is behind, has no quorum or can't write. Or another server is too
+    /// old for imports.
     pub fn check_import(&self) -> Result<(), ImportBlocked> {
         let node = &self.node;
-        match node.reported_state() {
-            ServerState::Stopping => {
-                return Err(ImportBlocked::Refused("the server is stopping".into()));
-            }
-            ServerState::CatchingUp => return Err(ImportBlocked::Disk),
-            _ if node.writable() == Err(Unwritable::Behind) => return Err(ImportBlocked::Disk),
-            _ if !node.has_quorum() => return Err(ImportBlocked::Quorum),
-            _ => {}
+        let state = node.reported_state();
+        if state == ServerState::Stopping {
+            return Err(ImportBlocked::Refused("the server is stopping".into()));
+        }
+        if state == ServerState::CatchingUp || node.writable() == Err(Unwritable::Behind) {
+            return Err(ImportBlocked::Disk);
+        }
+        if !node.has_quorum() {
+            return Err(ImportBlocked::Quorum);
         }
 
+        // No client is waiting for the rejection, so its request ID is a placeholder.
         Chat::check_writable(node, RequestId(0)).map_err(|rejection| {
             let (_, reason) = Refusal::from(rejection);
             ImportBlocked::Refused(reason.into())
@@ -92,8 +110,9 @@ impl Replica {
         node.check_feature(IMPORTS_USED).map_err(|reason| ImportBlocked::Refused(reason.into()))
     }
 
-    /// The events that this server holds, except those of other logs that are forked and so can't
-    /// be copied.
+    /// The events that this server has, whether or not they are on its disk yet. Forked logs are
+    /// left out, because they can't be replicated. The events written to `import` are always
+    /// included.
     pub fn held_events(&self, import: Option<&ImportLog>) -> Vector {
         let broadcast = &self.node.broadcast;
         let held = broadcast.held();
@@ -105,14 +124,17 @@ impl Replica {
         events
     }
 
-    /// Checks that these events are on this disk, on those of all linked servers and on a quorum.
+    /// Checks that `events` are on this server's disk, on the disks of the linked servers, and
+    /// replicated.
     ///
     /// # Errors
     /// The events are not stored everywhere yet, or never will be because their log is forked.
     pub fn check_stored(&self, events: &Vector) -> Result<(), ImportBlocked> {
         let broadcast = &self.node.broadcast;
+
+        // Don't wait for servers without a vote at other sites. They fetch an import only at the
+        // speed of their link.
         let mut behind = self.servers_behind(events);
-        // Don't wait for a remote site, which fetches an import only at the speed of its link.
         behind.retain(|name| self.members().relies_on(name));
 
         if events.iter().any(|(log, _)| broadcast.is_forked(log)) {
@@ -128,11 +150,11 @@ impl Replica {
         }
     }
 
-    /// Writes messages to an import log, oldest first, and returns the outcome of each. Without a
-    /// log, it only returns what the outcomes would be.
+    /// Writes `messages`, which must be sorted oldest first, to `log`, and returns the outcome of
+    /// each. If `log` is `None`, this is a dry run that only returns what the outcomes would be.
     ///
     /// # Errors
-    /// The import is too far ahead of a server, or can't go on.
+    /// The import is too far ahead of some server's disk, or [`Self::check_import`] fails.
     pub fn import_messages(
         &mut self,
         now: Now,
@@ -142,6 +164,7 @@ impl Replica {
         let now = self.node.tick(now);
         if let Some(log) = &log {
             self.check_import()?;
+            // Only the log's newest events may still be in transit. All earlier ones are *due*.
             self.check_stored(&log.due())?;
         }
 
@@ -150,12 +173,16 @@ impl Replica {
         Ok(messages.iter().map(|plan| writer.write(plan)).collect())
     }
 
-    /// How many more messages a room retains, if its policy limits their number.
+    /// How many more messages fit in a room before its retention policy removes the oldest. Returns
+    /// `None` if the policy does not limit their number.
     pub fn retention_capacity(&self, room: RoomId) -> Option<u64> {
         let limit = self.chat.retention_of(&self.node, room).messages;
-        if limit == 0 {
+        let is_unlimited = limit == 0;
+        if is_unlimited {
             return None;
         }
-        Some(limit.saturating_sub(self.chat.state.sum(room).messages))
+
+        let stored_messages = self.chat.state.sum(room).messages;
+        Some(limit.saturating_sub(stored_messages))
     }
 }

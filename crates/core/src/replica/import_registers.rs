@@ -1,8 +1,12 @@
-//! Imports the state of another chat apart from its messages: pins, custom emoji, sections, and
-//! which rooms are archived, defaults or favourites.
+//! Imports the parts of another chat that chatty stores in registers: pins, custom emoji, the
+//! sections that group rooms, and which rooms are archived, defaults or favourites.
 //!
-//! Each value is written only if its register has never been written, so importing again undoes
-//! nothing that a user has changed.
+//! Each such value is an [`ImportedState`]. The driver, which does the replica's I/O, first asks
+//! [`Replica::preview_import_state`] whether a value can be added, and then writes it with
+//! [`Replica::import_state`]. A value is written only if its register has never been written, so
+//! importing again undoes nothing that a user has changed.
+//!
+//! [`Replica::begin_importing_threads`] writes one further register, which imported threads need.
 
 use chatty_protocol::features::account::favourites::FAVOURITES_MAX;
 use chatty_protocol::features::room::defaults::DEFAULT_ROOMS_MAX;
@@ -30,7 +34,7 @@ use crate::types::to_bytes;
 /// The author of imported values that belong to no user.
 const OPERATOR: AccountId = AccountId::new(0);
 
-/// State of another chat that is stored in a register.
+/// One value from another chat that is to be stored in a register.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ImportedState {
@@ -40,40 +44,43 @@ pub enum ImportedState {
     Archived(RoomId),
     /// A custom emoji's name and image.
     Emoji(String, Vec<u8>),
-    /// Newcomers join this room.
+    /// This room is a default room, which new users join automatically.
     Default(RoomId),
-    /// This identity has this room as a favourite.
+    /// This imported user has this room as a favourite.
     Favourite(AccountId, RoomId),
     /// This room is in the section with this name.
     Section(RoomId, String),
 }
 
-/// What became of an [`ImportedState`].
+/// The result of importing an [`ImportedState`], or of previewing its import.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum StateOutcome {
-    /// It was written.
+    /// The value is new, and is accepted.
     Added,
-    /// It was written before, and users may have changed it since.
+    /// The value was written before, and users may have changed it since. This is also the outcome
+    /// if its room or account has been deleted.
     Present,
-    /// Users have posted in the room, or have an emoji of that name.
+    /// The value would interfere with users: they have posted in the room that is to be archived,
+    /// or have added an emoji of the same name.
     InUse,
-    /// The limit of its kind is reached.
+    /// There are already as many values of this kind as are allowed.
     Full,
-    /// Its name or image is not valid.
+    /// The value's name or image is not valid.
     Invalid,
-    /// A server is too old for it.
+    /// A server is too old for this kind of value.
     NeedsUpgrade,
 }
 
 impl ImportedState {
-    /// The feature and room of its register. Values with the same scope share one limit.
+    /// The feature number and the room of this value's register. Values with the same scope count
+    /// towards the same limit, as all pins of one room do.
     pub fn scope(&self) -> (u16, RoomId) {
         let FeatureKey { feature, room, .. } = self.register();
         (feature, room)
     }
 
-    /// Whether its name and its image, if it has them, are acceptable.
+    /// Whether this value's name and image, if it has them, are acceptable.
     fn is_valid(&self) -> bool {
         match self {
             Self::Emoji(name, image) => is_emoji_name(name) && check_image(image).is_ok(),
@@ -82,6 +89,7 @@ impl ImportedState {
         }
     }
 
+    /// The key of the register that stores this value.
     fn register(&self) -> FeatureKey {
         match self {
             Self::Pin(message) => registers::pin(message.room, message.mid).key,
@@ -95,18 +103,23 @@ impl ImportedState {
 }
 
 impl Replica {
-    /// What importing `state` would do. `pending` is the number of values in the same
-    /// [scope](ImportedState::scope) that are not on disk, but count towards its limit.
+    /// Returns what importing `state` would do, without writing anything.
+    ///
+    /// `pending` is the number of values in the same [scope](ImportedState::scope) that the import
+    /// has accepted, but that are not on disk yet. They count towards the limit too.
     pub fn preview_import_state(&self, state: &ImportedState, pending: usize) -> StateOutcome {
         let replicated = &self.chat.state;
-        let FeatureKey { feature, room, about } = state.register();
+        let FeatureKey { feature, room, about: subkey } = state.register();
 
+        // An emoji that the operator created is from an earlier import, and counts as present.
         if let ImportedState::Emoji(name, _) = state
             && emoji_named(replicated, name).is_ok_and(|emoji| emoji.creator != OPERATOR)
         {
             return StateOutcome::InUse;
         }
-        if replicated.feature(feature, room, about).is_some() || replicated.is_deleted(room) {
+
+        let was_written = replicated.feature(feature, room, subkey).is_some();
+        if was_written || replicated.is_deleted(room) {
             return StateOutcome::Present;
         }
         if !state.is_valid() {
@@ -118,11 +131,12 @@ impl Replica {
             return StateOutcome::Present;
         }
 
-        let in_effect =
-            || replicated.features(feature, room).filter(|register| !register.1.is_empty()).count();
+        // Removing a value leaves an empty register, which does not count towards the limit.
+        let values_in_scope =
+            || replicated.features(feature, room).filter(|(_, value, _)| !value.is_empty()).count();
         let is_full = match state {
-            ImportedState::Emoji(..) => in_effect() + pending >= EMOJI_MAX,
-            ImportedState::Favourite(..) => in_effect() + pending >= FAVOURITES_MAX,
+            ImportedState::Emoji(..) => values_in_scope() + pending >= EMOJI_MAX,
+            ImportedState::Favourite(..) => values_in_scope() + pending >= FAVOURITES_MAX,
             ImportedState::Pin(_) => {
                 let pins = usize::from(pin_count(replicated, room).lines);
                 pins + pending >= PINS_MAX
@@ -143,34 +157,33 @@ impl Replica {
         }
     }
 
-    /// Writes what [`Self::preview_import_state`] has accepted, unless a user was quicker.
+    /// Writes a value that [`Self::preview_import_state`] has accepted. It does nothing if the
+    /// value can no longer be added, for example because a user has written the register meanwhile.
     ///
     /// # Errors
     /// This server can't write.
     pub fn import_state(&mut self, now: Now, state: &ImportedState) -> Result<(), ImportBlocked> {
         let now = self.node.tick(now);
         self.check_import()?;
-        if self.preview_import_state(state, 0) != StateOutcome::Added {
+
+        // The caller's preview has already counted the pending values.
+        let pending = 0;
+        if self.preview_import_state(state, pending) != StateOutcome::Added {
             return Ok(());
         }
 
         let Self { node, chat } = self;
         let by = Author::without_session(OPERATOR);
         let written = match state {
-            ImportedState::Pin(message) => chat.write_change(
-                node,
-                now,
-                by,
-                registers::pin(message.room, message.mid),
-                &(message.account, Place::Up),
-            ),
-            ImportedState::Favourite(user, room) => chat.write_change(
-                node,
-                now,
-                Author::without_session(*user),
-                registers::favourite(*user, *room),
-                &true,
-            ),
+            ImportedState::Pin(message) => {
+                // The register holds the message's author, and `Up` for "pinned".
+                let value = (message.account, Place::Up);
+                chat.write_change(node, now, by, registers::pin(message.room, message.mid), &value)
+            }
+            ImportedState::Favourite(user, room) => {
+                let by_user = Author::without_session(*user);
+                chat.write_change(node, now, by_user, registers::favourite(*user, *room), &true)
+            }
             ImportedState::Archived(room) => {
                 chat.write_change(node, now, by, registers::archived(*room), &true)
             }
@@ -181,6 +194,7 @@ impl Replica {
                 chat.write_change(node, now, by, registers::default_room(*room), &true)
             }
             ImportedState::Emoji(name, image) => {
+                // Only the header becomes the register's value. The image stays in the event.
                 let header = to_bytes(&(name, digest(image)));
                 let value = ImageChange { header: &header, image };
                 chat.write_change(node, now, by, registers::emoji(emoji::subkey(name)), &value)
@@ -189,8 +203,10 @@ impl Replica {
         written.map(drop).map_err(|(_, reason)| ImportBlocked::Refused(reason.into()))
     }
 
-    /// Writes the marker that lets imported replies stay in their threads. It takes effect once it
-    /// is on disk. Nothing is written if a server is too old for it.
+    /// Prepares the cluster for imported replies that stay in their threads.
+    ///
+    /// This writes the register that marks the Activity feature as used, which keeps older servers
+    /// away. It takes effect once it is on disk. Nothing is written if a server is too old for it.
     ///
     /// # Errors
     /// This server can't write.

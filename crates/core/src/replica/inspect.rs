@@ -1,4 +1,5 @@
-//! Methods used only by simulations: appending arbitrary events and inspecting state.
+//! Methods that only tests and simulations use, to append arbitrary events and to inspect a
+//! server's state. The appending methods bypass the chat's rules.
 
 use super::Replica;
 use crate::chat::state::ReplicatedState;
@@ -8,12 +9,16 @@ use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::time::{Hlc, Key, Now};
 
 impl Replica {
-    /// A reading of the host's clocks, corrected for their drift.
+    /// Corrects a reading of the host's clocks for their drift.
     pub fn corrected_clock(&self, host: Now) -> Now {
         self.node.corrected_clock(host)
     }
 
-    /// Appends an event of any kind, even one that no server knows.
+    /// Appends an event of any kind to this server's log, even a kind that no server knows, and
+    /// returns its key.
+    ///
+    /// The event's timestamp is later than `seen`. `identity` is its room, author and ID. `payload`
+    /// is the number of its kind and its encoded body.
     ///
     /// # Errors
     /// The body is longer than other servers accept. Nothing is appended.
@@ -21,13 +26,14 @@ impl Replica {
         &mut self,
         now: Now,
         seen: Hlc,
-        about: (RoomId, AccountId, Mid),
+        identity: (RoomId, AccountId, Mid),
         payload: (u16, Vec<u8>),
     ) -> Result<Key, String> {
-        self.node.append_kind(now, seen, about, payload).map_err(String::from)
+        self.node.append_kind(now, seen, identity, payload).map_err(String::from)
     }
 
-    /// Appends a feature's change.
+    /// Appends an event that writes a feature's register, and returns its key. `seen` and
+    /// `identity` are as for [`Self::append_kind`].
     ///
     /// # Errors
     /// A configured server does not support the feature or was never seen, or the change is too
@@ -36,10 +42,10 @@ impl Replica {
         &mut self,
         now: Now,
         seen: Hlc,
-        about: (RoomId, AccountId, Mid),
+        identity: (RoomId, AccountId, Mid),
         change: &Change,
     ) -> Result<Key, String> {
-        self.node.append_change(now, seen, about, change).map_err(String::from)
+        self.node.append_change(now, seen, identity, change).map_err(String::from)
     }
 
     /// The rooms, accounts and settings on this server's disk.
@@ -47,17 +53,19 @@ impl Replica {
         &self.chat.state
     }
 
+    /// An alias of [`Self::replicated_state`].
     #[doc(hidden)]
     pub const fn rooms(&self) -> &ReplicatedState {
         self.replicated_state()
     }
 
-    /// How many names were granted provisionally, without a response from every peer.
+    /// How many names this server has granted provisionally, which means before every peer had
+    /// responded. Another server may have granted such a name too.
     pub const fn provisional_names(&self) -> u64 {
         self.node.settled_provisionally()
     }
 
-    /// The broadcast counters so far.
+    /// The counters of this server's broadcast layer.
     pub const fn counts(&self) -> BroadcastStats {
         self.node.broadcast.counts()
     }

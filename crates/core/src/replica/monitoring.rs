@@ -1,4 +1,15 @@
-//! What the driver needs for health checks and metrics.
+//! What the driver, which does the replica's I/O, needs for health checks and metrics.
+//!
+//! The driver reads this server's state here, judges it, and reports the result back. The core
+//! shares the reports with the linked peers, so that any server can report on the whole cluster.
+//! There are two kinds of report:
+//!
+//! - *Problems* need someone to act, as when a disk is full.
+//! - [`Findings`] are everything else, such as the server's version. They include *warnings*, which
+//!   have the same type as problems but are listed separately.
+//!
+//! The operator can also confirm the host's date here. That resolves the problem of a date that has
+//! jumped ahead, and that no majority confirms.
 
 use std::collections::BTreeMap;
 
@@ -8,10 +19,8 @@ use crate::node::availability::RecentFaults;
 use crate::node::membership::Membership;
 use crate::node::observation::Observation;
 use crate::node::setting_table::{ACCOUNTS, CONVERSATIONS, ROOMS};
-
 use crate::types::id::{Log, ServerName};
-use crate::types::problem::Findings;
-use crate::types::problem::Problem;
+use crate::types::problem::{Findings, Problem};
 use crate::types::time::Now;
 
 impl Replica {
@@ -31,19 +40,20 @@ impl Replica {
         self.chat.sessions.attached()
     }
 
-    /// The number of messages in all timelines. It scans every room.
+    /// The number of messages in all timelines. Counting them takes a scan of all rooms.
     pub fn stored_messages(&self) -> u64 {
-        self.chat.state.sums().map(|(_, sum)| sum.messages).sum()
+        self.chat.state.sums().map(|(_, room_summary)| room_summary.messages).sum()
     }
 
-    /// The log that this run writes.
+    /// The log that this server writes during its current run.
     pub fn own_log(&self) -> Log {
         self.node.own_log()
     }
 
     /// Replaces this server's problems. Its peers and the cluster's owner are notified of changes.
     pub fn report_problems(&mut self, problems: &[Problem]) {
-        self.chat.ephemeral_outbox.extend(self.chat.problems.set_own(problems));
+        let event_if_changed = self.chat.problems.set_own(problems);
+        self.chat.ephemeral_outbox.extend(event_if_changed);
     }
 
     /// The problems of this server and its linked peers.
@@ -51,57 +61,68 @@ impl Replica {
         self.chat.problems.all()
     }
 
-    /// Their warnings.
+    /// The warnings of this server and its linked peers.
     pub fn warnings(&self) -> Vec<Problem> {
         self.chat.problems.warnings()
     }
 
+    /// Replaces this server's findings. Its peers are notified of changes.
     #[doc(hidden)]
     pub fn report_findings(&mut self, findings: Findings) {
-        self.chat.ephemeral_outbox.extend(self.chat.problems.set_findings(findings));
+        let event_if_changed = self.chat.problems.set_findings(findings);
+        self.chat.ephemeral_outbox.extend(event_if_changed);
     }
 
+    /// The findings that each peer has last reported.
     #[doc(hidden)]
     pub const fn peer_findings(&self) -> &BTreeMap<ServerName, Findings> {
         &self.chat.problems.peer_findings
     }
 
-    /// The settings that limit what the chat stores, each with its use and its value.
+    /// How close the chat is to its limits on accounts, rooms and direct conversations. Each entry
+    /// has the key of the setting, the number in use and the limit.
     #[doc(hidden)]
     pub fn limit_usage(&self) -> [(&'static str, usize, usize); 3] {
         let state = &self.chat.state;
         let limits = &self.node.config.limits;
 
-        // Counting only the rooms that were not deleted takes a scan, which matters only near the limit.
-        let existing =
-            if state.count() > limits.rooms / 2 { state.rooms().count() } else { state.count() };
+        // `count` includes deleted rooms. Leaving them out takes a scan, which is only worthwhile
+        // near the limit.
+        let rooms_with_deleted = state.count();
+        let is_near_limit = rooms_with_deleted > limits.rooms / 2;
+        let rooms = if is_near_limit { state.rooms().count() } else { rooms_with_deleted };
+
         [
             (ACCOUNTS.key, state.accounts(), limits.accounts),
-            (ROOMS.key, existing, limits.rooms),
+            (ROOMS.key, rooms, limits.rooms),
             (CONVERSATIONS.key, state.conversations(), limits.conversations),
         ]
     }
 
-    /// The operator vouches for the host's date. That is complete once [`Self::saved_date_ms`] has
-    /// reached it.
+    /// Records that the operator has confirmed the host's date. The confirmation is on disk once
+    /// [`Self::saved_date_ms`] has reached the date that this returns.
     pub fn confirm_date(&mut self, now: Now) -> DateConfirmation {
         let now = self.node.tick(now);
         self.node.confirm_date(now.time)
     }
 
-    /// The last date on disk that a majority or the operator vouched for, in Unix milliseconds.
+    /// The last confirmed date that is saved on disk, in Unix milliseconds. Either a majority or
+    /// the operator has confirmed it.
     pub const fn saved_date_ms(&self) -> u64 {
         self.node.saved_date_ms()
     }
 }
 
-/// For the driver's tasks that deal with other clusters of this chat, and with sites.
 #[doc(hidden)]
 impl Replica {
+    /// Write access to the roster protocol. The driver needs it to admit a new server, and to
+    /// detect that a recovery or a restore has split the chat into two clusters.
     pub const fn membership_mut(&mut self) -> &mut Membership {
         &mut self.node.membership
     }
 
+    /// How many milliseconds the clocks of remote servers are ahead of this server's. It covers the
+    /// linked servers at other sites that have no vote.
     pub fn site_clock_leads(&self) -> Vec<(ServerName, u64)> {
         self.node.site_clock_leads()
     }

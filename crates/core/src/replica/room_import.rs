@@ -1,7 +1,14 @@
-//! Connects the operator's import to [`crate::chat::import::rooms`].
+//! Lets the operator's import create the users and rooms of another chat. The rules are in
+//! [`crate::chat::import::rooms`].
 //!
-//! Import the users first, then the rooms sorted by their kind, then the messages. The writes are
-//! complete once this server's own log is replicated.
+//! The caller imports the users first, then the rooms, and then the messages (see `import_log.rs`).
+//! Among the rooms, public ones come first, then private ones and then direct conversations, so
+//! that public rooms get the first pick of names. The writes are complete once this server's own
+//! log is replicated.
+//!
+//! `source` is always the name of the other chat. The IDs of imported users and rooms are derived
+//! from it, so a repeated import finds what an earlier one wrote. The `preview_` methods are for a
+//! dry run, which writes nothing.
 
 use super::Replica;
 use crate::chat::import::rooms::{
@@ -18,11 +25,13 @@ impl Replica {
         self.chat.state.name(room).is_some() || self.chat.state.is_deleted(room)
     }
 
-    /// Records a user of the chat `source` as an identity that the owner can assign, and returns
-    /// whether they are new. Its account is `AccountId::imported(source, &user.id)`.
+    /// Records a user of the chat `source` as an imported identity, which the owner can later
+    /// assign to an account. Returns `true` if the identity is new. Its ID is
+    /// `AccountId::imported(source, &user.id)`.
     ///
     /// # Errors
-    /// The call must be repeated shortly, or the import can't continue.
+    /// [`ImportError::Busy`] if the call must be repeated shortly, or [`ImportError::Refused`] if
+    /// the import can't continue.
     pub fn import_user(
         &mut self,
         now: Now,
@@ -38,8 +47,9 @@ impl Replica {
         self.node.check_feature(IDENTITY_CONTACT).is_ok()
     }
 
-    /// Creates a room of the chat `source`, or adds the members that are new since an earlier import.
-    /// Its ID is `RoomId::imported(source, &room.id)`.
+    /// Creates a room of the chat `source`. If an earlier import has created the room, this only
+    /// adds the members who are new since then. The room's ID is
+    /// `RoomId::imported(source, &room.id)`.
     ///
     /// # Errors
     /// As for [`Self::import_user`].
@@ -53,7 +63,8 @@ impl Replica {
         room_import::import_room(&mut self.chat, &mut self.node, now, source, room)
     }
 
-    /// What [`Self::import_user`] would return. Use one `preview` for a whole dry run.
+    /// Returns what [`Self::import_user`] would return. `preview` accumulates what the dry run
+    /// would have written so far, so pass the same value to all of its calls.
     ///
     /// # Errors
     /// The import would be refused.
@@ -67,7 +78,8 @@ impl Replica {
         self.importer(now, source).preview_user(user, preview)
     }
 
-    /// What [`Self::import_room`] would return. Use one `preview` for a whole dry run.
+    /// Returns what [`Self::import_room`] would return. `preview` is as for
+    /// [`Self::preview_import_user`].
     ///
     /// # Errors
     /// The import would be refused.
@@ -81,6 +93,7 @@ impl Replica {
         self.importer(now, source).preview_room(room, preview)
     }
 
+    /// The read-only view of this server with which a dry run works out its results.
     fn importer<'a>(&'a self, now: Now, source: &'a str) -> Importer<'a> {
         Importer { chat: &self.chat, node: &self.node, now: self.node.cluster_time(now), source }
     }

@@ -1,4 +1,11 @@
-//! The cluster settings, for the driver and the operator.
+//! Reads and changes the cluster settings, such as how long messages are retained.
+//!
+//! A setting's value has two possible sources. Its *stored* value is in a register, and applies to
+//! all servers. Without one, a server uses its *configured* value, which is from its own
+//! configuration file or is the default.
+//!
+//! The driver, which does the replica's I/O, reports the configured values here. It also stores
+//! values on behalf of the operator's commands.
 
 use super::Replica;
 use crate::chat::author::Author;
@@ -13,24 +20,32 @@ use crate::types::time::Now;
 use crate::types::vector::Vector;
 
 impl Replica {
-    /// Records whether the configuration admits guests on any listener. If not, the directory lists everyone.
+    /// Records whether this server's configuration admits guests on any listener. A stored value of
+    /// the setting for guests overrides this. In a chat without guests, the directory lists
+    /// everyone.
     pub const fn set_admits_guests(&mut self, admits_guests: bool) {
         self.chat.listeners.refuse_guests = !admits_guests;
     }
 
-    /// The cluster settings.
+    /// The stored and the configured values of the settings.
     pub const fn settings(&self) -> &ClusterSettings {
         &self.node.settings
     }
 
-    /// Records what only the driver knows of this server's file.
+    /// Records the `values` from this server's configuration file. Settings that are not among them
+    /// keep their configured values.
+    ///
+    /// `guests_note` is a text that names the listeners that refuse guests whatever value is
+    /// stored, if there are any.
     pub fn describe_configuration(&mut self, values: &SettingValues, guests_note: Option<String>) {
         let settings = &mut self.node.settings;
         settings.configured = values.over(&settings.configured);
         settings.guests_note = guests_note;
     }
 
-    /// The query that counts what a new value would erase, if it shortens retention.
+    /// Builds the disk query that counts the messages that would be erased if `setting` had
+    /// `value`. A `value` of `None` removes the stored value. Returns `None` if the change would
+    /// not shorten retention.
     pub fn erasure_query(
         &self,
         now: Now,
@@ -40,10 +55,12 @@ impl Replica {
         erasure_query(&self.chat, &self.node, self.time_ms(now), setting, value)
     }
 
-    /// Stores a value from [`Setting::parse`], or removes it, on behalf of the operator.
+    /// Stores a setting's value on behalf of the operator, and returns the event that does so.
+    /// `value` must be a result of [`Setting::parse`], or `None` to remove the stored value.
     ///
     /// # Errors
-    /// This server cannot write now, or another one is too old.
+    /// The value would let anyone join a chat that has external members, this server cannot write
+    /// now, or another server is too old.
     pub fn store_setting(
         &mut self,
         now: Now,
@@ -52,8 +69,10 @@ impl Replica {
     ) -> Result<EventId, String> {
         external::check_setting(&self.chat.state, setting, value)
             .map_err(|(_, reason)| String::from(reason))?;
+
         let now = self.node.tick(now);
-        let by = Author::without_session(AccountId::new(0));
+        let operator = AccountId::new(0);
+        let by = Author::without_session(operator);
         let written = self.chat.write_change(
             &mut self.node,
             now,
@@ -67,11 +86,9 @@ impl Replica {
     /// Whether this server and all linked ones have an event on disk.
     pub fn is_on_linked_disks(&self, event: EventId) -> bool {
         let events = Vector::from_iter([(event.log, event.seq)]);
-        self.durable().covers(event)
-            && self
-                .node
-                .links
-                .values()
-                .all(|peer| self.node.broadcast.missing_on(&peer.slot, &events) == 0)
+        let is_on_own_disk = self.durable().covers(event);
+        let mut linked_server_names = self.node.links.values().map(|peer| &peer.slot);
+        is_on_own_disk
+            && linked_server_names.all(|name| self.node.broadcast.missing_on(name, &events) == 0)
     }
 }
