@@ -1,7 +1,13 @@
-//! The IRCv3 capabilities that the gateway offers.
+//! The IRCv3 capabilities that the gateway offers, and the set of those that a client has enabled.
+//!
+//! A capability is an optional extension of IRC. For example, `server-time` adds a timestamp to
+//! lines. A client lists the capabilities with `CAP LS`, and enables some with `CAP REQ`. Those
+//! commands are handled in `commands/cap.rs`.
 
 use crate::host::Settings;
 
+/// Defines the enum [`Cap`]. Each row has a variant, the capability's name on IRC and, after
+/// `with`, its value if it has one.
 macro_rules! capabilities {
     ($($variant:ident = $name:literal $(with $value:expr)?,)*) => {
         /// A capability.
@@ -11,15 +17,18 @@ macro_rules! capabilities {
         }
 
         impl Cap {
+            /// Every capability, in the order of the rows.
             const ALL: &[Self] = &[$(Self::$variant,)*];
 
+            /// The capability's name on IRC.
             pub(crate) const fn name(self) -> &'static str {
                 match self {
                     $(Self::$variant => $name,)*
                 }
             }
 
-            /// What `CAP LS 302` says about it, if anything.
+            /// The details that follow the name in a list, as in `sasl=PLAIN,EXTERNAL`. The value
+            /// is empty if the capability has none.
             pub(crate) const fn value(self) -> &'static str {
                 match self {
                     $($(Self::$variant => $value,)?)*
@@ -52,13 +61,14 @@ capabilities! {
     ServerTime = "server-time",
     SetName = "setname",
     StandardReplies = "standard-replies",
-    // Thirty days. There is no plaintext port to upgrade from.
+    // Strict transport security: the client must keep using TLS for 30 days. The value names no
+    // `port`, because there is no plaintext port to upgrade from.
     Sts = "sts" with "duration=2592000",
     UserhostInNames = "userhost-in-names",
 }
 
 impl Cap {
-    /// The capabilities of a listener.
+    /// The capabilities that a listener with these settings offers.
     pub(crate) fn offered(settings: &Settings) -> impl Iterator<Item = Self> {
         Self::ALL.iter().copied().filter(|cap| match cap {
             Self::Registration => settings.allows_guests,
@@ -68,18 +78,27 @@ impl Cap {
     }
 }
 
-/// A set of capabilities.
+/// A set of capabilities, with one bit for each [`Cap`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub(crate) struct Caps(u32);
 
+// Every capability must have a bit.
 const _: () = assert!(Cap::ALL.len() <= u32::BITS as usize);
 
 impl Caps {
-    pub(crate) const fn has(self, cap: Cap) -> bool {
-        self.0 & (1 << cap as u32) != 0
+    const fn bit(cap: Cap) -> u32 {
+        1 << cap as u32
     }
 
-    pub(crate) const fn set(&mut self, cap: Cap, on: bool) {
-        self.0 = if on { self.0 | (1 << cap as u32) } else { self.0 & !(1 << cap as u32) };
+    pub(crate) const fn has(self, cap: Cap) -> bool {
+        self.0 & Self::bit(cap) != 0
+    }
+
+    pub(crate) const fn set(&mut self, cap: Cap, is_enabled: bool) {
+        if is_enabled {
+            self.0 |= Self::bit(cap);
+        } else {
+            self.0 &= !Self::bit(cap);
+        }
     }
 }

@@ -1,4 +1,17 @@
-//! What the gateway knows about one client, and the ways to write to it.
+//! What the gateway knows about one IRC client, and the methods that build lines for it.
+//!
+//! A [`Message`] here is any IRC line for the client, not only a chat message. A *numeric* is a
+//! line whose command is a three-digit code. A line is either a *reply* to the client's current
+//! command, or is *sent* independently of it. The difference matters if the client has put a label
+//! on the command, because only replies get that label.
+//!
+//! A client is *welcomed* once it has introduced itself and has a session. Its user is either
+//! logged in to an account, or a *visitor* without one. A user has up to four names:
+//!
+//! - The *name* is their nickname in chatty. The *nick* is the same name escaped for IRC, just as a
+//!   *channel* is the IRC form of a room's name.
+//! - The *login* is the name that they log in with. A visitor has none.
+//! - The *user name* is the `user` in IRC's `nick!user@host`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,25 +31,35 @@ use crate::names;
 use crate::numeric::ERR_UNKNOWNERROR;
 use crate::output::Output;
 
-/// The state of a client.
+/// The placeholder for the ID of a client that has not been welcomed.
+const NO_ACCOUNT: AccountId = AccountId::new(0);
+
+/// One client's identity, capabilities and channels, and the output that is waiting for it.
 #[derive(Debug)]
 pub(crate) struct Client {
+    /// The settings of the listener that accepted the client.
     pub(crate) settings: Arc<Settings>,
+    /// The lines that are waiting to be written to the client.
     pub(crate) out: Output,
+    /// The capabilities that the client has enabled.
     pub(crate) caps: Caps,
-    /// The account or the visitor, once it has been welcomed.
+    /// The user's ID, which a visitor has too. It is [`NO_ACCOUNT`] until the client is welcomed.
     pub(crate) account: AccountId,
-    /// The user's name in chatty's spelling, or the requested one before the welcome.
+    /// The user's name. Before the welcome, it is the name that the client has asked for, if any.
     pub(crate) name: String,
-    /// The registered name, if the user is logged in.
+    /// The user's login, if they are logged in.
     pub(crate) login: Option<String>,
+    /// The user's real name, user name and user modes.
     pub(crate) profile: Profile,
-    /// The rooms for which the client has received its `JOIN`, with their channel names.
+    /// The rooms that the client knows it is in, because it was sent a `JOIN` for them. Each maps
+    /// to its channel name.
     pub(crate) rooms: BTreeMap<RoomId, String>,
+    /// How far the user has read each conversation.
     pub(crate) read_markers: ReadMarkers,
-    /// The nicks that it monitors.
+    /// The nicks that the client watches with `MONITOR`.
     pub(crate) monitored: Vec<String>,
-    /// While a `MODE` command runs, its changes, which are echoed in one line.
+    /// The changes that the client's running `MODE` command has made so far. They are collected so
+    /// that they can be echoed together. It is `None` while no such command runs.
     pub(crate) own_modes: Option<Vec<(RoomId, RoomMode)>>,
     /// Whether the client has been told that the server has lost contact with the others.
     pub(crate) is_cut_off: bool,
@@ -50,7 +73,7 @@ impl Client {
             settings,
             out: Output::default(),
             caps: Caps::default(),
-            account: AccountId::new(0),
+            account: NO_ACCOUNT,
             name: String::new(),
             login: None,
             profile: Profile::default(),
@@ -67,27 +90,31 @@ impl Client {
         self.caps.has(cap)
     }
 
-    /// Whether it asks for what it missed, so that nothing is replayed.
+    /// Whether the client fetches missed messages itself. If so, the server does not replay them.
     pub(crate) const fn fetches_history(&self) -> bool {
         self.has(Cap::ChatHistory)
     }
 
     pub(crate) fn is_welcomed(&self) -> bool {
-        self.account != AccountId::new(0)
+        self.account != NO_ACCOUNT
     }
 
-    /// How replies address the client.
+    /// The nick by which replies address the client. It is `*` before the welcome.
     pub(crate) fn nick(&self) -> String {
         if self.is_welcomed() { names::nick(&self.name) } else { "*".into() }
     }
 
-    /// The room that the client knows under this channel name.
+    /// The room with this channel name, if the client is in it.
     pub(crate) fn joined(&self, channel: &str) -> Option<RoomId> {
         self.rooms.iter().find(|(_, name)| names::same(name, channel)).map(|(room, _)| *room)
     }
 
-    /// How requests refer to a channel: by ID if the client is in it, so that it can't have become
-    /// another room.
+    /// The text by which a request to the server refers to a channel's room. If the client is in
+    /// the channel, the text has the room's ID, so that a rename can't redirect the request to
+    /// another room. Otherwise it is the room's name.
+    ///
+    /// # Errors
+    /// `channel` is not a valid channel name.
     pub(crate) fn room_reference(&self, channel: &str) -> Outcome<String> {
         let name = names::parse_channel(channel).ok_or_else(|| Error::no_such_channel(channel))?;
         Ok(match self.joined(channel) {
@@ -101,17 +128,18 @@ impl Client {
         Message::new(&self.settings.server_name, command)
     }
 
-    /// Starts a numeric reply.
+    /// Starts a numeric, which has the client's nick as its first parameter.
     pub(crate) fn numeric(&self, number: u16) -> Message {
         self.server_line(format_args!("{number:03}")).param(self.nick())
     }
 
-    /// Replies with a numeric that ends in a text.
+    /// Replies with a numeric. `params` follow the client's nick, and `text` is the last parameter.
     pub(crate) fn reply(&mut self, number: u16, params: &[&str], text: impl AsRef<str>) {
         self.out.reply(&self.numeric(number).params(params).text(text));
     }
 
-    /// Replies with as many lines as a list needs.
+    /// Replies with a list of entries, in as many lines as it needs. Each line begins with `start`.
+    /// An empty list produces no line.
     pub(crate) fn reply_list(
         &mut self,
         start: &Message,
@@ -133,7 +161,8 @@ impl Client {
         self.line_from(self.account, &self.name, self.login.as_deref(), command)
     }
 
-    /// Starts a line from a user with this name and this registered name.
+    /// Starts a line from a user. It has the tags for the time and the user's login, if the client
+    /// has enabled them.
     pub(crate) fn line_from(
         &self,
         account: AccountId,
@@ -151,12 +180,14 @@ impl Client {
         }
     }
 
-    /// Sends what a user did. If that is the client's own user, it answers the current command.
+    /// Sends a line about something that the user `by` has done. If that is the client's own user,
+    /// the line counts as a reply to the current command.
     pub(crate) fn announce(&mut self, by: AccountId, line: &Message) {
         if by == self.account { self.out.reply(line) } else { self.out.send(line) }
     }
 
-    /// The signs of a member's privileges.
+    /// The signs that IRC puts before a member's nick: `@` for a moderator, and `+` for a voiced
+    /// member, who can post in a moderated room. Only a client with `multi-prefix` gets both.
     pub(crate) const fn prefix(&self, privileges: Privileges) -> &'static str {
         match (privileges.moderator, privileges.voiced) {
             (true, true) if self.has(Cap::MultiPrefix) => "@+",
@@ -166,10 +197,11 @@ impl Client {
         }
     }
 
-    /// Tells the client why a command or one of its targets failed.
+    /// Tells the client about the error in `outcome`, if there is one. The error is then handled,
+    /// and the result is `Ok`. `command` is the command that failed, or `*` for none in particular.
     ///
     /// # Errors
-    /// The connection must close.
+    /// Only [`Error::Closing`] is passed on, without a reply, because the connection must close.
     pub(crate) fn report(&mut self, command: &str, outcome: Outcome) -> Outcome {
         let line = match outcome {
             Ok(()) | Err(Error::Closing(_)) => return outcome,
@@ -188,16 +220,18 @@ impl Client {
     }
 }
 
-/// Joins entries into as few texts of at most this many bytes as possible.
+/// Joins entries, in order, into as few texts of at most `bytes_max` bytes as possible. An entry
+/// that is longer than that gets a text of its own. `separator` must be ASCII.
 pub(crate) fn join_within(
-    bytes: usize,
+    bytes_max: usize,
     separator: char,
     entries: impl IntoIterator<Item = String>,
 ) -> Vec<String> {
     let mut texts: Vec<String> = Vec::new();
     for entry in entries {
         match texts.last_mut() {
-            Some(text) if text.len() + 1 + entry.len() <= bytes => {
+            // The separator takes one byte.
+            Some(text) if text.len() + 1 + entry.len() <= bytes_max => {
                 text.push(separator);
                 text.push_str(&entry);
             }
@@ -207,14 +241,18 @@ pub(crate) fn join_within(
     texts
 }
 
-/// Formats a Unix time in milliseconds as the `time` tag does.
+/// Formats a Unix time in milliseconds as the `time` tag does: `2024-05-01T12:00:00.000Z`. A time
+/// that is out of range becomes the Unix epoch.
 pub(crate) fn timestamp(unix_ms: u64) -> String {
     let time =
         i64::try_from(unix_ms).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
     format!("{:.3}", time.unwrap_or_default())
 }
 
-/// The user name that lookups show. The source of a line always has [`mask::USER`].
+/// The user name that commands such as `WHO` and `WHOIS` show. It is the one that the user's client
+/// gave, after the `~` by which IRC marks an unverified name.
+///
+/// A user who gave none gets the fixed [`mask::USER`]. The source of a line has that for everyone.
 pub(crate) fn user_name(user: &User) -> String {
     match &*user.profile.user_name {
         "" => mask::USER.into(),
@@ -222,10 +260,14 @@ pub(crate) fn user_name(user: &User) -> String {
     }
 }
 
-/// Why a user is away, if they are. A member who is offline stays in their channels, and is away.
+/// The reason why a user is away, or `None` if they are not. A user who is offline stays in their
+/// channels, and is shown as away.
 pub(crate) fn away_text(user: &User) -> Option<&str> {
+    if !user.online {
+        return Some("Offline");
+    }
     match user.away.as_deref() {
-        _ if !user.online => Some("Offline"),
+        // On IRC, an empty reason would mean that the user is back.
         Some("") => Some("Away"),
         reason => reason,
     }

@@ -1,8 +1,14 @@
 //! The table of IRC commands, and the code that checks a client's line against it and runs the
-//! handler. Each group of handlers has its own module.
+//! handler. Each handler is a method of [`Connection`]. Those for messages are in the `messages`
+//! module, and the others in this module's children.
 //!
-//! "The welcome" is the reply that ends IRC's registration, once a client has sent `NICK` and
-//! `USER`.
+//! The *welcome* is the reply that ends IRC's registration, once a client has sent `NICK` and
+//! `USER`. Most commands are allowed only after it.
+//!
+//! To *synchronize* is to wait until the linked servers have delivered the effects of everything
+//! that the client has sent. The connection does that before and after each command, so that
+//! commands take effect in order. Only the commands that send messages are *pipelined*: they run
+//! without that wait.
 
 mod accounts;
 mod cap;
@@ -26,16 +32,16 @@ use crate::host::Host;
 use crate::line::Line;
 use crate::numeric::*;
 
-/// When a command is allowed, and what it waits for.
+/// When a command is allowed, and whether it is pipelined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
-    /// Only before the welcome.
+    /// Allowed only before the welcome.
     Registration,
-    /// At any time.
+    /// Allowed before and after the welcome.
     Anytime,
-    /// After the welcome, once earlier messages have taken effect.
+    /// Allowed only after the welcome.
     Ordered,
-    /// After the welcome, without waiting for the effects of earlier messages.
+    /// Allowed only after the welcome. This is the only kind that does not synchronize.
     Pipelined,
 }
 
@@ -43,9 +49,11 @@ enum Kind {
 #[derive(Debug)]
 struct Command {
     name: &'static str,
+    /// The minimum number of parameters. It is 0 for some commands whose handlers report a missing
+    /// parameter with an error of their own.
     params_min: usize,
     kind: Kind,
-    /// Its parameters and its purpose, for `HELP`.
+    /// The text that `HELP` shows after the name: the parameters, a colon and the purpose.
     help: &'static str,
 }
 
@@ -59,7 +67,9 @@ macro_rules! commands {
         impl<H: Host> Connection<H> {
             async fn run_handler(&mut self, line: &Line) -> Outcome {
                 match line.command.as_str() {
+                    // Boxing keeps this future from being as large as the largest handler's.
                     $($name => Box::pin(self.$handler(line)).await,)*
+                    // `execute` has already rejected unknown commands.
                     _ => Ok(()),
                 }
             }
@@ -110,7 +120,8 @@ commands! {
     "WHOWAS" 0 Ordered => whowas, "<nick> [count]: describes who last had a nick";
 }
 
-fn find(name: &str) -> Option<&'static Command> {
+/// Looks up a command by its name in upper case.
+fn find_command(name: &str) -> Option<&'static Command> {
     COMMANDS.iter().find(|command| command.name == name)
 }
 
@@ -120,23 +131,32 @@ pub(crate) fn need_more_params(line: &Line) -> Error {
 }
 
 impl<H: Host> Connection<H> {
-    /// Completes the earlier commands that a line must follow.
+    /// Completes the earlier commands that must take effect before `line` is executed.
+    ///
+    /// # Errors
+    /// The connection must close.
     pub(crate) async fn prepare_for(&mut self, line: &Line) -> Outcome {
+        // A `PART` is deferred, so that a `QUIT` can cancel it (see `DeferredParts`). Any other
+        // command shows that the client is staying.
         if !matches!(line.command.as_str(), "PART" | "QUIT") {
             self.apply_parts().await?;
         }
-        if find(&line.command).is_none_or(|command| command.kind != Kind::Pipelined) {
+
+        let is_pipelined =
+            find_command(&line.command).is_some_and(|command| command.kind == Kind::Pipelined);
+        if !is_pipelined {
             let outcome = self.synchronize().await;
             self.client.report(&line.command, outcome)?;
         }
         Ok(())
     }
 
-    /// Runs a command.
+    /// Checks that a line's command is allowed now and has enough parameters, and runs it. The
+    /// caller must report any error to the client.
     pub(crate) async fn execute(&mut self, line: &Line) -> Outcome {
         let name = line.command.as_str();
         let is_welcomed = self.client.is_welcomed();
-        let Some(command) = find(name) else {
+        let Some(command) = find_command(name) else {
             return Err(Error::numeric(ERR_UNKNOWNCOMMAND, &[name], "Unknown command"));
         };
 
@@ -151,8 +171,10 @@ impl<H: Host> Connection<H> {
             Kind::Ordered | Kind::Pipelined if !is_welcomed => {
                 return Err(Error::numeric(ERR_NOTREGISTERED, &[name], "Send NICK and USER first"));
             }
-            _ if line.params.len() < command.params_min => return Err(need_more_params(line)),
             _ => {}
+        }
+        if line.params.len() < command.params_min {
+            return Err(need_more_params(line));
         }
 
         self.run_handler(line).await?;

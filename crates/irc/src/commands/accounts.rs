@@ -1,4 +1,13 @@
 //! Logging in and creating accounts. SASL, `PASS`, `REGISTER` and NickServ share these steps.
+//!
+//! A login has two steps. First a password or a certificate is checked, which yields
+//! [`Credentials`]. Then [`Connection::complete_login`] makes the client that account's user.
+//!
+//! A client can log in before its *welcome*, the reply that ends IRC's opening exchange. Otherwise
+//! it becomes a *visitor*, a user without an account, and can log in or create an account later.
+//!
+//! A client logs in as `NAME` or `NAME@DEVICE`, such as `ann@laptop`. The server remembers for each
+//! device which messages it has received, and replays the others when it reconnects.
 
 use chatty_protocol::features::account::gateway::Quit;
 use chatty_protocol::features::account::login::Login;
@@ -16,20 +25,34 @@ use crate::line::Line;
 use crate::names;
 use crate::numeric::{RPL_LOGGEDIN, RPL_SASLSUCCESS};
 
-/// The name of the device of a client that gives none, and the prefix of all others.
+/// The device name of a client that gives none. It is also the prefix of the names that clients
+/// give, as in `IRC laptop`.
 const DEVICE: &str = "IRC";
 
-/// The result of a login.
+/// The result of a successful login.
 #[derive(Debug)]
 pub(super) struct Credentials {
     account: AccountId,
+    /// The name with which the user logged in, without the device.
     name: String,
+    /// The full name of the device, including the prefix [`DEVICE`].
     pub(super) device: String,
+    /// The token with which a session attaches as this account.
     pub(super) token: Vec<u8>,
 }
 
+/// How a client has logged in, as far as that affects the replies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum LoginMethod {
+    /// With `AUTHENTICATE`, which needs an additional reply.
+    Sasl,
+    /// With `PASS`, or NickServ's `IDENTIFY`.
+    Other,
+}
+
 impl<H: Host> Connection<H> {
-    /// Checks a password for `NAME` or `NAME@DEVICE`.
+    /// Checks a password for `account`, which is `NAME` or `NAME@DEVICE`. The connection's user
+    /// does not change yet.
     pub(super) async fn log_in(
         &mut self,
         account: &str,
@@ -38,11 +61,12 @@ impl<H: Host> Connection<H> {
         let (name, device) = name_and_device(account);
         let login =
             Login { name: name.clone(), password: Secret::new(password), device: device.clone() };
-        let logged_in = self.host.log_in(login).await.map_err(with_advice)?;
+        let logged_in = self.host.log_in(login).await.map_err(suggest_app_password)?;
         Ok(Credentials { account: logged_in.account, name, device, token: logged_in.token })
     }
 
-    /// Logs in as `NAME` or `NAME@DEVICE` with the client's certificate.
+    /// Like [`Self::log_in`], with the client's TLS certificate instead of a password. Returns
+    /// `None` if the client has no certificate that logs in to this account.
     pub(super) async fn log_in_with_certificate(&mut self, account: &str) -> Option<Credentials> {
         let (name, device) = name_and_device(account);
         let logged_in = self.host.log_in_with_certificate(name.clone()).await?;
@@ -50,11 +74,15 @@ impl<H: Host> Connection<H> {
     }
 
     /// Makes the client the user of an account. A client that is still connecting becomes that user
-    /// at its welcome. One that is connected as a visitor, without an account, switches now.
-    pub(super) async fn adopt(&mut self, credentials: Credentials, is_sasl: bool) -> Outcome {
+    /// at its welcome. A client that is connected as a visitor switches now.
+    pub(super) async fn complete_login(
+        &mut self,
+        credentials: Credentials,
+        method: LoginMethod,
+    ) -> Outcome {
         self.client.login = Some(credentials.name.clone());
-        self.confirm_login(credentials.account);
-        if is_sasl {
+        self.reply_logged_in(credentials.account);
+        if method == LoginMethod::Sasl {
             self.client.reply(RPL_SASLSUCCESS, &[], "SASL authentication successful");
         }
 
@@ -63,15 +91,17 @@ impl<H: Host> Connection<H> {
             return Ok(());
         }
 
-        // The visitor is gone, so the connection can't go on if the rest fails.
+        // The switch ends the visitor's session, so the connection can't go on after a rejection.
         match self.replace_visitor(&credentials).await {
             Err(Error::Rejected(rejection)) => Err(Error::Closing(rejection.reason)),
             outcome => outcome,
         }
     }
 
-    /// Moves the client to a session of the account, which joins the visitor's channels.
+    /// Replaces the visitor's session with a session of the account, which then joins the visitor's
+    /// channels. The client sees itself leave those channels, change its nick and join again.
     async fn replace_visitor(&mut self, credentials: &Credentials) -> Outcome {
+        // Let the visitor's earlier commands take effect first.
         self.synchronize().await?;
         let channels = self.client.rooms.clone();
         for room in channels.keys() {
@@ -82,24 +112,31 @@ impl<H: Host> Connection<H> {
         let welcome = self.attach(Some(credentials)).await?;
         self.client.rename(&welcome.nick);
 
+        // A host name is derived from the user's ID, so it changes too. The line must still come
+        // from the old one.
         if self.client.has(Cap::ChangeHost) {
             let host = mask::host(welcome.account);
             let line = self.client.own_line("CHGHOST").param(mask::USER).param(host);
             self.client.out.reply(&line);
         }
         self.client.account = welcome.account;
+
+        // `attach` has held back the new session's items until now.
         self.release_deliveries()?;
 
-        // The response to this request comes after the updates about the account's rooms.
+        // The new session must learn which nicks the client monitors. The response comes after the
+        // updates about the account's rooms, so the joins below can skip those rooms.
         self.watch_monitored().await?;
         for channel in channels.values() {
-            let outcome = self.join_channel(channel, "").await;
+            let no_key = "";
+            let outcome = self.join_channel(channel, no_key).await;
             self.client.report("JOIN", outcome)?;
         }
         Ok(())
     }
 
-    fn confirm_login(&mut self, account: AccountId) {
+    /// Tells the client that it is logged in, under the name in `client.login`.
+    fn reply_logged_in(&mut self, account: AccountId) {
         let client = &mut self.client;
         let login = names::nick(client.login.as_deref().unwrap_or_default());
         let name = if client.is_welcomed() { &client.name } else { &login };
@@ -107,10 +144,12 @@ impl<H: Host> Connection<H> {
         client.reply(RPL_LOGGEDIN, &[&source, &login], format!("You are now logged in as {login}"));
     }
 
-    /// Turns the visitor into an account.
+    /// Gives the connected visitor an account named `account`, and logs them in. They keep their
+    /// session and their channels.
     ///
     /// # Errors
-    /// An [`Error::Fail`] with the code that `REGISTER` specifies.
+    /// An [`Error::Fail`] with one of the codes that IRCv3 specifies for `REGISTER`, or
+    /// [`Error::Closing`].
     pub(super) async fn create_account(&mut self, account: &str, password: &str) -> Outcome {
         let fail = |code, text: &str| Error::fail(&[code, account], text);
         if self.client.login.is_some() {
@@ -136,6 +175,7 @@ impl<H: Host> Connection<H> {
 
             let code = match cause {
                 ErrorReason::NameTaken => "ACCOUNT_EXISTS",
+                // The server gives the same reason for a bad name and a bad password.
                 ErrorReason::Invalid if is_name_valid => "WEAK_PASSWORD",
                 ErrorReason::Invalid => "BAD_ACCOUNT_NAME",
                 _ => "TEMPORARILY_UNAVAILABLE",
@@ -144,29 +184,36 @@ impl<H: Host> Connection<H> {
         }
 
         self.client.login = Some(name);
-        self.confirm_login(self.client.account);
+        self.reply_logged_in(self.client.account);
+
+        // From now on, the server remembers which messages this device has received.
         self.start_cursor(DEVICE).await
     }
 
+    /// Handles `REGISTER <account> <email> <password>`. An account of `*` stands for the current
+    /// nick. The email address is ignored.
     pub(super) async fn register(&mut self, line: &Line) -> Outcome {
         let account = match line.param(0) {
             "*" => names::nick(&self.client.name),
             account => account.to_owned(),
         };
-        self.create_account(&account, line.param(2)).await?;
+        let password = line.param(2);
+        self.create_account(&account, password).await?;
+
         let success = self.client.server_line("REGISTER").param("SUCCESS").param(account);
         self.client.out.reply(&success.text("Your account was created"));
         Ok(())
     }
 }
 
-/// Whether a password was correct, but is not enough.
+/// Whether a login was rejected although its password was correct, because it needs a second
+/// factor.
 pub(super) const fn needs_second_factor(rejection: &Rejection) -> bool {
     matches!(rejection.why, ErrorReason::CodeRequired | ErrorReason::SecondFactorRequired)
 }
 
 /// Suggests an app password if a second factor is needed, because IRC can't ask for a code.
-fn with_advice(mut rejection: Rejection) -> Rejection {
+fn suggest_app_password(mut rejection: Rejection) -> Rejection {
     if needs_second_factor(&rejection) {
         rejection.reason +=
             ". For IRC, create an app password in the web app or with `chatty app-password irc`";

@@ -1,6 +1,15 @@
-//! Capability negotiation.
+//! `CAP`, with which a client negotiates its capabilities, the optional extensions of IRCv3.
+//!
+//! ```text
+//! CAP LS 302              lists the capabilities that the server offers
+//! CAP REQ :sasl -batch    enables sasl and disables batch
+//! CAP LIST                lists the enabled capabilities
+//! CAP END                 ends the negotiation
+//! ```
+//!
+//! A connecting client that has sent `LS` or `REQ` is not welcomed until it sends `END`.
 
-use crate::capabilities::Cap;
+use crate::capabilities::{Cap, Caps};
 use crate::client::{Client, join_within};
 use crate::connection::Connection;
 use crate::error::{Error, Outcome};
@@ -8,10 +17,14 @@ use crate::host::Host;
 use crate::line::Line;
 use crate::numeric::ERR_INVALIDCAPCMD;
 
-/// The version of `CAP LS` from which lists have values and can span lines.
-const VALUES_SINCE: u32 = 302;
+/// The version of `CAP` from which a list can span lines, and a capability can have a value, as in
+/// `sasl=PLAIN`. A client states its version in `CAP LS`.
+const EXTENDED_VERSION: u32 = 302;
+/// The space in a line for the ` *` that says that the list continues in another line.
+const CONTINUATION_BYTES: usize = 2;
 
 impl<H: Host> Connection<H> {
+    /// Handles `CAP` and its subcommands.
     pub(super) async fn cap(&mut self, line: &Line) -> Outcome {
         let client = &mut self.client;
         let registration = &mut self.registration;
@@ -19,28 +32,29 @@ impl<H: Host> Connection<H> {
         match line.param(0).to_ascii_uppercase().as_str() {
             "LS" => {
                 registration.is_negotiating = true;
-                let has_values =
-                    line.param(1).parse().is_ok_and(|version: u32| version >= VALUES_SINCE);
-                if has_values {
-                    registration.takes_long_lists = true;
+                let is_extended =
+                    line.param(1).parse().is_ok_and(|version: u32| version >= EXTENDED_VERSION);
+                if is_extended {
+                    registration.accepts_multiline_cap_lists = true;
+                    // IRCv3 specifies that this version enables `cap-notify` implicitly.
                     client.caps.set(Cap::Notify, true);
                 }
 
                 let offered = Cap::offered(&settings).filter_map(|cap| match cap.value() {
-                    value if has_values && !value.is_empty() => {
+                    value if is_extended && !value.is_empty() => {
                         Some(format!("{}={value}", cap.name()))
                     }
-                    // It means nothing without its value.
+                    // `sts` (strict transport security) means nothing without its value.
                     _ if cap == Cap::Sts => None,
                     _ => Some(cap.name().to_owned()),
                 });
-                client.list_capabilities("LS", has_values, offered);
+                client.list_capabilities("LS", is_extended, offered);
             }
             "LIST" => {
                 let caps = client.caps;
                 let enabled = Cap::offered(&settings).filter(|cap| caps.has(*cap));
-                let enabled = enabled.map(|cap| cap.name().to_owned());
-                client.list_capabilities("LIST", registration.takes_long_lists, enabled);
+                let names = enabled.map(|cap| cap.name().to_owned());
+                client.list_capabilities("LIST", registration.accepts_multiline_cap_lists, names);
             }
             "REQ" => {
                 registration.is_negotiating = true;
@@ -48,7 +62,7 @@ impl<H: Host> Connection<H> {
             }
             "END" => {
                 registration.is_negotiating = false;
-                return self.complete_registration().await;
+                return self.welcome_if_ready().await;
             }
             _ => {
                 return Err(Error::numeric(
@@ -63,15 +77,21 @@ impl<H: Host> Connection<H> {
 }
 
 impl Client {
+    /// Replies to `LS` or `LIST`. Unless `can_span_lines` is set, the entries that don't fit in the
+    /// first line are left out.
     fn list_capabilities(
         &mut self,
-        verb: &str,
-        can_continue: bool,
-        names: impl Iterator<Item = String>,
+        subcommand: &str,
+        can_span_lines: bool,
+        entries: impl Iterator<Item = String>,
     ) {
-        let start = self.server_line("CAP").param(self.nick()).param(verb);
-        let mut texts = join_within(start.space().saturating_sub(2), ' ', names);
-        texts.truncate(if can_continue { usize::MAX } else { 1 });
+        let start = self.server_line("CAP").param(self.nick()).param(subcommand);
+        let mut texts = join_within(start.space().saturating_sub(CONTINUATION_BYTES), ' ', entries);
+        if !can_span_lines {
+            texts.truncate(1);
+        }
+
+        // Every line but the last has a `*`. Even an empty list needs its last line.
         let last = texts.pop().unwrap_or_default();
         for text in texts {
             self.out.reply(&start.clone().param("*").text(text));
@@ -79,17 +99,28 @@ impl Client {
         self.out.reply(&start.text(last));
     }
 
-    /// Applies all of the requested changes, or none.
+    /// Handles `REQ`. It applies all of the changes in `list`, or none.
     fn request_capabilities(&mut self, list: &str) {
-        let changed = list.split_ascii_whitespace().try_fold(self.caps, |mut caps, entry| {
+        let new_caps = self.caps_after(list);
+        let verdict = if new_caps.is_some() { "ACK" } else { "NAK" };
+        let reply = self.server_line("CAP").param(self.nick()).param(verdict).text(list.trim());
+        self.out.reply(&reply);
+        self.caps = new_caps.unwrap_or(self.caps);
+    }
+
+    /// The capabilities that the client would have after the changes in `list`, such as
+    /// `sasl -batch`. Returns `None` if any of them can't be requested.
+    fn caps_after(&self, list: &str) -> Option<Caps> {
+        let mut caps = self.caps;
+        for entry in list.split_ascii_whitespace() {
+            let is_enabled = !entry.starts_with('-');
             let name = entry.strip_prefix('-').unwrap_or(entry);
+
+            // `sts` only announces a policy, so it can't be requested.
             let cap =
                 Cap::offered(&self.settings).find(|cap| cap.name() == name && *cap != Cap::Sts)?;
-            caps.set(cap, name == entry);
-            Some(caps)
-        });
-        let verb = if changed.is_some() { "ACK" } else { "NAK" };
-        self.out.reply(&self.server_line("CAP").param(self.nick()).param(verb).text(list.trim()));
-        self.caps = changed.unwrap_or(self.caps);
+            caps.set(cap, is_enabled);
+        }
+        Some(caps)
     }
 }

@@ -1,5 +1,12 @@
 //! The commands for channels and their members: `JOIN`, `PART`, `TOPIC`, `NAMES`, `KICK` and
-//! `INVITE`.
+//! `INVITE`. A channel is a room under its IRC name: the room `lobby` is `#lobby`.
+//!
+//! Each handler turns its command into requests to the server, which enforces all rules. A handler
+//! usually does not confirm a change itself: the server sends the session an update, which
+//! `updates.rs` turns into a line. If a command has several targets, each target's error is
+//! reported separately, and the remaining targets are still handled.
+//!
+//! A logged-in user's `PART` takes effect only after a short delay. See [`DeferredParts`].
 
 use std::time::Duration;
 
@@ -22,32 +29,49 @@ use crate::line::Line;
 use crate::names;
 use crate::numeric::*;
 
-/// How long a `PART` waits for a `QUIT`.
+/// How long a `PART` is deferred, in case a `QUIT` follows.
 const PART_DELAY: Duration = Duration::from_millis(300);
 
-/// The `PART`s that a logged-in user has just sent. Some clients leave every channel before they
-/// quit, which must not end the user's memberships.
+/// The nick to pass to [`Error::about`] for a request that concerns no other user. That method
+/// turns the server's rejection into the matching IRC error.
+const NO_NICK: &str = "";
+
+/// The `PART`s that have not taken effect yet.
+///
+/// Some clients leave every channel before they quit, which must not end a logged-in user's
+/// memberships. So a `PART` waits here for [`PART_DELAY`], or until another kind of command
+/// arrives. If that command is `QUIT`, the `PART` is dropped.
 #[derive(Debug, Default)]
 pub(crate) struct DeferredParts {
-    /// The channels and the reasons.
-    waiting: Vec<(String, String)>,
-    /// When they take effect, on the clock of [`Host::elapsed`].
+    waiting: Vec<Part>,
+    /// When the waiting `PART`s take effect, on the clock of [`Host::elapsed`].
     until: Duration,
 }
 
+/// A client's request to leave one channel.
+#[derive(Debug)]
+struct Part {
+    channel: String,
+    /// The reason that other members see, which may be empty.
+    reason: String,
+}
+
 impl DeferredParts {
+    /// When the waiting `PART`s take effect, or `None` if there are none.
     pub(crate) fn deadline(&self) -> Option<Duration> {
         (!self.waiting.is_empty()).then_some(self.until)
     }
 }
 
 impl<H: Host> Connection<H> {
+    /// Handles `JOIN <channels> [keys]`. A key is a channel's password. The keys pair up with the
+    /// channels in order.
     pub(super) async fn join(&mut self, line: &Line) -> Outcome {
         // `JOIN 0` means leaving every channel.
         if line.param(0) == "0" {
-            let channels =
-                self.client.rooms.values().map(|channel| (channel.clone(), String::new()));
-            self.parts.waiting.extend(channels);
+            for channel in self.client.rooms.values() {
+                self.parts.waiting.push(Part { channel: channel.clone(), reason: String::new() });
+            }
             return self.apply_parts().await;
         }
 
@@ -59,7 +83,8 @@ impl<H: Host> Connection<H> {
         Ok(())
     }
 
-    /// Joins a channel. The client learns of it from the session's update.
+    /// Joins a channel, unless the client is in it already. `key` is empty if the client gave none.
+    /// The `JOIN` line for the client comes from the server's update.
     pub(super) async fn join_channel(&mut self, channel: &str, key: &str) -> Outcome {
         if self.client.joined(channel).is_some() {
             return Ok(());
@@ -69,6 +94,8 @@ impl<H: Host> Connection<H> {
             Error::numeric(ERR_BADCHANMASK, &[channel], "A channel name starts with exactly one #")
         };
         let room = names::parse_channel(channel).ok_or_else(invalid)?;
+
+        // `last: 0` asks for none of the room's earlier messages.
         match self.change(&JoinRoom { room, key: key.to_owned(), last: 0 }).await {
             Err(Error::Rejected(Rejection { why: cause, reason, .. })) => {
                 Err(Error::numeric(join_error_numeric(cause), &[channel], reason))
@@ -77,73 +104,91 @@ impl<H: Host> Connection<H> {
         }
     }
 
+    /// Handles `PART <channels> [reason]`.
     pub(super) async fn part(&mut self, line: &Line) -> Outcome {
         let reason = line.param(1).replace(char::is_control, "");
-        self.parts.waiting.extend(line.list(0).map(|channel| (channel.to_owned(), reason.clone())));
+        for channel in line.list(0) {
+            self.parts.waiting.push(Part { channel: channel.to_owned(), reason: reason.clone() });
+        }
         self.parts.until = self.host.elapsed() + PART_DELAY;
 
-        let can_wait = self.client.login.is_some() && !self.client.out.is_labeled();
-        if can_wait && self.parts.waiting.len() <= ROOMS_OPEN_MAX {
-            Ok(())
-        } else {
-            self.apply_parts().await
-        }
+        // A user who is not logged in loses their memberships on quitting anyway. A command with a
+        // label needs its replies now, so that they get that label.
+        let can_defer = self.client.login.is_some() && !self.client.out.is_labeled();
+        let is_within_limit = self.parts.waiting.len() <= ROOMS_OPEN_MAX;
+        if can_defer && is_within_limit { Ok(()) } else { self.apply_parts().await }
     }
 
-    /// Leaves the channels that the client has asked to leave.
+    /// Carries out the deferred `PART`s, and waits until the linked servers have delivered their
+    /// effects.
     pub(crate) async fn apply_parts(&mut self) -> Outcome {
         if self.parts.waiting.is_empty() {
             return Ok(());
         }
-        for (channel, reason) in std::mem::take(&mut self.parts.waiting) {
+        for Part { channel, reason } in std::mem::take(&mut self.parts.waiting) {
             let outcome = self.leave(&channel, reason).await;
             self.client.report("PART", outcome)?;
         }
         self.synchronize().await
     }
 
+    /// Leaves one channel, and confirms that to the client.
     async fn leave(&mut self, channel: &str, reason: String) -> Outcome {
-        let Some(id) = self.client.joined(channel) else {
-            return Err(self.not_joined(channel).await);
+        let Some(room_id) = self.client.joined(channel) else {
+            return Err(self.not_joined_error(channel).await);
         };
+
         let request = LeaveRoom { room: self.client.room_reference(channel)?, reason };
-        self.change(&request).await.map_err(|error| error.about(channel, ""))?;
-        self.client.show_own_part(id, &request.reason);
+        self.change(&request).await.map_err(|error| error.about(channel, NO_NICK))?;
+        self.client.show_own_part(room_id, &request.reason);
         Ok(())
     }
 
-    /// The error for a channel that the client is not in, which depends on whether it exists.
-    async fn not_joined(&mut self, channel: &str) -> Error {
+    /// The error for a channel that the client is not in. Asking for the channel's modes reveals
+    /// whether it exists. If that fails, its error is used.
+    async fn not_joined_error(&mut self, channel: &str) -> Error {
         match self.room_modes(channel).await {
             Ok(_) => Error::numeric(ERR_NOTONCHANNEL, &[channel], "You are not on that channel"),
             Err(error) => error,
         }
     }
 
+    /// Handles `TOPIC <channel> [topic]`, which shows the topic, or sets it if one is given.
     pub(super) async fn topic(&mut self, line: &Line) -> Outcome {
         let channel = line.param(0);
-        let Some(text) = line.params.get(1).cloned() else {
-            let modes = self.room_modes(channel).await?;
-            let channel = names::channel(&modes.name);
-            match &modes.topic {
-                Some(topic) => self.client.show_topic(&channel, topic),
-                None => self.client.reply(RPL_NOTOPIC, &[&channel], "No topic is set"),
-            }
-            return Ok(());
-        };
+        match line.params.get(1).cloned() {
+            Some(text) => self.set_topic(channel, text).await,
+            None => self.reply_with_topic(channel).await,
+        }
+    }
+
+    async fn reply_with_topic(&mut self, channel: &str) -> Outcome {
+        // The response about a room's modes also has its exact name and its topic.
+        let room = self.room_modes(channel).await?;
+        let channel = names::channel(&room.name);
+        match &room.topic {
+            Some(topic) => self.client.show_topic(&channel, topic),
+            None => self.client.reply(RPL_NOTOPIC, &[&channel], "No topic is set"),
+        }
+        Ok(())
+    }
+
+    async fn set_topic(&mut self, channel: &str, text: String) -> Outcome {
         if self.client.joined(channel).is_none() {
-            return Err(self.not_joined(channel).await);
+            return Err(self.not_joined_error(channel).await);
         }
 
         let room = self.client.room_reference(channel)?;
         let text = Some(text);
         let response = self.call_change(|request| Topic { request, room, text }).await;
-        response.map(drop).map_err(|error| error.about(channel, ""))
+        response.map(drop).map_err(|error| error.about(channel, NO_NICK))
     }
 
+    /// Handles `NAMES <channels>`.
     pub(super) async fn names(&mut self, line: &Line) -> Outcome {
         for channel in line.list(0) {
-            match self.channel_members(channel).await {
+            match self.reply_with_members(channel).await {
+                // `NAMES` has no error replies. A channel that can't be listed is just skipped.
                 Ok(()) | Err(Error::Numeric(..)) => {}
                 Err(error) => return Err(error),
             }
@@ -152,18 +197,23 @@ impl<H: Host> Connection<H> {
         Ok(())
     }
 
-    async fn channel_members(&mut self, channel: &str) -> Outcome {
+    /// Lists the members of one channel, without the line that ends the list.
+    async fn reply_with_members(&mut self, channel: &str) -> Outcome {
         let modes = self.room_modes(channel).await?;
         let room = self.client.room_reference(channel)?;
         let found = self.find_users(FindUsers::InRoom(room)).await?;
 
-        let members =
-            found.iter().filter_map(|member| Some((&member.user, member.rooms.first()?.1)));
+        // Each member is listed with only this room, and their privileges in it.
+        let members = found.iter().filter_map(|member| {
+            let (_, privileges) = member.rooms.first()?;
+            Some((&member.user, *privileges))
+        });
         let is_hidden = modes.modes.contains(&RoomMode::Hidden(true));
         self.client.show_names(&names::channel(&modes.name), is_hidden, members);
         Ok(())
     }
 
+    /// Handles `KICK <channels> <nicks> [reason]`.
     pub(super) async fn kick(&mut self, line: &Line) -> Outcome {
         // A single channel applies to all nicks. Several channels pair up with the nicks in order.
         let channels: Vec<_> = line.list(0).collect();
@@ -182,6 +232,8 @@ impl<H: Host> Connection<H> {
         response.map(drop).map_err(|error| error.about(channel, nick))
     }
 
+    /// Handles `INVITE <nick> <channel>`. Without parameters, it lists the channels to which the
+    /// client's user is invited.
     pub(super) async fn invite(&mut self, line: &Line) -> Outcome {
         match &line.params[..] {
             [] => {
@@ -214,12 +266,15 @@ fn join_error_numeric(cause: ErrorReason) -> u16 {
         ErrorReason::Banned | ErrorReason::AddressBanned => ERR_BANNEDFROMCHAN,
         ErrorReason::WrongKey => ERR_BADCHANNELKEY,
         ErrorReason::RoomFull => ERR_CHANNELISFULL,
+        // `Full` stands for any limit other than the room's own limit on members.
         ErrorReason::Full => ERR_TOOMANYCHANNELS,
         _ => ERR_NOSUCHCHANNEL,
     }
 }
 
 impl Client {
+    /// Replies with a channel's topic, who set it and when. If its author is not known, the server
+    /// is named instead.
     pub(crate) fn show_topic(&mut self, channel: &str, topic: &TopicDetails) {
         self.reply(RPL_TOPIC, &[channel], &topic.text);
 
@@ -232,6 +287,8 @@ impl Client {
         self.out.reply(&line);
     }
 
+    /// Replies with members of a channel. A list can take several calls, and [`Self::end_names`]
+    /// ends it. `is_hidden` says whether the room is left out of the room directory.
     pub(crate) fn show_names<'a>(
         &mut self,
         channel: &str,
@@ -255,6 +312,7 @@ impl Client {
         self.reply_list(&start, ' ', entries);
     }
 
+    /// Ends a list of members.
     pub(crate) fn end_names(&mut self, channel: &str) {
         self.reply(RPL_ENDOFNAMES, &[channel], "End of NAMES list");
     }

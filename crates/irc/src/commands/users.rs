@@ -1,4 +1,13 @@
-//! A user's own status and profile, and looking up single users.
+//! The commands about individual users.
+//!
+//! - `AWAY`, `SETNAME` and `MODE` with a nick change the client's own status and profile.
+//! - `ISON`, `USERHOST`, `WHOIS` and `WHOWAS` look up users by their nicks.
+//!
+//! The gateway keeps no list of users, so each lookup is a request to the server. Other commands
+//! share the `find_` methods here.
+//!
+//! A *nick* is a user's name as escaped for IRC. The field `User::nick` has the unescaped name,
+//! which `names::nick` converts.
 
 use chatty_protocol::features::members::away::{AWAY_BYTES_MAX, SetAway};
 use chatty_protocol::features::members::lookup::{FindUsers, FoundUser, User};
@@ -20,8 +29,8 @@ use crate::numeric::*;
 const USERHOST_NICKS_MAX: usize = 5;
 
 impl<H: Host> Connection<H> {
-    /// Looks up users. The result is empty if the server rejects the query for any reason but being
-    /// busy, for example because the client may not see the room.
+    /// Looks up users. If the server rejects the query, for example because the client may not see
+    /// the room, the result is empty. Only a rejection because the server is busy is an error.
     pub(crate) async fn find_users(&mut self, query: FindUsers) -> Outcome<Vec<FoundUser>> {
         match self.query_all(&query).await {
             Ok(lists) => Ok(lists.into_iter().flat_map(|list| list.users).collect()),
@@ -32,7 +41,8 @@ impl<H: Host> Connection<H> {
         }
     }
 
-    /// Looks up the users who have these IRC nicks.
+    /// Looks up the users who have these nicks, whether or not they are online. Invalid nicks are
+    /// skipped.
     pub(crate) async fn find_nicks(&mut self, nicks: &[&str]) -> Outcome<Vec<FoundUser>> {
         let parsed = nicks.iter().copied().filter_map(names::parse_nick).collect();
         self.find_users(FindUsers::Named(parsed)).await
@@ -42,6 +52,7 @@ impl<H: Host> Connection<H> {
         Ok(self.find_nicks(&[nick]).await?.pop())
     }
 
+    /// Handles `AWAY [reason]`. Without a reason, it marks the user as back.
     pub(super) async fn away(&mut self, line: &Line) -> Outcome {
         let mut reason = line.param(0).replace(char::is_control, "");
         reason.truncate(reason.floor_char_boundary(AWAY_BYTES_MAX));
@@ -55,6 +66,8 @@ impl<H: Host> Connection<H> {
         Ok(())
     }
 
+    /// Handles `SETNAME <real name>`. The client's copy of the profile changes when the server's
+    /// update arrives.
     pub(super) async fn setname(&mut self, line: &Line) -> Outcome {
         let profile =
             Profile { real_name: line.param(0).to_owned(), ..self.client.profile.clone() };
@@ -66,11 +79,13 @@ impl<H: Host> Connection<H> {
         })
     }
 
-    /// `MODE` for the client itself: `i` is invisible, and `B` is a bot.
+    /// Handles `MODE <nick> [modes]`, which shows or changes the modes of the client's own user.
+    /// `B` marks a bot. `i` makes the user invisible to searches by pattern, except for those who
+    /// share a room with them.
     pub(super) async fn user_mode(&mut self, line: &Line) -> Outcome {
         let nick = line.param(0);
-        let before = self.client.profile.clone();
         if !names::same(nick, &self.client.nick()) {
+            // The lookup only decides which of two errors the client gets.
             self.find_nick(nick).await?.ok_or_else(|| Error::no_such_nick(nick))?;
             return Err(Error::numeric(
                 ERR_USERSDONTMATCH,
@@ -81,7 +96,7 @@ impl<H: Host> Connection<H> {
 
         if line.params.len() == 1 {
             let mut letters = String::from("+");
-            for (letter, is_on) in user_modes(&before) {
+            for (letter, is_on) in user_modes(&self.client.profile) {
                 if is_on {
                     letters.push(letter);
                 }
@@ -90,10 +105,17 @@ impl<H: Host> Connection<H> {
             return Ok(());
         }
 
+        self.change_user_modes(line.param(1)).await
+    }
+
+    /// Applies changes such as `+B-i` to the client's user, and echoes those that had an effect. An
+    /// unknown letter is an error, but the other changes are still made.
+    async fn change_user_modes(&mut self, changes: &str) -> Outcome {
+        let before = self.client.profile.clone();
         let mut profile = before.clone();
         let mut is_on = true;
         let mut outcome = Ok(());
-        for letter in line.param(1).chars() {
+        for letter in changes.chars() {
             match letter {
                 '+' | '-' => is_on = letter == '+',
                 'B' => profile.bot = is_on,
@@ -115,7 +137,9 @@ impl<H: Host> Connection<H> {
         outcome
     }
 
+    /// Handles `ISON <nick>...` ("is on"), which replies with those of the nicks that are online.
     pub(super) async fn ison(&mut self, line: &Line) -> Outcome {
+        // The nicks may be separate parameters, or share the last one.
         let nicks: Vec<_> = line.params.iter().flat_map(|param| param.split_whitespace()).collect();
         let found = self.find_nicks(&nicks).await?;
         let online = found
@@ -126,6 +150,7 @@ impl<H: Host> Connection<H> {
         Ok(())
     }
 
+    /// Handles `USERHOST <nick>...`, which shows each user's user name and host.
     pub(super) async fn userhost(&mut self, line: &Line) -> Outcome {
         let nicks: Vec<_> =
             line.params.iter().take(USERHOST_NICKS_MAX).map(String::as_str).collect();
@@ -135,35 +160,37 @@ impl<H: Host> Connection<H> {
         Ok(())
     }
 
+    /// Asks the server whether a user is an external member, who has access only to some rooms.
     async fn is_external(&mut self, account: AccountId) -> Outcome<bool> {
-        let lists = self.query_all(&GetProfiles::new(vec![account], Vec::new())).await?;
+        let no_nicks = Vec::new();
+        let lists = self.query_all(&GetProfiles::new(vec![account], no_nicks)).await?;
         Ok(lists.into_iter().flat_map(|list| list.profiles).any(|profile| profile.is_external))
     }
 
+    /// Handles `WHOIS [server] <nick>`, which describes a user. Of several nicks, only the first is
+    /// used.
     pub(super) async fn whois(&mut self, line: &Line) -> Outcome {
         // A parameter before the nick names the server to ask. It is ignored, because all servers
         // know the same.
         let first_nick = line.params.last().and_then(|nicks| nicks.split(',').next());
         let requested = first_nick.filter(|nick| !nick.is_empty()).ok_or_else(no_nickname)?;
 
-        let found = self.find_nick(requested).await?;
-        let is_external = match &found {
-            Some(found) => self.is_external(found.user.account).await?,
-            None => false,
-        };
-        let client = &mut self.client;
-        let Some(FoundUser { user, rooms }) = found else {
-            client.report("WHOIS", Err(Error::no_such_nick(requested)))?;
-            client.reply(RPL_ENDOFWHOIS, &[requested], "End of WHOIS list");
+        let Some(FoundUser { user, rooms }) = self.find_nick(requested).await? else {
+            // Even a failed `WHOIS` ends with the usual last line.
+            self.client.report("WHOIS", Err(Error::no_such_nick(requested)))?;
+            self.client.reply(RPL_ENDOFWHOIS, &[requested], "End of WHOIS list");
             return Ok(());
         };
+        let is_external = self.is_external(user.account).await?;
 
+        let client = &mut self.client;
         let nick = names::nick(&user.nick);
         let settings = client.settings.clone();
         client.show_user(RPL_WHOISUSER, &user);
 
-        let channels = rooms.iter().map(|(room, membership)| {
-            format!("{}{}", client.prefix(*membership), names::channel(room))
+        // Each channel has the sign of the user's privileges in it, as in `@#tea`.
+        let channels = rooms.iter().map(|(room, privileges)| {
+            format!("{}{}", client.prefix(*privileges), names::channel(room))
         });
         let channels: Vec<_> = channels.collect();
         client.reply_list(&client.numeric(RPL_WHOISCHANNELS).param(&nick), ' ', channels);
@@ -185,8 +212,11 @@ impl<H: Host> Connection<H> {
         Ok(())
     }
 
+    /// Handles `WHOWAS <nick> [count]`, which describes the users who recently gave up a nick,
+    /// newest first.
     pub(super) async fn whowas(&mut self, line: &Line) -> Outcome {
         let nick = line.list(0).next().ok_or_else(no_nickname)?;
+        // A count that is missing or not positive means no limit.
         let count = line.param(1).parse().ok().filter(|count| *count > 0).unwrap_or(usize::MAX);
         let found = self.find_users(FindUsers::Former(names::unescape(nick))).await?;
         if found.is_empty() {
@@ -201,10 +231,12 @@ impl<H: Host> Connection<H> {
 }
 
 impl Client {
-    fn show_user(&mut self, number: u16, user: &User) {
+    /// Replies with a user's nick, user name, host and real name. `WHOIS` and `WHOWAS` share this
+    /// format, in which the `*` is a fixed placeholder.
+    fn show_user(&mut self, numeric: u16, user: &User) {
         let nick = names::nick(&user.nick);
         let host = mask::host(user.account);
-        self.reply(number, &[&nick, &user_name(user), &host, "*"], &user.profile.real_name);
+        self.reply(numeric, &[&nick, &user_name(user), &host, "*"], &user.profile.real_name);
     }
 }
 
