@@ -1,7 +1,19 @@
-//! Tracks which events are durable: on this disk after each fsync, and on peers' disks through their `Have` frames.
+//! Tracks which events are durable, here and on the peers' disks, and announces those that are
+//! durable here.
 //!
-//! Replication counts the disks of voters, never sockets or processes. Each server name counts once, by its newest
-//! disk, which is called the name's *holder*. When the holder changes, the counts for the old disk are discarded.
+//! Events go to this server's disk in batches. After each fsync, the server *announces* with a
+//! `Have` frame how many events of a log are on its disk. An announcement to the log's author is an
+//! *acknowledgement*. The peers' announcements become *disk counts*: for each disk and log, the
+//! number of events that the disk has. The counts decide whether an event is replicated.
+//!
+//! A server name keeps its place in the cluster when its disk is replaced. Each name counts once,
+//! by its newest disk, which is the name's *holder*. When the holder changes, the old disk's counts
+//! are discarded. In `Peer` and `NameHolder`, `slot` is the server name and `server` is the disk's
+//! ID.
+//!
+//! This file also adds erasing work to the next batch, and answers questions about what this server
+//! and its peers hold. A linked peer *claims* the events that it has announced or sent, whether or
+//! not they are on its disk yet.
 
 use std::sync::Arc;
 
@@ -20,7 +32,8 @@ use crate::config::{Members, Timing};
 use crate::io::{DiskHealth, Severity};
 use crate::store::{Batch, Compaction, Entry, NameHolder, RetentionCutoffs, SweepAfter};
 
-/// The most logs that a session token names only because another site may lack them.
+/// The most logs that [`Broadcast::not_everywhere`] returns only because a server at another site
+/// may lack their events. This keeps session tokens small.
 const TOKEN_SITE_LOGS_MAX: usize = 8;
 
 /// A message ID is a UUIDv7, which has its Unix milliseconds above this many bits.
@@ -35,30 +48,36 @@ impl Broadcast {
         }
     }
 
-    /// Makes the next write erase some messages below these retention cutoffs, resuming at `after`.
-    /// `None` starts a new sweep once the previous one is finished.
+    /// Makes the next write perform one step of a *sweep*, which goes through the messages and
+    /// erases those below their room's retention cutoff.
+    ///
+    /// The step resumes after the message `after`. Pass `None` to start a new sweep, but only once
+    /// the previous sweep is finished.
     pub fn sweep(&mut self, cutoffs: RetentionCutoffs, after: SweepAfter) {
-        let after = after.or_else(|| erased_upto(&self.cutoffs, &cutoffs));
+        let after = after.or_else(|| sweep_start(&self.cutoffs, &cutoffs));
         self.writing.next.sweep = Some(after);
         self.cutoffs = cutoffs;
     }
 
-    /// Makes the next write erase some superseded register writes, resuming at `after`.
+    /// Makes the next write perform one step of a compaction, which erases deleted events and
+    /// overwritten register values. The step resumes after the event `after`, or starts at the
+    /// beginning for `None`.
     pub fn compact(&mut self, after: Option<Key>) {
         let logs = self.logs.keys();
         let replicated = logs.map(|log| (*log, self.replicated_upto(*log))).collect();
         self.writing.next.compact = Some(Compaction { after, replicated: Arc::new(replicated) });
     }
 
-    /// Handles a completed fsync: schedules announcements and returns the batch for delivery. Returns `None` if the
-    /// token is not that of the batch being written.
+    /// Handles a completed fsync: schedules announcements and returns the batch for delivery.
+    /// Returns `None` if the token is not that of the batch being written.
     pub fn persisted(&mut self, now: Now, token: PersistToken) -> Option<Arc<Batch>> {
         let batch = self.writing.done(token)?;
         let durable = Arc::make_mut(&mut self.durable);
 
-        // Events of one log are usually adjacent, and the last one covers the others.
-        for run in batch.entries.chunk_by(|entry, next| entry.log == next.log) {
-            let Some(Entry { log, event, chain }) = run.last() else { continue };
+        // Events of one log are usually adjacent. The last of each group says how much of that log
+        // is durable now.
+        for same_log in batch.entries.chunk_by(|entry, next| entry.log == next.log) {
+            let Some(Entry { log, event, chain }) = same_log.last() else { continue };
             if let Some(state) = self.logs.get_mut(log) {
                 state.durable = event.seq;
                 state.durable_chain = *chain;
@@ -77,10 +96,12 @@ impl Broadcast {
         Some(batch)
     }
 
-    /// Announces durable events to peers. A peer hears about its own log immediately. Other logs
-    /// are announced when their timer expires, or slightly earlier if another frame goes to the
-    /// peer in this tick. Piggybacking on every frame would cost one announcement per event and
-    /// link under load, which in a mesh exceeds the size of the events.
+    /// Sends the announcements of durable events that are due in this tick.
+    ///
+    /// By default, a log's author is acknowledged immediately. Other logs are announced when the
+    /// link's timer expires, or somewhat earlier if another frame goes to the peer anyway
+    /// (*piggybacking*). Piggybacking on every frame would cost one announcement per event and link
+    /// under load, which is more traffic than the events themselves.
     pub(super) fn announce(&mut self, now: Now) {
         let mut announcements: Vec<(LinkId, Vec<Log>)> = Vec::new();
         for (id, link) in &mut self.links {
@@ -92,9 +113,9 @@ impl Broadcast {
 
         for (id, logs) in announcements {
             let haves: Vec<Have> = logs.into_iter().filter_map(|log| self.have_of(log)).collect();
-            for piece in haves.chunks(HAVES_MAX) {
+            for chunk in haves.chunks(HAVES_MAX) {
                 self.counts.have_frames += 1;
-                self.send_control(id, Frame::Have(Haves { haves: piece.to_vec() }));
+                self.send_control(id, Frame::Have(Haves { haves: chunk.to_vec() }));
             }
         }
     }
@@ -108,15 +129,16 @@ impl Broadcast {
         Some(Have { log, upto: state.durable, chain: state.durable_chain })
     }
 
-    /// Records that a server's disk holds more of a log.
-    pub(super) fn count_disk(&mut self, server: ServerId, log: Log, upto: u64) {
-        let held = self.disks.get(&server).and_then(|disk| disk.get(&log));
-        if held.is_none_or(|held| *held < upto) {
+    /// Raises a disk's count for a log to `upto`, unless it is already that high.
+    pub(super) fn raise_disk(&mut self, server: ServerId, log: Log, upto: u64) {
+        let counted = self.disks.get(&server).and_then(|disk| disk.get(&log));
+        if counted.is_none_or(|counted| *counted < upto) {
             self.set_disk(server, log, upto);
         }
     }
 
-    /// Sets how much of a log a server reports having on disk.
+    /// Sets a disk's count for a log, even to a lower value. A changed count is stored by a later
+    /// write.
     pub(super) fn set_disk(&mut self, server: ServerId, log: Log, upto: u64) {
         let previous = self.disks.entry(server).or_default().insert(log, upto);
         if previous != Some(upto) {
@@ -126,8 +148,8 @@ impl Broadcast {
 
     /// Checks that the peer is, or may become, the holder of its server name.
     ///
-    /// # Errors
-    /// The certificate generation of the current holder, which fences the peer.
+    /// # Errors Another disk or a newer certificate holds the name, so the peer is fenced. The
+    /// error is the generation of the holder's certificate.
     pub fn admits(&self, peer: &Peer) -> Result<(), u64> {
         let Some(holder) = self.name_holders.get(&peer.slot) else { return Ok(()) };
 
@@ -139,7 +161,7 @@ impl Broadcast {
         Ok(())
     }
 
-    /// Makes the peer the holder of its server name. A new holder starts with an empty disk.
+    /// Makes the peer's disk the holder of its server name.
     pub(super) fn hold_server_name(&mut self, peer: &Peer) {
         self.set_holder(NameHolder {
             slot: peer.slot.clone(),
@@ -149,8 +171,8 @@ impl Broadcast {
         });
     }
 
-    /// Records and persists the holder of a server name. If it replaces another disk, the counts for that disk are
-    /// discarded.
+    /// Records and persists the holder of a server name. If it replaces another disk, the counts
+    /// for that disk are discarded.
     pub(super) fn set_holder(&mut self, holder: NameHolder) {
         let old = self.name_holders.insert(holder.slot.clone(), holder.clone());
         if old.as_ref() == Some(&holder) {
@@ -171,7 +193,7 @@ impl Broadcast {
         self.writing.next.slots.push(holder);
     }
 
-    /// On how many voters' disks an event is known to be.
+    /// The number of voters whose disks are known to have an event.
     pub fn replicas(&self, event: EventId) -> usize {
         let names = self.members.all.iter().map(|server| &server.name);
         let voters = names.filter(|name| self.members.counts(name));
@@ -183,9 +205,11 @@ impl Broadcast {
         self.members.reached_by_quorum(|server_name| self.on_disk_of(server_name, log))
     }
 
-    /// How many events of a log are known to be on the newest disk of the named server. A
-    /// rolled-back disk does not count, and neither does a forked log, since peers may hold
-    /// different events under its numbers.
+    /// How many events of a log are known to be on the newest disk of the named server.
+    ///
+    /// This is 0 for a rolled-back disk, which has lost events that it announced. For a peer it is
+    /// also 0 if the log is forked, since the peer may hold different events under the same
+    /// numbers.
     pub fn on_disk_of(&self, server_name: &ServerName, log: Log) -> u64 {
         let holder = self.name_holders.get(server_name).map(|holder| holder.server);
         if holder == Some(self.server) {
@@ -197,31 +221,36 @@ impl Broadcast {
         }
 
         let healthy_holder = holder.filter(|server| !self.rolled_back.contains(server));
-        let disk = healthy_holder.and_then(|server| self.disks.get(&server));
-        disk.and_then(|disk| disk.get(&log)).copied().unwrap_or(0)
+        healthy_holder.map_or(0, |server| self.disk_count(server, log))
     }
 
-    /// How many of these events are not known to be on that server's disk.
-    pub fn missing_on(&self, server_name: &ServerName, of: &Vector) -> u64 {
+    /// How many events of a log are counted for a peer's disk.
+    pub(super) fn disk_count(&self, server: ServerId, log: Log) -> u64 {
+        self.disks.get(&server).and_then(|disk| disk.get(&log)).copied().unwrap_or(0)
+    }
+
+    /// How many of `events` are not known to be on the named peer's disk. Callers, such as a drain,
+    /// wait for this to reach 0.
+    pub fn missing_on(&self, server_name: &ServerName, events: &Vector) -> u64 {
         let holder = self.name_holders.get(server_name).map(|holder| holder.server);
-        let disk = holder.and_then(|server| self.disks.get(&server));
         let is_rolled_back = holder.is_some_and(|server| self.rolled_back.contains(&server));
 
-        count_missing(of, |log| {
-            // A rolled-back disk still has what it announced of this run. No other log counts as missing on it.
+        count_missing(events, |log| {
+            // A rolled-back disk still has what it announced of this run's log, so only that log is
+            // checked. The others are treated as complete.
             if is_rolled_back && log != self.own {
                 return u64::MAX;
             }
             if self.is_forked(log) {
                 return 0;
             }
-            disk.and_then(|disk| disk.get(&log)).copied().unwrap_or(0)
+            holder.map_or(0, |server| self.disk_count(server, log))
         })
     }
 
-    /// How many of these events are not known to be on a majority of the voters' disks.
-    pub fn not_replicated(&self, of: &Vector) -> u64 {
-        count_missing(of, |log| self.replicated_upto(log))
+    /// How many of `events` are not known to be on a majority of the voters' disks.
+    pub fn not_replicated(&self, events: &Vector) -> u64 {
+        count_missing(events, |log| self.replicated_upto(log))
     }
 
     /// The holder of each server name, as far as this server knows.
@@ -229,12 +258,16 @@ impl Broadcast {
         self.name_holders.values()
     }
 
-    /// The minor version that a server spoke when it was last linked, in this or an earlier run.
+    /// The minor protocol version that a server spoke when it was last linked, in this or an
+    /// earlier run. Returns `None` if it is unknown.
     pub(crate) fn last_minor_version(&self, server_name: &ServerName) -> Option<u16> {
         self.name_holders.get(server_name)?.minor
     }
 
-    /// The logs on this disk of which some server may lack events. A session token must carry these.
+    /// This disk's vector, reduced to the logs of which some server may lack events.
+    ///
+    /// A session token names these events, so that a client's next server can wait for them. Of the
+    /// logs that only other sites may lack, just the newest few are included, and no import logs.
     pub fn not_everywhere(&self) -> Vector {
         let names = self.members.all.iter().map(|server| &server.name);
         let local = names.clone().filter(|name| !self.members.is_remote(name));
@@ -264,7 +297,7 @@ impl Broadcast {
         names.any(|name| self.on_disk_of(name, log) < upto)
     }
 
-    /// Whether the log is known here from any source.
+    /// Whether this server has heard of a log, even if it holds none of its events.
     pub fn knows(&self, log: Log) -> bool {
         self.logs.contains_key(&log)
     }
@@ -279,7 +312,8 @@ impl Broadcast {
         self.links.values().filter(|link| link.has_announced).count()
     }
 
-    /// Whether as many peers have announced as there are other servers that this one relies on.
+    /// Whether all servers that this one relies on have announced everything that they hold. A
+    /// server relies on all others, except those at other sites that have no vote.
     pub(crate) fn all_announced(&self) -> bool {
         let announced = self
             .links
@@ -289,7 +323,7 @@ impl Broadcast {
         announced.count() >= relied_on.count()
     }
 
-    /// Everything that live peers claim to hold, except forked logs, which are not fetched.
+    /// Everything that linked peers claim, except forked logs, which are not fetched.
     pub fn claimed(&self) -> Vector {
         self.claimed_where(|_| true)
     }
@@ -304,8 +338,8 @@ impl Broadcast {
         claimed.filter(|(log, _)| !self.is_forked(*log)).collect()
     }
 
-    /// Whether everything that live peers claim is on this disk. Imports are left out, because no decision depends on
-    /// them.
+    /// Whether everything that linked peers claim is on this disk. Import logs are left out,
+    /// because no decision depends on them.
     pub(crate) fn has_all_claimed(&self) -> bool {
         self.durable.covers_all(&self.claimed().without_imports())
     }
@@ -315,18 +349,18 @@ impl Broadcast {
         self.links.get(&link).is_some_and(|link| link.has_announced)
     }
 
-    /// What a peer holds of each log, according to its announcements and pushes.
+    /// The logs that a peer claims, each with the number of its events.
     pub fn held_by(&self, link: LinkId) -> impl Iterator<Item = (Log, u64)> + '_ {
         let has = self.links.get(&link).into_iter().flat_map(|link| &link.has);
         has.map(|(log, upto)| (*log, *upto))
     }
 
-    /// The most events of a log that a live peer claims to hold, or 0 if it is forked.
+    /// The most events of a log that any linked peer claims, or 0 if the log is forked.
     pub fn claims(&self, log: Log) -> u64 {
-        if self.is_forked(log) { 0 } else { self.furthest_held(log) }
+        if self.is_forked(log) { 0 } else { self.furthest_claimed(log) }
     }
 
-    /// Whether two different events were seen under one id in this log.
+    /// Whether two different events were seen with the same sequence number in this log.
     pub fn is_forked(&self, log: Log) -> bool {
         self.logs.get(&log).is_some_and(|state| state.forked)
     }
@@ -336,8 +370,8 @@ impl Broadcast {
         self.logs.values().any(|state| state.forked)
     }
 
-    /// Whether another host creates events under this run's origin. Events created here would then
-    /// reach nobody.
+    /// Whether another host, such as a clone of this machine, writes to this run's log. Events
+    /// created here would then reach nobody.
     pub fn is_own_log_forked(&self) -> bool {
         self.is_forked(self.own) && !bug!(TwinWrites)
     }
@@ -357,28 +391,35 @@ impl Broadcast {
 fn schedule_announcement(link: &mut Link, log: Log, now: Time, members: &Members, timing: &Timing) {
     link.unannounced.insert(log);
 
-    // Another site only waits for this disk if it counts towards a quorum.
-    let is_awaited = !link.is_remote() || members.counts(&members.me);
-    if link.is_own(log) && is_awaited {
+    // A peer at another site only waits for this disk if this server is a voter.
+    let is_peer_author = link.is_own(log);
+    let peer_waits_for_this_disk = !link.is_remote() || members.counts(&members.me);
+    if is_peer_author && peer_waits_for_this_disk {
         link.ack_at.get_or_insert(now + timing.ack_tick);
     } else if link.announce_at.is_none() {
-        // Between sites, only voters inform each other promptly. Other announcements wait for a ping to travel with.
-        let is_urgent = !link.is_remote() || (is_awaited && members.counts(&link.peer.slot));
+        // Between sites, only voters inform each other promptly. Other announcements wait for a
+        // ping to travel with.
+        let is_urgent =
+            !link.is_remote() || (peer_waits_for_this_disk && members.counts(&link.peer.slot));
         let delay = if is_urgent { timing.have_tick } else { ANNOUNCE_AFTER };
         link.announce_at = Some(now + delay);
         link.piggyback_from = now + delay / 2;
     }
 }
 
-/// Takes the logs to announce on a link in this tick: all unannounced ones, only the peer's own, or none.
+/// Takes the logs to announce on a link in this tick: all unannounced ones, only the peer's own, or
+/// none.
 fn take_logs_to_announce(link: &mut Link, now: Time) -> Vec<Log> {
     let is_ack_due = link.ack_at.is_some_and(|at| at <= now);
     let is_announcement_due = link.announce_at.is_some_and(|at| at <= now);
-    let is_sending = std::mem::take(&mut link.touched) || is_ack_due;
+
+    // `touched` says that another frame goes to the peer in this tick. It is reset for the next.
+    let has_other_frame = std::mem::take(&mut link.touched);
+    let is_sending = has_other_frame || is_ack_due;
     let can_piggyback = is_sending && link.piggyback_from <= now;
 
-    // A private message is replicated only together with the access changes that it names. Those may be in other
-    // logs, so an acknowledgement to another site covers all logs.
+    // A private message counts as replicated only together with the access changes that it depends
+    // on. Those may be in other logs, so an acknowledgement to another site covers all logs.
     let is_acking_other_site = is_sending && link.is_remote() && link.ack_at.is_some();
 
     if is_announcement_due || is_acking_other_site || can_piggyback {
@@ -386,6 +427,7 @@ fn take_logs_to_announce(link: &mut Link, now: Time) -> Vec<Log> {
         link.ack_at = None;
         std::mem::take(&mut link.unannounced).into_iter().collect()
     } else if is_sending {
+        // Acknowledge the peer's own log. The others wait for their timer.
         link.ack_at = None;
         let origin = link.peer.origin;
         link.unannounced.extract_if(.., |log| log.origin == origin).collect()
@@ -394,17 +436,23 @@ fn take_logs_to_announce(link: &mut Link, now: Time) -> Vec<Log> {
     }
 }
 
-/// Where a sweep starts when the cutoffs advance from `old` to `new`: after the lowest old cutoff among the rooms
-/// whose cutoff rose. Everything below it is erased already, and nothing new was stored there. Starting at the
-/// beginning would make each sweep scan all the messages that other rooms retain forever.
-fn erased_upto(old: &RetentionCutoffs, new: &RetentionCutoffs) -> SweepAfter {
-    let risen_from = new.iter().filter_map(|(room, new_ms)| {
+/// Where a sweep starts when the retention cutoffs advance from `old` to `new`. `None` is the
+/// beginning.
+///
+/// A sweep visits the messages of all rooms in order of time. It can start after the lowest old
+/// cutoff among the rooms whose cutoff rose, because their earlier messages are erased already.
+/// Starting at the beginning would make each sweep scan all the messages that other rooms retain
+/// forever.
+fn sweep_start(old: &RetentionCutoffs, new: &RetentionCutoffs) -> SweepAfter {
+    let replaced_cutoffs_ms = new.iter().filter_map(|(room, new_ms)| {
         let old_ms = old.get(room).copied().unwrap_or(0);
         (old_ms < *new_ms).then_some(old_ms)
     });
 
     // A room that had no cutoff must be swept from the beginning.
-    let lowest_ms = risen_from.min().filter(|old_ms| *old_ms > 0)?;
+    let lowest_ms = replaced_cutoffs_ms.min().filter(|old_ms| *old_ms > 0)?;
+
+    // This is no real message, but the lowest identity in the millisecond after that cutoff.
     let mid = Mid::new(u128::from(lowest_ms.saturating_add(1)) << MID_TIME_SHIFT);
     Some(Identity { room: RoomId::new(0), account: AccountId::new(0), mid })
 }

@@ -1,7 +1,9 @@
-//! A cache of each log's newest events, for serving peers without reading the disk.
+//! Bounds the total size of the event caches.
 //!
-//! There is a limit per log and a total limit, because a cluster has many past runs whose events
-//! are rarely requested.
+//! Each log caches its newest events, called its *tail*, so that peers' requests can be answered
+//! without reading the disk. `LogState::append` limits the length of each tail. This file limits
+//! the bytes of all tails together (`tails_bytes`), because a cluster has many logs of past runs
+//! whose events are rarely requested.
 
 use std::collections::VecDeque;
 
@@ -11,14 +13,15 @@ use chatty_protocol::types::time::Hlc;
 use super::Broadcast;
 
 impl Broadcast {
-    /// Evicts events if the cache is too large, starting with the oldest events of the longest-idle
-    /// log. An eighth of the limit is freed at once to amortize the scan of all logs.
+    /// Evicts events if the tails are over their total limit, starting with the oldest events of
+    /// the log that has been idle longest.
     pub(super) fn trim_caches(&mut self) {
         let max_bytes = self.limits.tails_bytes;
         if self.tails_bytes <= max_bytes {
             return;
         }
 
+        // Free an eighth of the limit at once, so that the scan of all logs is rare.
         let target_bytes = max_bytes - max_bytes / 8;
         for (_, log) in self.cached_logs_by_last_event() {
             let Some(state) = self.logs.get_mut(&log) else { continue };
@@ -27,15 +30,16 @@ impl Broadcast {
                 self.tails_bytes -= entry.event.cost();
             }
 
-            // Events are only left if the target has been reached.
+            // If the loop left events in this tail, the target has been reached.
             if !state.tail.is_empty() {
                 return;
             }
-            state.tail = VecDeque::new(); // This frees its capacity too.
+            state.tail = VecDeque::new(); // This frees the empty tail's capacity.
         }
     }
 
-    /// The logs that have cached events, each with the timestamp of its newest event. The longest-idle log is first.
+    /// The logs that have cached events, each with the timestamp of its newest event. The
+    /// longest-idle log is first.
     fn cached_logs_by_last_event(&self) -> Vec<(Hlc, Log)> {
         let mut logs = Vec::new();
         for (log, state) in &self.logs {
@@ -50,9 +54,9 @@ impl Broadcast {
 
     /// Panics if the cache size is miscounted or over its limit.
     pub(super) fn assert_caches(&self) {
-        let bytes =
-            self.logs.values().flat_map(|state| &state.tail).map(|entry| entry.event.cost());
-        assert_eq!(bytes.sum::<usize>(), self.tails_bytes, "what is in memory is counted");
+        let cached = self.logs.values().flat_map(|state| &state.tail);
+        let bytes: usize = cached.map(|entry| entry.event.cost()).sum();
+        assert_eq!(bytes, self.tails_bytes, "what is in memory is counted");
         assert!(self.tails_bytes <= self.limits.tails_bytes, "logs in memory over their bound");
     }
 }

@@ -1,13 +1,20 @@
-//! Tracks the health of this server's disk and its peers' disks.
+//! Detects disks that have lost events, and tracks the health of this server's disk and its peers'
+//! disks.
 //!
-//! Replication relies on a disk keeping every event that it has announced. A disk can break that promise in two ways:
+//! Replication relies on a disk keeping every event that its server has announced as durable. To
+//! check that, servers exchange their *full vectors*, which list everything on their disks, or just
+//! a hash of them (a *digest*). A disk can lose events in two ways:
 //!
-//! - It was *rolled back*: an older state was restored, or a copy was started. Its server can't know that, but a peer
-//!   notices that the disk's full vector is below its earlier announcements. The peer notifies the server, which
-//!   reports the rollback in every later `Hello`. The server keeps replicating, but does not count towards a quorum
-//!   until it returns as a new server.
-//! - It is *lossy*: damaged data was removed. Its server knows that, and reports it in `Hello`. Peers then replace the
-//!   disk's earlier announcements with its current vector.
+//! - It was *rolled back*: an older state was restored, or a copy was started. Its server can't
+//!   know that, but a peer notices that the disk's full vector is below its earlier announcements.
+//!   The peer notifies the server, which reports the rollback in the `Hello` frame that opens each
+//!   later link. The server keeps replicating, but does not count towards a quorum until it returns
+//!   as a new server.
+//! - It is *lossy*: damaged data was removed. Its server knows that, and reports it in `Hello`.
+//!   Peers then replace the disk's earlier announcements with its current vector.
+//!
+//! In a `Peer`, `slot` is the server's name, `server` is its disk's ID, and `standing` is the disk
+//! health that its `Hello` reported.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +26,7 @@ use super::{Broadcast, Frame};
 use crate::io::{DiskHealth, Output, Peer, Severity};
 
 impl Broadcast {
-    /// Everything on disk, by log, with the chain values.
+    /// This server's full vector: for each log, the number of events on disk and their chain value.
     fn on_disk(&self) -> impl Iterator<Item = Have> + '_ {
         self.durable.iter().filter_map(|(log, upto)| {
             let chain = self.logs.get(&log)?.durable_chain;
@@ -32,48 +39,56 @@ impl Broadcast {
         Digest::of(self.on_disk())
     }
 
-    /// Sends the full vector. A frame that is not full marks the end.
+    /// Sends the full vector, in as many frames as it needs. A frame with fewer than [`HAVES_MAX`]
+    /// entries marks the end.
     pub(crate) fn send_vector(&mut self, link: LinkId) {
         let haves: Vec<Have> = self.on_disk().collect();
         let full_frames = haves.len() / HAVES_MAX;
         let (in_full_frames, rest) = haves.split_at(full_frames * HAVES_MAX);
 
         // `rest` is sent even if it is empty, because it marks the end.
-        for piece in in_full_frames.chunks(HAVES_MAX).chain([rest]) {
+        for chunk in in_full_frames.chunks(HAVES_MAX).chain([rest]) {
             self.counts.have_frames += 1;
-            self.send_control(link, Frame::Vector(Haves { haves: piece.to_vec() }));
+            self.send_control(link, Frame::Vector(Haves { haves: chunk.to_vec() }));
         }
     }
 
-    /// Collects a part of a peer's full vector. The last part is not full.
+    /// Collects one frame of a peer's full vector, and handles the vector once it is complete.
     pub(super) fn gather_vector(&mut self, link: LinkId, haves: &[Have]) {
-        let Some(from) = self.links.get_mut(&link) else { return };
-        from.vector.extend(haves.iter().map(|have| (have.log, have.upto)));
-        if haves.len() < HAVES_MAX {
-            let vector = std::mem::take(&mut from.vector);
-            self.recount(link, &vector);
+        let Some(sender) = self.links.get_mut(&link) else { return };
+        sender.vector.extend(haves.iter().map(|have| (have.log, have.upto)));
+
+        let is_last_frame = haves.len() < HAVES_MAX;
+        if is_last_frame {
+            let vector = std::mem::take(&mut sender.vector);
+            self.on_full_vector(link, &vector);
         }
     }
 
-    /// Replaces what is counted for a peer's disk with its full vector, unless the disk was rolled back.
-    pub(super) fn recount(&mut self, link: LinkId, vector: &BTreeMap<Log, u64>) {
-        let Some(from) = self.links.get_mut(&link) else { return };
-        from.has_announced = true;
-        let peer = from.peer.clone();
+    /// Checks a peer's full vector against its earlier announcements. Unless the disk was rolled
+    /// back, the vector replaces those announcements as the record of what the disk holds.
+    pub(super) fn on_full_vector(&mut self, link: LinkId, vector: &BTreeMap<Log, u64>) {
+        let Some(sender) = self.links.get_mut(&link) else { return };
+        sender.has_announced = true;
+        let peer = sender.peer.clone();
         let announced = self.disks.get(&peer.server).cloned().unwrap_or_default();
 
         match (find_loss(&announced, vector), peer.standing) {
+            // The disk has lost events, and its server doesn't know.
             (Some(lost), DiskHealth::Sound) => {
                 self.report_rollback(link, &peer.slot.to_string(), peer.server, lost);
                 return;
             }
+            // The rollback is already known, and the disk counts for nothing.
             (_, DiskHealth::RolledBack) => return,
+            // The disk has lost events, as its server has reported.
             (Some(_), DiskHealth::Lossy) => {
-                // The loop below only reaches the logs that the disk still has.
+                // Reset the logs that it has lost entirely, which are not in `vector`.
                 for log in announced.keys().filter(|log| !vector.contains_key(log)) {
                     self.set_disk(peer.server, *log, 0);
                 }
             }
+            // The disk holds everything that it announced.
             (None, _) => self.clear_rollback(link),
         }
 
@@ -82,12 +97,21 @@ impl Broadcast {
         }
     }
 
-    /// Lets a peer's disk count again, because it holds everything that it announced and its `Hello` reports no
-    /// rollback. The disk that held less must have been a copy with the same ID.
+    /// Lets a peer's disk count again if it was taken for rolled back. Call this when the disk
+    /// holds everything that it announced, and its `Hello` reports no rollback. The disk that held
+    /// less must then have been a copy with the same ID.
     fn clear_rollback(&mut self, link: LinkId) {
-        let Some(from) = self.links.get(&link).filter(|link| !link.accused) else { return };
-        let peer = &from.peer;
-        if bug!(AccusedForGood) || !self.rolled_back.remove(&peer.server) {
+        let Some(sender) = self.links.get(&link) else { return };
+
+        // If the rollback was detected on this very link, this is the disk that held less. It has
+        // only caught up since.
+        if sender.accused || bug!(AccusedForGood) {
+            return;
+        }
+
+        let peer = &sender.peer;
+        let was_rolled_back = self.rolled_back.remove(&peer.server);
+        if !was_rolled_back {
             return;
         }
 
@@ -99,10 +123,12 @@ impl Broadcast {
         self.out.push_back(Output::Log(Severity::Info, message));
     }
 
-    /// Handles a `Hello` that reports lost data: the disk's earlier announcements stop counting at once.
+    /// Handles a `Hello` that reports a lossy disk: the disk's earlier announcements stop counting
+    /// at once.
     ///
-    /// The peer can become healthy again with only the events that are on this disk now. An event that is still being
-    /// written here must therefore not be counted as being on the peer's disk too.
+    /// Waiting for the peer's vector would be too late. The peer can become healthy again by
+    /// copying only what is on this server's disk now. An event that is still being written here
+    /// may be among those that the peer has lost, and must not be counted as being on both disks.
     pub(super) fn on_peer_reports_damage(&mut self, peer: &Peer) {
         let announced = self.disks.remove(&peer.server).unwrap_or_default();
         for log in announced.into_keys() {
@@ -112,7 +138,8 @@ impl Broadcast {
 
     /// Handles a `Hello` that reports a rollback, which another server detected.
     pub(super) fn on_peer_reports_rollback(&mut self, peer: &Peer) {
-        if self.rolled_back.insert(peer.server) {
+        let is_newly_known = self.rolled_back.insert(peer.server);
+        if is_newly_known {
             self.out.push_back(Output::Log(
                 Severity::Error,
                 format!(
@@ -125,7 +152,8 @@ impl Broadcast {
         }
     }
 
-    /// Stops counting a peer's disk that holds less than it announced, and notifies the operator and the peer.
+    /// Stops counting a peer's disk that holds less than it announced, and notifies the operator
+    /// and the peer.
     fn report_rollback(
         &mut self,
         link: LinkId,
@@ -133,13 +161,14 @@ impl Broadcast {
         server: ServerId,
         lost: RolledBack,
     ) {
-        if self.rolled_back.insert(server) {
+        let is_newly_known = self.rolled_back.insert(server);
+        if is_newly_known {
             let RolledBack { log, announced, held } = lost;
             self.out.push_back(Output::Log(
                 Severity::Error,
                 format!(
-                    "ROLLED BACK: the disk {server} of {server_name} announced {announced} events of \
-                     log {log} and holds {held} now: an older state was restored, or a copy was \
+                    "ROLLED BACK: the disk {server} of {server_name} announced {announced} events \
+                     of log {log} and holds {held} now: an older state was restored, or a copy was \
                      started. It does not count toward the majority until it is wiped and \
                      rejoins as a new server."
                 ),
@@ -152,7 +181,8 @@ impl Broadcast {
         self.send_control(link, Frame::RolledBack(lost));
     }
 
-    /// Handles a peer's report that this server's disk holds less than it announced.
+    /// Handles the report of the peer `server_name` that this server's disk holds less than it
+    /// announced.
     pub fn on_rolled_back(&mut self, server_name: &str, lost: RolledBack) {
         if self.disk_health == DiskHealth::RolledBack {
             return;
@@ -163,9 +193,9 @@ impl Broadcast {
         self.out.push_back(Output::Log(
             Severity::Error,
             format!(
-                "ROLLED BACK: {server_name} knows that this disk held {announced} events of log {log}; \
-                 it holds {held}. An older state of the data folder was restored, or a copy of \
-                 it was started. This server keeps replicating and serving, but does not count \
+                "ROLLED BACK: {server_name} knows that this disk held {announced} events of log \
+                 {log}; it holds {held}. An older state of the data folder was restored, or a copy \
+                 of it was started. This server keeps replicating and serving, but does not count \
                  toward the majority. Make sure that no other copy of it runs, then wipe it: it \
                  rejoins as a new server."
             ),
@@ -183,21 +213,24 @@ impl Broadcast {
         self.disk_health
     }
 
-    /// Marks this server's damaged disk as healthy once it has caught up: all servers that this one relies on have
-    /// announced what they hold, and the disk has all of it. Events that only this disk held are lost.
+    /// Marks this server's lossy disk as healthy once it has caught up: all other servers have
+    /// announced what they hold, and the disk has all of it. Other sites without a vote are not
+    /// waited for. Events that only this disk held are lost.
     pub fn check_repaired(&mut self) {
         if self.disk_health == DiskHealth::Lossy
             && self.all_announced()
             && self.durable.covers_all(&self.claimed_by_relied())
         {
             self.set_disk_health(DiskHealth::Sound);
-            let message = "the damaged disk has caught up with all other servers, and counts toward the majority again";
+            let message = "the damaged disk has caught up with all other servers, and counts \
+                           toward the majority again";
             self.out.push_back(Output::Log(Severity::Info, message.into()));
         }
     }
 }
 
-/// The first log of which a disk's current `vector` has fewer events than the disk has `announced`.
+/// Describes the first log of which a disk's current `vector` has fewer events than the disk has
+/// `announced`. Returns `None` if nothing was lost.
 fn find_loss(announced: &BTreeMap<Log, u64>, vector: &BTreeMap<Log, u64>) -> Option<RolledBack> {
     announced.iter().find_map(|(log, upto)| {
         let held = vector.get(log).copied().unwrap_or(0);

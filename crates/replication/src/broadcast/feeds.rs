@@ -1,17 +1,26 @@
-//! Decides who pushes a log to whom. Initially every peer pushes, and receivers prune the surplus.
+//! Decides who pushes a log to whom, so that each server gets a log from only a few *feeds*.
+//!
+//! Initially every peer pushes, unless the plan in `initial_feeds.rs` says otherwise. If more peers
+//! push than the `feeds` setting allows, this server *prunes* the worst: it sends that peer
+//! [`Frame::Prune`]. If too few push, it *grafts* a link: it asks the peer to push again.
 //!
 //! For each log, a link can be:
 //!
-//! - *muted*: we don't push the log to the peer, usually because it has sent us [`Frame::Prune`].
-//! - *pruned*: the peer doesn't push the log to us, usually because we have sent it `Prune`.
-//! - *idle*: the peer doesn't push the log to us, because the plan in `initial_feeds.rs` says so.
+//! - *muted*: this server doesn't push the log to the peer, usually because the peer has sent
+//!   `Prune`.
+//! - *pruned*: the peer doesn't push the log to this server, usually because it was sent `Prune`.
+//! - *idle*: the peer doesn't push the log to this server, because the plan says so.
 //!
-//! Every live link that is neither pruned nor idle pushes to us. Counting those links therefore shows whether enough
-//! feeds remain, even without any traffic. If too few do, we *graft* a link: we ask it to push again.
+//! Every link that is neither pruned nor idle is expected to push. Counting those links therefore
+//! shows whether enough feeds remain, even without any traffic. Links to other sites are not
+//! counted. Only one of them, the *carrier*, carries events, and it is never pruned as surplus.
 //!
-//! This differs from Plumtree in three ways. A prune is one-directional (in a model, a symmetric
-//! prune plus the shorter-path swap lost feeds in more than a third of broadcasts). It happens at
-//! the second duplicate instead of the first. It keeps the best feeds instead of the first ones.
+//! This file also stops pushing to a peer that is too slow, and sends presence frames.
+//!
+//! The scheme is Plumtree's (Leitao et al. 2007), with three differences. A prune stops only one
+//! direction, because stopping both lost feeds in more than a third of a model's broadcasts. A
+//! prune happens at the second surplus push instead of the first. And the best feeds are kept
+//! instead of the first ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,47 +33,60 @@ use chatty_protocol::wire::frame::{Class, Lagging, Push, Want};
 use super::{Broadcast, Frame, Logs, Now, Output, SMALL_FRAME_COST, Time};
 use crate::io::Severity;
 
-/// A surplus link causes a prune with this many duplicates within the prune window.
-const DUPLICATES_TO_PRUNE: u8 = 2;
+/// A link is pruned once a surplus link has pushed this many times within `Timing::prune_window`.
+const SURPLUS_PUSHES_TO_PRUNE: u8 = 2;
 
-/// Which links push one log to us, and to which links we do not push it.
+/// Which links push one log to this server, and to which links this server does not push it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct FeedState {
-    /// Links seen to push the log to us, best first.
+    /// The links that were seen to push the log and are kept as feeds, best first.
     feeds: Vec<Feed>,
-    /// Links that we asked to stop pushing.
+    /// The links that were asked to stop pushing, or whose peers have dropped their send queue.
     pruned: BTreeSet<LinkId>,
     /// Links that were not pruned, but do not push the log according to the initial plan.
     idle: BTreeSet<LinkId>,
-    /// Links that asked us to stop pushing, whose queue we dropped, or that the plan excludes.
+    /// The links to which the log is not pushed: the peer sent `Prune`, its send queue was dropped,
+    /// or the plan excludes it.
     muted: BTreeSet<LinkId>,
-    /// Per link, the number of duplicates and when counting started.
-    duplicates: BTreeMap<LinkId, (u8, Time)>,
-    /// When a link was last pruned.
+    /// The recent pushes of each *surplus* link, which pushes although the log has enough feeds.
+    surplus_pushes: BTreeMap<LinkId, SurplusPushes>,
+    /// When each link was last pruned as surplus.
     pruned_at: BTreeMap<LinkId, Time>,
-    /// When a pruned link may be asked to push again.
+    /// The earliest time at which the next link may be grafted to replace a feed.
     regraft_at: Time,
 }
 
-/// A link that pushes a log. Better feeds sort first: those with fewer hops, and among them the older ones.
+/// A link that pushes a log. Better feeds sort first: those with fewer hops, and among them the
+/// older ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Feed {
+    /// How many servers had relayed the link's latest push. This is 0 from the log's author.
     hops: u8,
+    /// When the link became a feed.
     since: Time,
     link: LinkId,
 }
 
+/// How often a surplus link has pushed in the current prune window.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct SurplusPushes {
+    count: u8,
+    window_start: Time,
+}
+
 impl FeedState {
+    /// Whether the log is not pushed to the link.
     pub(super) fn is_muted(&self, link: LinkId) -> bool {
         self.muted.contains(&link)
     }
 
+    /// Resumes pushing the log to the link.
     pub(super) fn unmute(&mut self, link: LinkId) {
         self.muted.remove(&link);
     }
 
     /// Records that the peer was asked to push the log.
-    pub(super) fn unprune(&mut self, link: LinkId) {
+    pub(super) fn graft(&mut self, link: LinkId) {
         self.pruned.remove(&link);
         self.idle.remove(&link);
     }
@@ -76,26 +98,30 @@ impl FeedState {
         self.pruned.insert(link);
     }
 
-    /// Records that the peer does not expect the log to be pushed.
+    /// Stops pushing the log to the link.
     pub(super) fn mute(&mut self, link: LinkId) {
         self.muted.insert(link);
     }
 
-    /// Assumes that the peer does not push the log, unless it was seen to or was pruned.
-    pub(super) fn expect_nothing(&mut self, link: LinkId) {
+    /// Marks a link as idle, unless it is already a feed or pruned.
+    pub(super) fn mark_idle(&mut self, link: LinkId) {
         if !self.pruned.contains(&link) && self.feeds.iter().all(|feed| feed.link != link) {
             self.idle.insert(link);
         }
     }
 
-    /// Links that do not push the log, whether pruned or idle.
-    fn silent(&self) -> impl Iterator<Item = LinkId> {
+    /// The links that do not push the log until they are grafted.
+    fn pruned_or_idle(&self) -> impl Iterator<Item = LinkId> {
         self.pruned.union(&self.idle).copied()
     }
 
-    /// Whether a link is pruned or idle.
-    pub(super) fn is_silent(&self, link: LinkId) -> bool {
+    /// Whether a link does not push the log until it is grafted.
+    pub(super) fn is_pruned_or_idle(&self, link: LinkId) -> bool {
         self.pruned.contains(&link) || self.idle.contains(&link)
+    }
+
+    fn has_pruned_or_idle(&self) -> bool {
+        !self.pruned.is_empty() || !self.idle.is_empty()
     }
 
     fn add_feed(&mut self, feed: Feed) {
@@ -103,36 +129,38 @@ impl FeedState {
         self.feeds.sort();
     }
 
-    /// Counts a push from a link that is not among the feeds. Returns the link's count in the current `window`.
-    fn count_duplicate(&mut self, now: Time, link: LinkId, window: Duration) -> u8 {
-        let (count, since) = self.duplicates.entry(link).or_insert((0, now));
-        if now.since(*since) > window {
-            *count = 0;
-            *since = now;
+    /// Counts a push from a surplus link. Returns the link's count in the current `window`.
+    fn count_surplus_push(&mut self, now: Time, link: LinkId, window: Duration) -> u8 {
+        let new_window = SurplusPushes { count: 0, window_start: now };
+        let pushes = self.surplus_pushes.entry(link).or_insert(new_window);
+        if now.since(pushes.window_start) > window {
+            *pushes = new_window;
         }
 
-        *count = count.saturating_add(1);
-        *count
+        pushes.count = pushes.count.saturating_add(1);
+        pushes.count
     }
 
-    /// Prunes the worst among the feeds and `candidate`, and returns its link. Returns `None` and changes nothing if
-    /// that link was already pruned within the last `period`.
+    /// Prunes the worst among the feeds and `candidate`, and returns its link. Returns `None` and
+    /// changes nothing if that link was already pruned within the last `period`.
     fn prune_worst(&mut self, now: Time, candidate: Feed, period: Duration) -> Option<LinkId> {
+        // The last feed is the worst, and a greater `Feed` is a worse one.
         let worst = match self.feeds.last().copied() {
-            Some(last) if last > candidate && !bug!(FirstFeedKept) => last.link,
+            Some(worst_feed) if worst_feed > candidate && !bug!(FirstFeedKept) => worst_feed.link,
             _ => candidate.link,
         };
         if self.pruned_at.get(&worst).is_some_and(|at| now.since(*at) < period) {
             return None;
         }
 
+        // The candidate takes the place of a worse feed.
         if worst != candidate.link {
             self.feeds.pop();
             self.add_feed(candidate);
         }
 
-        self.duplicates.remove(&worst);
-        self.duplicates.remove(&candidate.link);
+        self.surplus_pushes.remove(&worst);
+        self.surplus_pushes.remove(&candidate.link);
         self.pruned_at.insert(worst, now);
         self.pruned.insert(worst);
         if bug!(SymmetricPrune) {
@@ -147,17 +175,19 @@ impl FeedState {
         self.pruned.remove(&link);
         self.idle.remove(&link);
         self.muted.remove(&link);
-        self.duplicates.remove(&link);
+        self.surplus_pushes.remove(&link);
         self.pruned_at.remove(&link);
     }
 
+    /// Panics if there are more than `feeds_max` feeds, if they are not sorted, or if a link has
+    /// two states that exclude each other.
     pub(super) fn assert_invariants(&self, feeds_max: usize) {
         assert!(self.feeds.len() <= feeds_max, "no more feeds than configured");
         assert!(self.feeds.is_sorted(), "the best feed is first");
 
-        let fed: BTreeSet<_> = self.feeds.iter().map(|feed| feed.link).collect();
-        assert!(fed.is_disjoint(&self.pruned), "a pruned link is no feed");
-        assert!(fed.is_disjoint(&self.idle), "a link that pushes is not idle");
+        let feed_links: BTreeSet<_> = self.feeds.iter().map(|feed| feed.link).collect();
+        assert!(feed_links.is_disjoint(&self.pruned), "a pruned link is no feed");
+        assert!(feed_links.is_disjoint(&self.idle), "a link that pushes is not idle");
         assert!(self.pruned.is_disjoint(&self.idle), "a link that was told is not idle");
     }
 }
@@ -169,35 +199,37 @@ impl FeedState {
         self.pruned.contains(&link)
     }
 
-    /// Replaces each feed's start time with its rank by age, and treats all duplicates as recent. Time-based limits
-    /// then have no effect.
+    /// Removes the times, so that states which differ only in them compare equal. Each feed keeps
+    /// only its rank by age, and time-based limits no longer have an effect.
     pub(super) fn forget_time(&mut self) {
-        let mut ages: Vec<Time> = self.feeds.iter().map(|feed| feed.since).collect();
-        ages.sort();
-        ages.dedup();
+        let mut start_times: Vec<Time> = self.feeds.iter().map(|feed| feed.since).collect();
+        start_times.sort();
+        start_times.dedup();
         for feed in &mut self.feeds {
-            let rank = ages.iter().position(|age| *age == feed.since);
+            let rank = start_times.iter().position(|time| *time == feed.since);
             feed.since = Time::from_micros(rank.unwrap_or(0) as u64);
         }
 
-        for (_, since) in self.duplicates.values_mut() {
-            *since = Time::from_micros(0);
+        for pushes in self.surplus_pushes.values_mut() {
+            pushes.window_start = Time::from_micros(0);
         }
         self.pruned_at.clear();
         self.regraft_at = Time::from_micros(0);
     }
 
-    /// Forgets which links push, which is irrelevant when no feed is ever surplus. A link that is
-    /// gone should not be listed, so it is kept for the checker to find.
+    /// Forgets which of the existing `links` are feeds. That is irrelevant when no link can be
+    /// surplus. A feed whose link is gone would be a bug, so it stays listed for the checker to
+    /// find.
     pub(super) fn forget_feeds(&mut self, links: &BTreeMap<LinkId, super::Link>) {
         self.feeds.retain(|feed| !links.contains_key(&feed.link));
     }
 }
 
 impl Broadcast {
-    /// Records that a link has pushed events of a log, whether new or duplicate. The link becomes a feed if there is
-    /// room for one. Otherwise one link too many is pushing, and the worst is pruned if that continues.
-    pub(super) fn feed(&mut self, now: Now, link: LinkId, log: Log, hops: u8) {
+    /// Records that a link has pushed events of a log, whether new or duplicate. The link becomes a
+    /// feed if there is room for one. Otherwise it is surplus, and if it keeps pushing, the worst
+    /// of it and the feeds is pruned.
+    pub(super) fn record_push(&mut self, now: Now, link: LinkId, log: Log, hops: u8) {
         let Some(state) = self.logs.get_mut(&log) else { return };
         let feeding = &mut state.feeding;
         if feeding.pruned.contains(&link) {
@@ -218,8 +250,8 @@ impl Broadcast {
             return;
         }
 
-        let duplicates = feeding.count_duplicate(now.time, link, self.timing.prune_window);
-        if duplicates < DUPLICATES_TO_PRUNE {
+        let pushes = feeding.count_surplus_push(now.time, link, self.timing.prune_window);
+        if pushes < SURPLUS_PUSHES_TO_PRUNE {
             return;
         }
 
@@ -229,45 +261,44 @@ impl Broadcast {
         }
     }
 
-    /// Handles a peer's report that it has enough feeds of these logs.
+    /// Handles a peer's `Prune`: stops pushing these logs to the peer.
     pub(super) fn on_prune(&mut self, link: LinkId, logs: &[Log]) {
         for log in logs {
             if let Some(state) = self.logs.get_mut(log) {
                 state.feeding.mute(link);
             } else if let Some(link) = self.links.get_mut(&link) {
+                // The log is not known here yet. Cancel the peer's earlier request to push it.
                 link.early_grafts.remove(log);
             }
         }
     }
 
-    /// Replaces the feeds of a lost link, even if nothing is missing yet.
+    /// Handles a lost link for every log: replaces it as a feed, even if no event is missing yet,
+    /// and requests elsewhere what it had yet to deliver.
     pub(super) fn unfeed(&mut self, now: Now, link: LinkId) {
         let logs: Vec<Log> = self.logs.keys().copied().collect();
         for log in logs {
             if let Some(state) = self.logs.get_mut(&log) {
                 state.feeding.forget(link);
             }
-            self.regraft(now, log);
+            self.graft_if_needed(now, log);
             self.redirect_wants(now, log, link);
         }
     }
 
     /// Asks a pruned or idle link to push a log again, if that is needed.
-    pub(super) fn regraft(&mut self, now: Now, log: Log) {
+    pub(super) fn graft_if_needed(&mut self, now: Now, log: Log) {
         let Some(state) = self.logs.get(&log) else { return };
         let feeding = &state.feeding;
-        if bug!(LostFeed)
-            || feeding.silent().next().is_none()
-            || log == self.own
-            || now.time < feeding.regraft_at
-        {
+        let is_too_soon = now.time < feeding.regraft_at;
+        if bug!(LostFeed) || !feeding.has_pruned_or_idle() || log == self.own || is_too_soon {
             return;
         }
 
         let Some(link) = self.link_to_graft(log, feeding) else { return };
         let Some(state) = self.logs.get_mut(&log) else { return };
         state.feeding.regraft_at = now.time + self.timing.prune_period;
-        state.feeding.unprune(link);
+        state.feeding.graft(link);
 
         // A `Want` whose `to` is below its `from` requests no events. It only makes the peer push.
         let from = state.next;
@@ -276,58 +307,66 @@ impl Broadcast {
         self.send_control(link, Frame::Want(want));
     }
 
-    /// The best of the pruned and idle links that should push a log again, if any should.
+    /// The best pruned or idle link to graft for a log, or `None` if no graft is needed or
+    /// possible.
     fn link_to_graft(&self, log: Log, feeding: &FeedState) -> Option<LinkId> {
-        // A link to another site doesn't count as a feed, since it may only return what this site has sent there.
-        let local_feeds = self
-            .links
-            .keys()
-            .filter(|id| self.can_feed(**id) && !feeding.is_silent(**id) && !self.is_remote(**id));
+        // A link to another site doesn't count as a feed, since it may only send back what this
+        // site has sent there.
+        let local_links = self.links.keys().copied().filter(|id| !self.is_remote(*id));
+        let local_feeds =
+            local_links.filter(|id| self.can_feed(*id) && !feeding.is_pruned_or_idle(*id));
         let needs_feed = local_feeds.count() < self.feeds.max();
 
-        // The carrier between two sites has no substitute, so it is grafted however many feeds there are.
+        // A link to another site that can feed is the carrier. It has no substitute, so it is
+        // grafted however many feeds there are.
         feeding
-            .silent()
+            .pruned_or_idle()
             .filter(|id| self.can_feed(*id) && (needs_feed || self.is_remote(*id)))
             .min_by_key(|id| self.rank(*id, log))
     }
 
-    /// Whether a link is responsive and carries events.
+    /// Whether a link is responsive, and is either within this site or the carrier to another.
     fn can_feed(&self, id: LinkId) -> bool {
         self.links.get(&id).is_some_and(|link| !link.suspect && !link.is_spare())
     }
 
-    /// Ranks a link as a source of a log. Lower is better. The fields are, most important first: whether the link is
-    /// silent, whether it leads to another site, whether the peer only relays the log, the round-trip time in
-    /// microseconds, and the link's ID to break ties.
+    /// Ranks a link as a source of a log. Lower is better, and an unknown link is worst. The fields
+    /// are, most important first:
+    ///
+    /// - whether the peer has stopped responding
+    /// - whether the link leads to another site
+    /// - whether the peer only relays the log, instead of being its author
+    /// - the round-trip time in microseconds
+    /// - the link's ID, to break ties
     #[doc(hidden)]
     pub fn rank(&self, id: LinkId, log: Log) -> (bool, bool, bool, u64, LinkId) {
-        self.links.get(&id).map_or((true, true, true, u64::MAX, id), |link| {
-            (link.suspect, link.is_remote(), !link.is_own(log), link.rtt_micros, id)
-        })
+        let Some(link) = self.links.get(&id) else { return (true, true, true, u64::MAX, id) };
+        let is_relay = !link.is_own(log);
+        (link.suspect, link.is_remote(), is_relay, link.rtt_micros, id)
     }
 
-    /// Replaces the feeds that have stopped responding. Call this after the health of links has changed.
+    /// Replaces the feeds that have stopped responding. Call this after the health of links has
+    /// changed.
     pub fn check_feeds(&mut self, now: Now) {
         let graftable: Vec<Log> = self
             .logs
             .iter()
-            .filter(|(_, state)| state.feeding.silent().next().is_some())
+            .filter(|(_, state)| state.feeding.has_pruned_or_idle())
             .map(|(log, _)| *log)
             .collect();
         for log in graftable {
-            self.regraft(now, log);
+            self.graft_if_needed(now, log);
         }
     }
 
-    /// Applies backpressure to a slow link: drops its queue, stops pushing until it asks, and
-    /// notifies the peer, which then pulls.
-    pub(super) fn overflow(&mut self, link: LinkId) {
-        let Some(slow) = self.links.get_mut(&link) else { return };
-        slow.live_queued = 0;
+    /// Drops the pushed events that are queued for a peer that is too slow, and mutes all logs on
+    /// its link. The peer is sent `Lagging`, and then requests what it missed.
+    pub(super) fn drop_live_queue(&mut self, link: LinkId) {
+        let Some(slow_link) = self.links.get_mut(&link) else { return };
+        slow_link.live_queued = 0;
         let message = format!(
             "slow peer {}: send queue dropped, it will request the missed events",
-            slow.peer.slot
+            slow_link.peer.slot
         );
         self.out.push_back(Output::Log(Severity::Info, message));
 
@@ -342,8 +381,8 @@ impl Broadcast {
         }
     }
 
-    /// Handles a peer's report that it dropped its queue for us. It pushes a log again when we ask,
-    /// which we do once we have nearly caught up.
+    /// Handles a peer's `Lagging`: the peer has dropped its send queue for this server, and pushes
+    /// nothing until it is asked. This server asks for each log once it has nearly caught up.
     pub(super) fn on_lagging(&mut self, link: LinkId) {
         for state in self.logs.values_mut() {
             state.feeding.prune(link);
@@ -353,8 +392,8 @@ impl Broadcast {
         }
     }
 
-    /// Sends a presence frame. This goes through the broadcast layer so that `Have`s can be
-    /// piggybacked on it.
+    /// Sends a presence frame. It goes through the broadcast layer so that pending `Have`
+    /// announcements can travel with it, which is what marking a link as `touched` allows.
     pub fn send_presence(&mut self, links: Vec<LinkId>, frame: Frame) {
         for id in &links {
             if let Some(link) = self.links.get_mut(id) {

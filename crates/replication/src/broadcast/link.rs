@@ -1,4 +1,12 @@
-//! The state of a link to another server, including what that server is known to hold.
+//! The broadcast layer's state of a link to another server, which is called the *peer*.
+//!
+//! A [`Link`] records what the peer is known to hold, what this server has yet to *announce* to the
+//! peer as durable (with a `Have` frame), and how fast and healthy the connection is. It lasts as
+//! long as the connection. The other files of the broadcast layer update its fields directly.
+//!
+//! A link is *slow* if it leads to another site, or if its responses take long. A slow link gets
+//! more time to deliver requested events, because asking again would waste its bandwidth. Of the
+//! links between two sites, only the *carrier* normally carries events. The others are *spares*.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,46 +31,60 @@ const FRAME_TIME_MAX: Duration = Duration::from_secs(30);
 /// One link to another server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Link {
+    /// The server at the other end.
     pub(super) peer: Peer,
+    /// Whether the link stays within this site, or leads to another.
     pub(super) kind: LinkKind,
-    /// Whether it is the link that carries events between two sites.
+    /// Whether the link is the carrier between two sites.
     pub(super) is_carrier: bool,
     /// How long a response may take if no packet is lost.
     pub(super) response_time: Duration,
-    /// Until when requested events may still be on their way, if the link is slow.
+    /// The time until which requested events may still be on their way. Only slow links set it.
     pub(super) busy_until: Time,
-    /// What the peer holds, durably or not, according to its announcements and pushes.
+    /// How many events of each log the peer holds, durably or not, according to what it has
+    /// announced and sent.
     pub(super) has: BTreeMap<Log, u64>,
-    /// Logs whose durable prefix has grown since the last announcement.
+    /// The logs of which more events have become durable here since the last announcement to the
+    /// peer.
     pub(super) unannounced: BTreeSet<Log>,
     /// The deadline for announcing the logs in `unannounced`.
     pub(super) announce_at: Option<Time>,
     /// From this time on, that announcement is sent early if another frame goes to the peer anyway.
     pub(super) piggyback_from: Time,
-    /// The deadline for acknowledging the peer's own log, which it needs to answer its clients.
+    /// The deadline for announcing the peer's own log. The peer needs this acknowledgement to
+    /// answer its clients.
     pub(super) ack_at: Option<Time>,
-    /// Logs that the peer has asked us to push (*grafted*, in Plumtree's terms), but that are not known here yet.
+    /// Logs that the peer has asked us to push (*grafted*, in Plumtree's terms), but that are not
+    /// known here yet.
     pub(super) early_grafts: BTreeSet<Log>,
-    /// Whether the peer has ever dropped its queue for us.
+    /// Whether the peer has ever sent `Lagging`, which says that it dropped its send queue for this
+    /// link and stopped pushing.
     pub(super) lagged: bool,
-    /// Whether a frame is sent, or must be sent, to the peer in this tick. An announcement can travel with it.
+    /// Whether a frame is sent, or must be sent, to the peer in this tick. An announcement can
+    /// travel with it.
     pub(super) touched: bool,
     /// The bytes of pushed events that have not been written to the network yet.
     pub(super) live_queued: usize,
     /// The peer's requests for events.
     pub(super) serving: ServeQueue,
-    /// Whether the peer is silent. Repair asks the nearest peers first and silent ones last.
+    /// Whether the peer has stopped responding. Such a peer is the last to be asked for missing
+    /// events.
     pub(super) suspect: bool,
+    /// The round-trip time. Nearer peers are asked for missing events first.
     pub(super) rtt_micros: u64,
     /// Whether the peer has announced everything that it holds.
     pub(super) has_announced: bool,
-    /// Whether the peer was told that its disk holds less than it announced.
+    /// Whether this server has told the peer that the peer's disk holds less than it once
+    /// announced.
     pub(super) accused: bool,
-    /// The last digest sent to the peer, and the vector that it summarizes.
+    /// The hash in the last `Digest` sent to the peer, and this disk's vector at that time. If the
+    /// peer sends the same hash, its disk holds that vector.
     pub(super) pending_digest: Option<(u64, Arc<Vector>)>,
-    /// The parts of the peer's full vector received so far.
+    /// The part of the peer's full vector that has arrived so far. A long vector takes several
+    /// frames.
     pub(super) vector: BTreeMap<Log, u64>,
-    /// What the peer still has to confirm, if links are lossy.
+    /// What the peer still has to confirm. Only links that lose frames silently use this (see
+    /// `lossy.rs`).
     #[cfg(any(test, feature = "models"))]
     pub(super) proof: Confirmation,
 }
@@ -78,25 +100,32 @@ impl Link {
         self.is_remote() && !self.is_carrier
     }
 
-    /// How long a frame of events may take to arrive. This is zero for a fast link, where repeating a request costs
-    /// little.
+    /// How long a frame of events may take to arrive. This is zero for a fast link, where repeating
+    /// a request costs little.
     pub(super) fn frame_time(&self) -> Duration {
-        match self.response_time {
-            _ if self.is_remote() => FRAME_TIME_MAX,
-            time if time >= SLOW_FROM => (time * RESPONSE_TIMES_PER_FRAME).min(FRAME_TIME_MAX),
-            _ => Duration::ZERO,
+        if self.is_remote() {
+            FRAME_TIME_MAX
+        } else if self.response_time >= SLOW_FROM {
+            (self.response_time * RESPONSE_TIMES_PER_FRAME).min(FRAME_TIME_MAX)
+        } else {
+            Duration::ZERO
         }
     }
 
-    /// Gives a slow link the time for one more frame. Call this when events are requested from it, and when they arrive.
-    pub(super) fn set_busy(&mut self, now: Time) {
-        let frame_time = self.frame_time();
-        if !frame_time.is_zero() {
-            self.busy_until = now + frame_time;
+    /// Whether the link is slow, so that its frames of events get extra time to arrive.
+    pub(super) fn is_slow(&self) -> bool {
+        !self.frame_time().is_zero()
+    }
+
+    /// Gives a slow link the time for one more frame. Call this when events are requested from it,
+    /// and when they arrive.
+    pub(super) fn expect_frame(&mut self, now: Time) {
+        if self.is_slow() {
+            self.busy_until = now + self.frame_time();
         }
     }
 
-    /// Whether the peer is the origin of the log.
+    /// Whether the log is the peer's own, which means that the peer is its author.
     pub(super) fn is_own(&self, log: Log) -> bool {
         self.peer.origin == log.origin
     }
@@ -106,6 +135,7 @@ impl Link {
         self.has.get(&log).copied().unwrap_or(0)
     }
 
+    /// Records that the peer holds at least the first `upto` events of a log.
     pub(super) fn raise_has(&mut self, log: Log, upto: u64) {
         let has = self.has.entry(log).or_insert(0);
         *has = upto.max(*has);

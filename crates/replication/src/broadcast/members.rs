@@ -1,4 +1,12 @@
-//! What the roster protocol reads and changes in the broadcast layer.
+//! The broadcast layer's interface for the roster protocol in `node/membership`.
+//!
+//! That protocol decides which servers are members and voters. It passes each new roster to the
+//! broadcast layer, which counts quorums by it and stores it. Before a change of voters completes,
+//! the protocol must know what each server holds and whether its disk can be trusted, so most of
+//! the other methods here are accessors.
+//!
+//! The *holder* of a server name is the newest disk that uses the name. A disk is *rolled back* if
+//! it holds fewer events than it once announced.
 
 use std::sync::Arc;
 
@@ -19,41 +27,47 @@ impl Broadcast {
         &self.members
     }
 
-    /// Counts quorums by this roster from now on. Each member's disk becomes the holder of its server name, whichever
-    /// disk held it before.
+    /// Counts quorums by the roster in `view` from now on. Each member's disk becomes the holder of
+    /// its server name, whichever disk held it before.
     pub(crate) fn set_view(&mut self, view: &ClusterView) {
         self.members = Members::of(self.members.me.clone(), view);
 
         // A site without a vote fetches a file only when one of its users reads it.
-        let is_at_site_without_vote =
-            !view.may_vote(self.server) && !self.members.counts(&self.members.me);
+        let is_voter = self.members.counts(&self.members.me);
+        let is_at_site_without_vote = !view.may_vote(self.server) && !is_voter;
         self.files.set_on_demand(is_at_site_without_vote);
 
         for member in &view.roster.members {
-            let is_new_disk =
-                self.name_holders.get(&member.name).is_none_or(|old| old.server != member.disk);
+            let holder = self.name_holders.get(&member.name);
+            let is_new_disk = holder.is_none_or(|holder| holder.server != member.disk);
             if is_new_disk {
+                // The disk's protocol version is unknown until it links. But a server that joins
+                // through a roster has at least the version that introduced rosters.
+                let minor_version = (member.stage == Stage::Joining).then_some(ROSTERS_FROM);
                 self.set_holder(NameHolder {
                     slot: member.name.clone(),
                     server: member.disk,
                     generation: member.generation,
-                    // A server that joins through a roster is at least of the version that introduced rosters.
-                    minor: (member.stage == Stage::Joining).then_some(ROSTERS_FROM),
+                    minor: minor_version,
                 });
             }
         }
     }
 
-    /// Makes the next write store the roster before everything else. Otherwise a crash could lose the roster, but keep
-    /// the counts of peer disks that were received after it.
-    pub(crate) fn save_roster(&mut self, state: Arc<StoredRoster>) {
-        self.writing.next.roster = Some(state);
+    /// Makes the next write store the roster. The store writes it before the rest of the batch.
+    /// Otherwise a crash could lose the roster, but keep peers' acknowledgements that arrived after
+    /// it.
+    pub(crate) fn save_roster(&mut self, roster: Arc<StoredRoster>) {
+        self.writing.next.roster = Some(roster);
     }
 
-    /// Forgets what the other disks hold, so that holding less is not taken for a rollback.
+    /// Forgets what the peers' disks have announced, and which of them were rolled back. A disk
+    /// that now holds less is then not taken for rolled back. This is for a server that is joining,
+    /// and for the survivors of a recovery.
     pub(crate) fn forget_peer_disks(&mut self) {
         for (server, logs) in std::mem::take(&mut self.disks) {
             for log in logs.into_keys() {
+                // Overwrite the stored number of events too.
                 self.writing.count_disk(server, log, 0);
             }
         }
@@ -77,25 +91,28 @@ impl Broadcast {
         self.rolled_back.contains(&disk)
     }
 
-    /// Whether a link has been silent for a while, or is down.
+    /// Whether a link's peer has stopped responding, or the link is down.
     pub(crate) fn is_suspect(&self, link: LinkId) -> bool {
         self.links.get(&link).is_none_or(|link| link.suspect)
     }
 
-    /// Everything that a peer has announced or pushed.
+    /// The events that a peer is known to hold, because it has announced or sent them.
     pub(crate) fn claimed_by(&self, link: LinkId) -> Vector {
         let has = self.links.get(&link).into_iter().flat_map(|link| &link.has);
         has.map(|(log, upto)| (*log, *upto)).collect()
     }
 
+    /// The logs in which two different events were seen with the same sequence number.
     pub(crate) fn forked_logs(&self) -> Vec<Log> {
         self.logs.iter().filter(|(_, state)| state.forked).map(|(log, _)| *log).collect()
     }
 
+    /// Whether all events that this run has written are on its disk.
     pub(crate) fn is_own_log_durable(&self) -> bool {
         self.durable.upto(self.own) == self.held_of(self.own)
     }
 
+    /// Emits a message for the operator. This has nothing to do with the logs of events.
     pub(crate) fn log(&mut self, severity: Severity, message: String) {
         self.out.push_back(Output::Log(severity, message));
     }

@@ -1,9 +1,17 @@
-//! The broadcast layer without a clock, for model checkers that explore every interleaving.
+//! The broadcast layer without a clock, for the model checkers in `simulations`, which explore
+//! every interleaving of steps.
 //!
 //! Deadlines and ages would make every instant a separate state. Here time stands still, and the
-//! checker may fire any armed timer at any point ([`Broadcast::expire`]). After each step,
-//! [`Broadcast::forget_time`] removes times, counters and random state. This covers all clock
+//! checker may fire any armed timer at any point ([`Broadcast::expire`]). This covers all clock
 //! speeds at once, but does not model durations or time-based limits such as one prune per second.
+//!
+//! The checker skips states that equal one it has seen. The `forget_` methods make more states
+//! equal, by removing details that can't affect later steps, such as times and statistics. The
+//! other methods are queries, which the checker uses to test invariants and to skip orders of steps
+//! that make no difference.
+//!
+//! A *disk count* is the number of a log's events that a peer has announced as being on its disk. A
+//! *digest* is a hash of everything on a disk, which servers compare to detect differences.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,21 +26,21 @@ use super::{Broadcast, BroadcastStats, LogState};
 use crate::config::InitialPush;
 use crate::store::Batch;
 
-/// Later than every moment.
+/// The deadline of every armed timer between steps. It never comes by itself.
 const LATER: Time = Time::from_micros(u64::MAX);
 
 /// A timer that is armed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// Events of this log are missing or were requested.
+    /// Requests the missing events of this log, or retries such a request.
     Repair(Log),
-    /// An announcement is due on this link.
+    /// Announces newly durable events on this link.
     Announce(LinkId),
-    /// A digest is due on this link.
+    /// Sends a digest on this link.
     Digest(LinkId),
 }
 
-/// Whether a server may restart and read what its disk records about peers.
+/// Whether a server may still restart. Only a restart reads the stored disk counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Restarts {
     /// The server may restart.
@@ -41,12 +49,12 @@ pub enum Restarts {
     Never,
 }
 
-/// How little a frame would change if it were handled.
+/// To what extent a frame is redundant, because its receiver already has the events that it names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Redundancy {
-    /// It changes only what is counted for the sender's disk.
+    /// Handling the frame can change only the sender's disk counts.
     ExceptDiskCount,
-    /// It changes nothing.
+    /// Handling the frame changes nothing.
     Total,
 }
 
@@ -81,15 +89,22 @@ impl Broadcast {
         }
     }
 
-    /// A generator whose first draw makes the digest timer pick this link, which is otherwise chosen at random.
+    /// A generator whose first draw makes the digest timer pick this link, which is otherwise
+    /// chosen at random.
     fn rng_that_picks(&self, link: LinkId) -> Rng {
         let link_count = self.links.len() as u64;
         let index = self.links.keys().position(|id| *id == link);
-        let picks_link = |rng: &Rng| index == usize::try_from(rng.clone().below(link_count)).ok();
+        let picks_link = |rng: &Rng| {
+            let first_draw = rng.clone().below(link_count);
+            usize::try_from(first_draw).ok() == index
+        };
+
+        // Try one seed after another.
         (0..).map(Rng::new).find(picks_link).unwrap_or(Rng::new(0))
     }
 
-    /// Sets every deadline to "later" and every age to its rank, and resets the statistics and token numbers. States
+    /// Moves every deadline to the end of time, replaces the feeds' ages with their order, and
+    /// resets the random generator, the statistics and the numbering of disk operations. States
     /// that differ only in these then compare equal.
     pub fn forget_time(&mut self) {
         for state in self.logs.values_mut() {
@@ -108,7 +123,8 @@ impl Broadcast {
         self.rng = Rng::new(0);
         self.counts = BroadcastStats::default();
 
-        // Tokens only need to differ from those that are still in use.
+        // Restart the numbering of reads and writes. A new token only needs to differ from those
+        // that are still in use.
         if self.reads.is_empty() {
             self.last_read = 0;
         }
@@ -119,8 +135,9 @@ impl Broadcast {
         }
     }
 
-    /// Forgets a peer's holdings that are also held here. They are never requested or pushed again,
-    /// so only the roster protocol's marks depend on them.
+    /// Forgets what a peer holds of a log, unless that is more than this server holds. Such events
+    /// are never requested or pushed again. Only changes of the roster depend on this knowledge, so
+    /// a model of those must not call this.
     pub fn forget_shared_holdings(&mut self) {
         for link in self.links.values_mut() {
             let held = |log: &Log| self.logs.get(log).map_or(0, LogState::held);
@@ -130,13 +147,13 @@ impl Broadcast {
 
     /// Removes state that no later step of the cluster depends on:
     ///
-    /// - Which links push a log, if all servers may do so, since no feed is then surplus. A link
-    ///   that is gone stays listed, so that it would be detected.
-    /// - The order in which peer disks were counted since the last batch. Each row is written once.
-    /// - The disk counts in upcoming batches, for a server that never restarts. Only startup reads
-    ///   them.
-    /// - The arrival order of events from different logs within one batch, unless they belong to
-    ///   one message. They are written together.
+    /// - Which links are feeds, if [every link may be one](Self::has_feeds_for_all). A feed whose
+    ///   link is gone stays listed, so that the checker detects it.
+    /// - The order of the disk counts in unwritten batches, and all but the newest count for each
+    ///   disk and log.
+    /// - All disk counts in unwritten batches, for a server that never restarts.
+    /// - The order in which events of different logs arrived within one batch, since they are
+    ///   written together. The order is kept if two of the events are the same message.
     ///
     /// Call this after [`Self::forget_time`].
     pub fn forget_redundant(&mut self, restarts: Restarts) {
@@ -168,60 +185,64 @@ impl Broadcast {
         self.links.get(&link).is_some_and(|link| link.pending_digest.is_some())
     }
 
-    /// Forgets the counts for an unlinked server's disk where that disk still holds the events. On
-    /// relinking it announces everything, and only a value below the count would matter.
-    pub fn forget_counted(&mut self, server: ServerId, is_there: impl Fn(Log, u64) -> bool) {
+    /// Forgets those disk counts of an unlinked server that are still correct. `is_on_disk(log,
+    /// upto)` says whether that server's disk really has the first `upto` events of the log.
+    ///
+    /// When the server links again, it announces everything. An old count then only matters if it
+    /// reveals that the disk has lost events.
+    pub fn forget_counted(&mut self, server: ServerId, is_on_disk: impl Fn(Log, u64) -> bool) {
         let Some(disk) = self.disks.get_mut(&server) else { return };
-        disk.retain(|log, upto| !is_there(*log, *upto));
+        disk.retain(|log, upto| !is_on_disk(*log, *upto));
         if disk.is_empty() {
             self.disks.remove(&server);
         }
     }
 
-    /// Whether anything is counted for the disk of a server.
+    /// Whether this server has any disk count for the disk `server`.
     pub fn counts_for(&self, server: ServerId) -> bool {
         self.disks.contains_key(&server)
     }
 
-    /// The last event of each log that waits here for its predecessors.
+    /// The logs that have events waiting for their predecessors, each with the sequence number of
+    /// the last such event.
     pub fn buffered(&self) -> impl Iterator<Item = (Log, u64)> {
-        let last = |state: &LogState| state.buffer.last_key_value().map(|(seq, _)| *seq);
-        self.logs.iter().filter_map(move |(log, state)| Some((*log, last(state)?)))
+        let last_buffered = |state: &LogState| state.buffer.last_key_value().map(|(seq, _)| *seq);
+        self.logs.iter().filter_map(move |(log, state)| Some((*log, last_buffered(state)?)))
     }
 
-    /// What the next announcement on a link will report for each log.
+    /// The logs in a link's next announcement, each with its number of durable events.
     pub fn unannounced(&self, link: LinkId) -> impl Iterator<Item = (Log, u64)> {
         let logs = self.links.get(&link).into_iter().flat_map(|link| &link.unannounced);
         logs.map(|log| (*log, self.durable.upto(*log)))
     }
 
-    /// Whether a log is known and this many events of it are here.
+    /// Whether a log is known and its first `upto` events are here, durably or not.
     pub fn holds(&self, log: Log, upto: u64) -> bool {
         self.logs.get(&log).is_some_and(|state| upto <= state.held())
     }
 
-    /// Whether every link of every server may be a feed, so that it does not matter who pushes or
-    /// over how many hops.
+    /// Whether all of a server's peers push from the start, and all may remain its feeds. It then
+    /// does not matter who pushes, or over how many hops.
     pub fn has_feeds_for_all(&self) -> bool {
-        self.start == InitialPush::Flooded
-            && self.members.all.len() <= self.feeds.max().saturating_add(1)
+        let peer_count = self.members.all.len().saturating_sub(1);
+        self.start == InitialPush::Flooded && peer_count <= self.feeds.max()
     }
 
-    /// How little a frame would change, whenever it arrives and whatever precedes it. `None` means that it may
-    /// contain new information, apart from what is counted for the sender's disk.
+    /// To what extent a frame from `link` is redundant, whether it arrives now or after any other
+    /// steps. Returns `None` if the frame may change more than the sender's disk counts.
     pub fn redundancy(&self, link: LinkId, frame: &Frame) -> Option<Redundancy> {
         match frame {
             Frame::Events(events) if self.has_feeds_for_all() => {
-                let last = events.base + events.events.len() as u64 - 1;
-                self.holds(events.log, last).then_some(Redundancy::Total)
+                let last_seq = events.base + events.events.len() as u64 - 1;
+                self.holds(events.log, last_seq).then_some(Redundancy::Total)
             }
             Frame::Have(haves) | Frame::Vector(haves) => {
                 if !haves.haves.iter().all(|have| self.holds(have.log, have.upto)) {
                     return None;
                 }
 
-                let disk = self.links.get(&link).and_then(|link| self.disks.get(&link.peer.server));
-                let counted = |log| disk.and_then(|disk| disk.get(&log)).copied().unwrap_or(0);
+                let sender_disk = self.links.get(&link).map(|link| link.peer.server);
+                let counted = |log: Log| sender_disk.map_or(0, |disk| self.disk_count(disk, log));
                 let raises_count = haves.haves.iter().any(|have| have.upto > counted(have.log));
 
                 // A full vector can also lower what is counted.
@@ -232,27 +253,33 @@ impl Broadcast {
         }
     }
 
-    /// Whether a log is pushed on a link, as far as the peer's requests decide that.
+    /// Whether this server is willing to push a log to a link: the log is known, and pushing it
+    /// there has not been stopped.
     pub fn pushes(&self, link: LinkId, log: Log) -> bool {
         self.logs.get(&log).is_some_and(|state| !state.feeding.is_muted(link))
     }
 
-    /// Whether a link was told not to push a log.
+    /// Whether a link's peer has stopped pushing a log to this server, usually because it was sent
+    /// `Prune`.
     pub fn is_pruned(&self, link: LinkId, log: Log) -> bool {
         self.logs.get(&log).is_some_and(|state| state.feeding.is_pruned(link))
     }
 
-    /// Whether a link is assumed not to push a log, because it was pruned or the plan says so.
+    /// Whether this server expects no pushes of a log from a link, because the link was pruned or
+    /// the initial plan of feeds leaves it out.
     pub fn declines(&self, link: LinkId, log: Log) -> bool {
-        self.logs.get(&log).is_some_and(|state| state.feeding.is_silent(link))
+        self.logs.get(&log).is_some_and(|state| state.feeding.is_pruned_or_idle(link))
     }
 }
 
-/// Removes the differences between batches that no later step depends on. See [`Broadcast::forget_redundant`].
+/// Removes the differences between batches that no later step depends on. See
+/// [`Broadcast::forget_redundant`].
 fn normalize_batch(batch: &mut Batch, restarts: Restarts) {
+    // Two servers may accept the same message. The order of those two events matters.
     let messages: BTreeSet<_> = batch.entries.iter().map(|entry| entry.event.identity()).collect();
     let are_messages_distinct = messages.len() == batch.entries.len();
     if are_messages_distinct {
+        // The sort is stable, so each log's events stay in order.
         batch.entries.sort_by_key(|entry| entry.log);
     }
 

@@ -1,12 +1,16 @@
-//! Answers a peer's `Want`, which is its request for a range of one log's events.
+//! Answers a peer's `Want`, which requests a range of one log's events. A `Want` can also ask this
+//! server to push the log from now on, which is called a *graft*.
 //!
-//! Recent events come from memory and older ones from disk, so a cache miss cannot lose a request. (iroh and corrosion
-//! drop a request whose events have left their cache.)
+//! The response is a series of `Range` frames. Recent events come from memory and older ones from
+//! disk, so a request is answered even if its events have left the cache.
 //!
-//! Each link gets one response at a time, of up to one *window*, which is `Limits::range_window_bytes`. The link's other
-//! requests wait in a queue with one entry per log. Nothing is sent while a full window is waiting for the network.
+//! Each link gets one response at a time, and its other requests wait in a queue. A response ends
+//! after about one *window* of bytes (`Limits::range_window_bytes`), and the peer must then ask for
+//! the rest. Nothing more is sent while a full window is waiting for the network. To *pump* a link
+//! is to send it as much as these limits allow.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use chatty_protocol::bugs::bug;
@@ -19,31 +23,33 @@ use super::{Broadcast, Entry, Frame, Output};
 use crate::io::Severity;
 use crate::store::{Query, Rows};
 
-/// The maximum number of unknown logs that one link may ask to have pushed: as many as a mesh has
-/// servers. Further logs are requested again once they are announced.
+/// The maximum number of grafts that are remembered per link for logs that are not known here yet.
+/// Further grafts are ignored. The peer requests those logs again once they are announced.
 const EARLY_GRAFTS_MAX: usize = 1024;
 /// The maximum bytes of events read from disk or memory at once, for several frames.
 const READ_BYTES_MAX: usize = 256 * 1024;
 
-/// The requests of one link.
+/// The requests that one link's peer has sent, and the progress of answering them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct ServeQueue {
-    /// Unanswered requests, as `(from, to)`.
-    pub(super) queue: BTreeMap<Log, (u64, u64)>,
+    /// The sequence numbers that are requested of each log. A new request for a log replaces the
+    /// queued one.
+    pub(super) queue: BTreeMap<Log, RangeInclusive<u64>>,
     /// The response that is in progress.
-    active: Option<ActiveRange>,
+    active: Option<Response>,
     /// The bytes of responses that are still waiting for the network.
     queued_bytes: usize,
 }
 
-/// A request that is being answered.
+/// A response that is being sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct ActiveRange {
+struct Response {
     log: Log,
     /// The sequence number of the next event to send.
     next: u64,
     /// The sequence number of the last event to send.
     to: u64,
+    /// The size of the events that this response has sent so far.
     sent_bytes: usize,
     /// Whether the response is waiting for a read from disk.
     is_reading: bool,
@@ -59,11 +65,13 @@ impl ServeQueue {
         self.active.is_some() || !self.queue.is_empty()
     }
 
-    /// Returns the response in progress. If there is none, the next request in the queue starts one.
-    fn resume_or_start(&mut self) -> Option<ActiveRange> {
+    /// Returns a copy of the response in progress, after starting one for a queued request if
+    /// necessary. Returns `None` if there is nothing to answer.
+    fn resume_or_start(&mut self) -> Option<Response> {
         if self.active.is_none() {
-            let (log, (next, to)) = self.queue.pop_first()?;
-            self.active = Some(ActiveRange { log, next, to, sent_bytes: 0, is_reading: false });
+            let (log, requested) = self.queue.pop_first()?;
+            let (next, to) = requested.into_inner();
+            self.active = Some(Response { log, next, to, sent_bytes: 0, is_reading: false });
         }
         self.active
     }
@@ -78,8 +86,8 @@ impl Broadcast {
         }
 
         let Some(state) = self.logs.get_mut(&log) else {
-            // Either an earlier run of this server claimed the log, or the peer linked to the log's
-            // origin before this server did.
+            // The log is unknown here. Either an earlier run of this server announced it, or the
+            // peer linked to the log's author before this server did.
             if push == Push::Start {
                 self.remember_early_graft(link, log);
             }
@@ -87,23 +95,24 @@ impl Broadcast {
         };
 
         if push == Push::Start && !bug!(UnmarkedGraft) {
+            // Push the log to this peer from now on.
             state.feeding.unmute(link);
         }
 
-        // A peer that lacks nothing yet names an empty range. A forked log is no longer replicated.
+        // A request with an empty range is only a graft. A forked log is not served.
         if to < from || state.forked {
             return Ok(());
         }
 
         let to = to.min(state.held());
         if let Some(requester) = self.links.get_mut(&link) {
-            requester.serving.queue.insert(log, (from, to));
+            requester.serving.queue.insert(log, from..=to);
         }
         self.pump(link);
         Ok(())
     }
 
-    /// Remembers a *graft*, which is a peer's request to have a log pushed, until the log is known here.
+    /// Remembers a peer's graft of a log that is not known here yet.
     fn remember_early_graft(&mut self, link: LinkId, log: Log) {
         if let Some(requester) = self.links.get_mut(&link)
             && requester.early_grafts.len() < EARLY_GRAFTS_MAX
@@ -112,7 +121,7 @@ impl Broadcast {
         }
     }
 
-    /// Continues serving every link whose window has room.
+    /// Pumps every link that has unanswered requests.
     pub(super) fn pump_all(&mut self) {
         let requesters: Vec<LinkId> = self
             .links
@@ -125,7 +134,8 @@ impl Broadcast {
         }
     }
 
-    /// Answers a link's requests until none is left, its window is full, or a response has to wait for the disk.
+    /// Answers a link's requests until none is left, its window is full, or a response has to wait
+    /// for the disk.
     pub(super) fn pump(&mut self, id: LinkId) {
         let window = self.limits.range_window_bytes;
         loop {
@@ -133,67 +143,75 @@ impl Broadcast {
             if link.serving.queued_bytes >= window {
                 return;
             }
-            let Some(active) = link.serving.resume_or_start() else { return };
-            if active.is_reading {
+            let Some(response) = link.serving.resume_or_start() else { return };
+            if response.is_reading {
                 return;
             }
 
-            if active.next > active.to {
-                // None of the range is stored here.
-                self.send_range(id, active, &[]);
+            if response.next > response.to {
+                // This server holds none of the requested events, so it sends an empty response.
+                self.send_range(id, response, &[]);
                 continue;
             }
 
-            let window_left = window.saturating_sub(active.sent_bytes).max(1);
+            let window_left = window.saturating_sub(response.sent_bytes).max(1);
             let bytes_max = READ_BYTES_MAX.min(window_left);
-            match self.in_memory(active, bytes_max) {
-                Some(entries) => self.send_range(id, active, &entries),
-                None => self.read_range(id, active, bytes_max),
+            match self.cached_entries(response, bytes_max) {
+                Some(entries) => self.send_range(id, response, &entries),
+                // This sets `is_reading`, which ends the loop.
+                None => self.read_range(id, response, bytes_max),
             }
         }
     }
 
-    /// The next events of a response, up to `bytes_max`, or `None` if the first of them is no longer in memory.
-    fn in_memory(&self, active: ActiveRange, bytes_max: usize) -> Option<Vec<Entry>> {
-        let tail = &self.logs.get(&active.log)?.tail;
-        let first_cached = tail.front()?.event.seq;
-        let skip = usize::try_from(active.next.checked_sub(first_cached)?).ok()?;
+    /// The next events of a response, up to `bytes_max`, or `None` if the first of them is no
+    /// longer in memory.
+    fn cached_entries(&self, response: Response, bytes_max: usize) -> Option<Vec<Entry>> {
+        let tail = &self.logs.get(&response.log)?.tail;
+        let first_cached_seq = tail.front()?.event.seq;
+        let start_index = usize::try_from(response.next.checked_sub(first_cached_seq)?).ok()?;
 
-        // Even empty events have a cost, so more than this many can't fit and need not be cloned.
+        // Every event counts as at least `EVENT_OVERHEAD_BYTES`, so more than this many can't fit
+        // and need not be cloned.
         let events_max = bytes_max / EVENT_OVERHEAD_BYTES + 1;
         let entries: Vec<Entry> = tail
             .iter()
-            .skip(skip)
-            .take_while(|entry| entry.event.seq <= active.to)
+            .skip(start_index)
+            .take_while(|entry| entry.event.seq <= response.to)
             .take(events_max)
             .cloned()
             .collect();
-        chunks(&entries, bytes_max).next().map(<[Entry]>::to_vec)
+
+        let fitting = chunks(&entries, bytes_max).next()?;
+        Some(fitting.to_vec())
     }
 
     /// Asks the disk for the next events of a response. They arrive in [`Self::read_done`].
-    fn read_range(&mut self, id: LinkId, active: ActiveRange, bytes_max: usize) {
-        // Even tokens tell the core that a read belongs to the broadcast layer.
+    fn read_range(&mut self, id: LinkId, response: Response, bytes_max: usize) {
+        // The broadcast layer's tokens are even numbers, which is how the core routes their results
+        // here.
         self.last_read += 2;
         let token = ReadToken(self.last_read);
         self.reads.insert(token, id);
         if let Some(link) = self.links.get_mut(&id) {
-            link.serving.active = Some(ActiveRange { is_reading: true, ..active });
+            link.serving.active = Some(Response { is_reading: true, ..response });
         }
 
-        let ActiveRange { log, next: from, to, .. } = active;
+        let Response { log, next: from, to, .. } = response;
         self.out.push_back(Output::Read(token, Query::Events { log, from, to, bytes_max }));
     }
 
-    /// Handles a completed read of the broadcast layer.
+    /// Continues the response that was waiting for this read from disk. If the read failed, the
+    /// response ends with an empty frame.
     pub fn read_done(&mut self, token: ReadToken, rows: Rows) {
         let Some(id) = self.reads.remove(&token) else { return };
         let Some(link) = self.links.get_mut(&id) else { return };
-        let Some(active) = link.serving.active else { return };
-        let active = ActiveRange { is_reading: false, ..active };
+        let Some(response) = link.serving.active else { return };
+        let response = Response { is_reading: false, ..response };
 
         let entries = match rows {
             Rows::Events(entries) => entries,
+            // These are the results of other kinds of queries, or have no events.
             Rows::Page(..)
             | Rows::Since(_)
             | Rows::TooFar(_)
@@ -209,40 +227,42 @@ impl Broadcast {
             | Rows::Scrubbed(_) => Vec::new(),
             Rows::Failed(error) => {
                 let message =
-                    format!("could not read log {} from {}: {error}", active.log, active.next);
+                    format!("could not read log {} from {}: {error}", response.log, response.next);
                 self.out.push_back(Output::Log(Severity::Error, message));
                 Vec::new()
             }
         };
 
-        self.send_range(id, active, &entries);
+        self.send_range(id, response, &entries);
         self.pump(id);
     }
 
-    /// Sends entries of a response, one frame per chunk. Without entries, it sends an empty frame that ends the response.
-    fn send_range(&mut self, id: LinkId, mut active: ActiveRange, entries: &[Entry]) {
+    /// Sends entries of a response, one frame per chunk. Without entries, it sends an empty frame
+    /// that ends the response.
+    fn send_range(&mut self, id: LinkId, mut response: Response, entries: &[Entry]) {
         let window = self.limits.range_window_bytes;
-        let mut pieces = chunks(entries, EVENTS_BYTES_MAX);
-        let first_or_empty = pieces.next().unwrap_or_default();
+        let mut remaining = chunks(entries, EVENTS_BYTES_MAX);
+        let first_or_empty = remaining.next().unwrap_or_default();
 
-        for piece in std::iter::once(first_or_empty).chain(pieces) {
-            let cost: usize = piece.iter().map(|entry| entry.event.cost()).sum();
-            let base = active.next;
-            active.next += piece.len() as u64;
-            active.sent_bytes += cost;
-            let done = piece.is_empty() || active.next > active.to || active.sent_bytes >= window;
+        for chunk in std::iter::once(first_or_empty).chain(remaining) {
+            let cost: usize = chunk.iter().map(|entry| entry.event.cost()).sum();
+            let base = response.next;
+            response.next += chunk.len() as u64;
+            response.sent_bytes += cost;
+            let done =
+                chunk.is_empty() || response.next > response.to || response.sent_bytes >= window;
 
             let Some(link) = self.links.get_mut(&id) else { return };
-            link.serving.active = if done { None } else { Some(active) };
+            link.serving.active = if done { None } else { Some(response) };
             link.serving.queued_bytes += cost;
-            link.touched = true;
-            self.counts.range_sends += piece.len() as u64;
+            link.touched = true; // An announcement can travel with this frame.
+            self.counts.range_sends += chunk.len() as u64;
 
             let frame = Arc::new(Frame::Range(Range {
-                log: active.log,
+                log: response.log,
                 base,
-                events: piece.iter().map(|entry| entry.event.clone()).collect(),
-                chain: piece.last().map_or(0, |entry| entry.chain),
+                events: chunk.iter().map(|entry| entry.event.clone()).collect(),
+                chain: chunk.last().map_or(0, |entry| entry.chain),
                 done,
             }));
             let class = Class::CatchUp;
