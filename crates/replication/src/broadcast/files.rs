@@ -1,11 +1,20 @@
-//! The file ledger: which files exist, and which servers hold them whole.
+//! The file ledger: which attached files exist, and which servers hold them.
 //!
-//! A file is *live* while its message is in a timeline on this disk. It is *whole* on a server once all of its bytes
-//! are synced to that server's disk.
+//! Each file belongs to one message, and is identified by that message's `Identity` or by the
+//! shorter `FileKey`. A file is *live* while its message is in a timeline on this disk. It is
+//! *whole* on a server once all of its bytes are synced to that server's disk.
 //!
-//! The ledger never sees the bytes. The driver stores and transfers them, reports which files are whole on this disk,
-//! and asks the ledger what to fetch. Each server also announces its whole files to its peers on the control stream:
-//! all of them on a new link, and then the changes. These *claims* are forgotten when the link goes down.
+//! The ledger never sees the bytes. The driver, which does the server's I/O, stores and transfers
+//! them. It reports which files are whole on this disk, and asks the ledger what to fetch. The core
+//! asks the ledger how much space is used, to enforce the storage limits.
+//!
+//! Each server announces its whole files to its peers: all of them on a new link, and then the
+//! changes. These *claims* are forgotten when the link goes down.
+//!
+//! A file should cross between two sites only once. It is therefore fetched within this site if
+//! possible, then over the *carrier*, which is the link that the sites have chosen, and only as a
+//! last resort over a *spare* link. A site without a vote fetches from other sites only *on
+//! demand*, when a user reads the file.
 //!
 //! - `files/claims.rs`: announcing files to the peers
 //! - `files/copies.rs`: counting copies
@@ -32,15 +41,15 @@ use crate::store::files::FileRow;
 
 /// How often an upload in progress is announced.
 const UPLOAD_REPEAT: Duration = Duration::from_secs(2);
-/// An upload counts as in progress for this long after a piece arrived. A piece takes a minute at
-/// 70 kbit/s.
+/// An upload counts as in progress for this long after it was last announced. Files travel in
+/// pieces of 512 KiB, and a piece takes a minute at 70 kbit/s.
 const UPLOAD_LASTS: Duration = Duration::from_secs(60);
 
-/// How long the server that has this site's carrier link gets to fetch a piece from another site. After that, this
-/// server fetches over its own spare links.
+/// How long spare links stay unused after the last sign that files are crossing, or about to cross,
+/// over the carrier. The carrier may belong to another server of this site.
 const SPARE_AFTER: Duration = Duration::from_mins(10);
 
-/// What one server holds.
+/// The files that one server holds whole or is receiving from clients.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 struct Holdings {
     /// The files that are whole on its disk.
@@ -55,6 +64,7 @@ impl Holdings {
         self.uploads.get(&key).is_some_and(|at| now.since(*at) < UPLOAD_LASTS)
     }
 
+    /// Applies the server's claims, and forgets the uploads that have completed or stalled.
     fn apply(&mut self, now: Time, claims: &FileClaims) {
         self.whole.extend(&claims.whole);
         for key in &claims.gone {
@@ -66,8 +76,30 @@ impl Holdings {
     }
 }
 
+/// A linked server, and what it has claimed.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct PeerFiles {
+    peer: Peer,
+    holdings: Holdings,
+}
+
+/// A file whose message is in a timeline on this disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct LiveFile {
+    message: Identity,
+    /// The file's declared size, and the event of its message.
+    row: FileRow,
+}
+
+/// A file that already counts towards the storage limits, although its message is not on disk yet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct Reservation {
+    uploader: AccountId,
+    bytes: u64,
+}
+
 /// The kind of link over which a file can be fetched.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Route {
     /// A link within this site.
     Local,
@@ -95,7 +127,7 @@ pub struct WantedFile {
 pub struct FileTotals {
     /// The number of files, including incomplete ones.
     pub files: usize,
-    /// Their declared size.
+    /// Their total size, as declared in their messages.
     pub bytes: u64,
     /// How many of them this server lacks, although a linked server holds them whole.
     pub to_fetch: usize,
@@ -118,49 +150,56 @@ pub struct Usage {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct FileLedger {
     /// The files whose messages are in a timeline on this disk.
-    live: BTreeMap<FileKey, (Identity, FileRow)>,
-    /// The same files, by conversation and time.
+    live: BTreeMap<FileKey, LiveFile>,
+    /// The messages of the live files, in order of conversation and time.
     by_room: BTreeSet<(RoomId, MessageRef)>,
     /// The live files that are not whole here.
     missing: BTreeSet<FileKey>,
-    /// Each account's live files in each conversation.
+    /// The number and size of each account's live files in each conversation.
     usage: BTreeMap<(AccountId, RoomId), Usage>,
     /// The declared size of all live files.
     total_bytes: u64,
-    /// The account and size of each file whose message is in this server's log but not on disk yet, by sequence number.
-    reserved: BTreeMap<u64, (AccountId, u64)>,
+    /// The files whose messages are in this server's log but not on disk yet, by the message's
+    /// sequence number.
+    reserved: BTreeMap<u64, Reservation>,
     /// The bytes that still fit on this disk, once the driver has reported them.
     #[doc(hidden)]
     pub free_bytes: Option<u64>,
+    /// What this server holds.
     own: Holdings,
     /// What each linked server has claimed.
-    peers: BTreeMap<LinkId, (Peer, Holdings)>,
-    /// The links that still lack a part of the list of whole files, with the upper bound of the keys left to send.
+    peers: BTreeMap<LinkId, PeerFiles>,
+    /// The links that are still being sent the list of whole files. The list goes from the highest
+    /// key down, so each link has the upper bound of the keys left to send.
     listings: BTreeMap<LinkId, Bound<FileKey>>,
-    /// The live files whose upload a client has completed here in this run. They may be forgotten once replicated.
+    /// The live files whose upload a client has completed here in this run. A draining server waits
+    /// until they are replicated, after which they may be removed from this set.
     uploaded: BTreeSet<FileKey>,
     /// The files that have become whole here, or stopped being whole, since the last announcement.
     unannounced: BTreeSet<FileKey>,
     /// The uploads in progress that are due to be announced.
     unannounced_uploads: Vec<FileKey>,
-    /// The bytes fetched of each file since the last report.
+    /// How many bytes of each file were fetched since the last report to the peers.
     unannounced_fetches: BTreeMap<FileKey, u64>,
     /// When the next report of fetched bytes may be sent.
     fetch_report_at: Time,
-    /// Files that are no longer live, until the driver takes them.
+    /// The messages whose files are no longer live, until [`Self::take_removed`] returns them.
     removed: Vec<Identity>,
-    /// The links to other sites, and whether each is a carrier.
-    remote: BTreeMap<LinkId, bool>,
-    /// The parts of each link's list that its peer knows already.
+    /// The route of each link to another site. All other links are local.
+    remote_routes: BTreeMap<LinkId, Route>,
+    /// For each link, the ranges of this server's list of whole files that the peer knows already.
     known_ranges: BTreeMap<LinkId, Vec<FileRange>>,
-    /// From when files are fetched over spare links.
+    /// The time from which files may be fetched over spare links.
     spares_from: Time,
-    /// Whether files are fetched from other sites only for readers.
+    /// Whether a file is fetched from another site only when a user reads it.
     is_on_demand: bool,
+    /// See [`Self::version`].
     version: u64,
 }
 
 impl FileLedger {
+    /// Creates the ledger from the stored files and their messages. No file counts as whole until
+    /// the driver reports it.
     pub(crate) fn new(rows: &[(Identity, FileRow)]) -> Self {
         let mut ledger = Self::default();
         for (message, row) in rows {
@@ -169,7 +208,9 @@ impl FileLedger {
         ledger
     }
 
-    /// Applies a committed batch, after which this server's log is on disk up to `own_upto`.
+    /// Applies the file rows of a batch that was written to disk. `None` means that a message's
+    /// file is gone. The first `own_upto` events of this server's log are now on disk, so their
+    /// reservations end.
     #[doc(hidden)]
     pub fn committed(&mut self, rows: &BTreeMap<Identity, Option<FileRow>>, own_upto: u64) {
         self.reserved.retain(|seq, _| *seq > own_upto);
@@ -184,7 +225,7 @@ impl FileLedger {
         let replaced = match row {
             Some(row) => {
                 self.by_room.insert((message.room, message.into()));
-                self.live.insert(key, (message, row))
+                self.live.insert(key, LiveFile { message, row })
             }
             None => {
                 self.removed.push(message);
@@ -193,8 +234,8 @@ impl FileLedger {
             }
         };
 
-        self.update_usage(&message, replaced.map(|(_, row)| row), row);
-        self.changed(key);
+        self.update_usage(&message, replaced.map(|file| file.row), row);
+        self.on_file_changed(key);
     }
 
     /// Updates the number and size of files after a message's row has changed from `old` to `new`.
@@ -211,8 +252,9 @@ impl FileLedger {
         }
     }
 
-    /// Updates `missing`, `uploaded` and `version` after a file has become, or stopped being, live or whole.
-    fn changed(&mut self, key: FileKey) {
+    /// Updates `missing`, `uploaded` and `version` after a file has become, or stopped being, live
+    /// or whole.
+    fn on_file_changed(&mut self, key: FileKey) {
         let is_live = self.live.contains_key(&key);
         let is_whole = self.is_whole(key);
         if is_live && !is_whole {
@@ -227,15 +269,17 @@ impl FileLedger {
         self.version += 1;
     }
 
-    /// Counts a file towards the usage before its message, event `seq` of this server's log, is on disk.
+    /// Counts a file towards the usage before its message, event `seq` of this server's log, is on
+    /// disk.
     #[doc(hidden)]
     pub fn reserve(&mut self, seq: u64, account: AccountId, bytes: u64) {
         if !bug!(UnsavedFilesFree) {
-            self.reserved.insert(seq, (account, bytes));
+            self.reserved.insert(seq, Reservation { uploader: account, bytes });
         }
     }
 
-    /// The declared bytes of an account's files, or of all files.
+    /// The declared size of an account's files, or of all files for `None`. This includes files
+    /// whose messages are not on disk yet.
     #[doc(hidden)]
     pub fn used_bytes(&self, account: Option<AccountId>) -> u64 {
         let stored = match account {
@@ -245,23 +289,24 @@ impl FileLedger {
         let reserved = self
             .reserved
             .values()
-            .filter(|(uploader, _)| account.is_none_or(|account| account == *uploader));
-        reserved.map(|(_, bytes)| *bytes).fold(stored, u64::saturating_add)
+            .filter(|file| account.is_none_or(|account| account == file.uploader));
+        reserved.map(|file| file.bytes).fold(stored, u64::saturating_add)
     }
 
-    /// The number of an account's files.
+    /// The number of an account's files, including those whose messages are not on disk yet.
     #[doc(hidden)]
     pub fn count_of(&self, account: AccountId) -> usize {
-        let reserved = self.reserved.values().filter(|(uploader, _)| *uploader == account).count();
+        let reserved = self.reserved.values().filter(|file| file.uploader == account).count();
         self.usage_in(account, |_| true).files + reserved
     }
 
-    /// An account's stored files in the conversations that `is_counted` accepts.
+    /// The number and size of an account's live files in the conversations that `is_counted`
+    /// accepts.
     #[doc(hidden)]
     pub fn usage_in(&self, account: AccountId, is_counted: impl Fn(RoomId) -> bool) -> Usage {
         let mut total = Usage::default();
-        let conversations =
-            self.usage.range((account, RoomId::new(0))..=(account, RoomId::new(u128::MAX)));
+        let all_of_account = (account, RoomId::new(0))..=(account, RoomId::new(u128::MAX));
+        let conversations = self.usage.range(all_of_account);
         for (_, usage) in conversations.filter(|((_, room), _)| is_counted(*room)) {
             total.files += usage.files;
             total.bytes = total.bytes.saturating_add(usage.bytes);
@@ -269,7 +314,8 @@ impl FileLedger {
         total
     }
 
-    /// The messages and events of a conversation's files, newest first.
+    /// The messages of a conversation's live files, newest first, each with the ID of its event. If
+    /// `before` is given, only older messages are returned.
     #[doc(hidden)]
     pub fn newest_in(
         &self,
@@ -281,8 +327,8 @@ impl FileLedger {
         let files = self.by_room.range((room, lowest)..(room, before.unwrap_or(highest)));
 
         files.rev().filter_map(|(room, message)| {
-            let (_, row) = self.live.get(&FileKey::of(&message.in_room(*room)))?;
-            Some((*message, row.event))
+            let file = self.live.get(&FileKey::of(&message.in_room(*room)))?;
+            Some((*message, file.row.event))
         })
     }
 
@@ -302,11 +348,12 @@ impl FileLedger {
         if has_changed {
             self.own.uploads.remove(&key);
             self.unannounced.insert(key);
-            self.changed(key);
+            self.on_file_changed(key);
         }
     }
 
-    /// Records that a client has uploaded a part of a file to this server.
+    /// Records that a client has uploaded a piece of a file to this server. If that piece completed
+    /// the file, call [`Self::set_whole`] first.
     #[doc(hidden)]
     pub fn on_upload(&mut self, now: Time, message: &Identity) {
         let key = FileKey::of(message);
@@ -314,9 +361,11 @@ impl FileLedger {
             self.own.uploads.get(&key).is_none_or(|at| now.since(*at) >= UPLOAD_REPEAT);
 
         if is_announcement_due && self.missing.contains(&key) {
+            // The upload is in progress. Record it like a peer's claim, and tell the peers.
             self.own.apply(now, &FileClaims { receiving: vec![key], ..FileClaims::default() });
             self.unannounced_uploads.push(key);
         } else if self.is_whole(key) && self.live.contains_key(&key) {
+            // The upload is complete.
             self.uploaded.insert(key);
         }
     }
@@ -330,17 +379,21 @@ impl FileLedger {
 
     /// Records what a peer has claimed.
     pub(crate) fn receive(&mut self, now: Time, link: LinkId, peer: &Peer, claims: &FileClaims) {
-        let (_, held) =
-            self.peers.entry(link).or_insert_with(|| (peer.clone(), Holdings::default()));
-        held.apply(now, claims);
+        let peer_files = self
+            .peers
+            .entry(link)
+            .or_insert_with(|| PeerFiles { peer: peer.clone(), holdings: Holdings::default() });
+        peer_files.holdings.apply(now, claims);
 
-        // Spare links wait while the carrier is busy, so that a file crosses between sites only once.
-        let is_carrier_busy = if self.remote.contains_key(&link) {
+        // Spare links wait while the carrier is busy, so that a file crosses between sites only
+        // once.
+        let is_carrier_busy = if self.remote_routes.contains_key(&link) {
             // Another site has a new file, which the carrier has yet to bring here.
             claims.whole.iter().chain(&claims.receiving).any(|key| !self.is_whole(*key))
         } else {
-            // A server of this site reports progress in fetching.
-            !claims.fetched.is_empty() && !self.remote.is_empty()
+            // A server of this site reports progress in fetching, perhaps over the carrier. That
+            // only matters if this server has links to other sites.
+            !claims.fetched.is_empty() && !self.remote_routes.is_empty()
         };
         if is_carrier_busy {
             self.spares_from = now + SPARE_AFTER;
@@ -349,12 +402,14 @@ impl FileLedger {
         self.version += 1;
     }
 
-    /// Records that a link leads to another site.
+    /// Records that a link leads to another site, and whether it is the carrier or a spare.
     pub(crate) fn set_remote(&mut self, link: LinkId, is_carrier: bool) {
-        self.remote.insert(link, is_carrier);
+        let route = if is_carrier { Route::Carrier } else { Route::Spare };
+        self.remote_routes.insert(link, route);
         self.version += 1;
     }
 
+    /// Sets whether a file is fetched from another site only when a user reads it.
     pub(crate) fn set_on_demand(&mut self, is_on_demand: bool) {
         if self.is_on_demand != is_on_demand {
             self.is_on_demand = is_on_demand;
@@ -362,7 +417,7 @@ impl FileLedger {
         }
     }
 
-    /// Whether files are fetched from other sites only for readers.
+    /// Whether a file is fetched from another site only when a user reads it.
     pub const fn is_on_demand(&self) -> bool {
         self.is_on_demand
     }
@@ -380,38 +435,40 @@ impl FileLedger {
     fn is_held_at_this_site(&self, key: FileKey) -> bool {
         let mut local_peers =
             self.peers.iter().filter(|(link, _)| self.route(**link) == Route::Local);
-        self.is_whole(key) || local_peers.any(|(_, (_, held))| held.whole.contains(&key))
+        self.is_whole(key) || local_peers.any(|(_, files)| files.holdings.whole.contains(&key))
     }
 
     fn route(&self, link: LinkId) -> Route {
-        match self.remote.get(&link).copied() {
-            None => Route::Local,
-            Some(true) => Route::Carrier,
-            Some(false) => Route::Spare,
-        }
+        self.remote_routes.get(&link).copied().unwrap_or(Route::Local)
     }
 
+    /// Forgets everything about a link, including its peer's claims.
     pub(crate) fn link_down(&mut self, link: LinkId) {
-        self.remote.remove(&link);
+        self.remote_routes.remove(&link);
         self.known_ranges.remove(&link);
         self.listings.remove(&link);
-        if !bug!(ClaimsOutliveLinks) && self.peers.remove(&link).is_some() {
+        if bug!(ClaimsOutliveLinks) {
+            return;
+        }
+
+        let had_claims = self.peers.remove(&link).is_some();
+        if had_claims {
             self.version += 1;
         }
     }
 
-    /// The linked servers whose holdings pass `test`.
+    /// The names of the linked servers whose holdings pass `test`.
     fn peers_where(&self, test: impl Fn(&Holdings) -> bool) -> impl Iterator<Item = &ServerName> {
-        self.peers.values().filter(move |(_, held)| test(held)).map(|(peer, _)| &peer.slot)
+        self.peers.values().filter(move |files| test(&files.holdings)).map(|files| &files.peer.slot)
     }
 
     /// The files that a peer has claimed to hold whole, or with `None` those on this disk.
     pub(crate) fn whole_on(&self, link: Option<LinkId>) -> impl Iterator<Item = FileKey> {
-        let held = match link {
-            Some(link) => self.peers.get(&link).map(|(_, held)| held),
+        let holdings = match link {
+            Some(link) => self.peers.get(&link).map(|files| &files.holdings),
             None => Some(&self.own),
         };
-        held.into_iter().flat_map(|held| &held.whole).copied()
+        holdings.into_iter().flat_map(|holdings| &holdings.whole).copied()
     }
 
     /// Whether a file is whole on this disk.
@@ -421,15 +478,16 @@ impl FileLedger {
 
     /// Whether this server or a linked one holds a file whole.
     pub(crate) fn is_held(&self, key: FileKey) -> bool {
-        self.is_whole(key) || self.peers.values().any(|(_, held)| held.whole.contains(&key))
+        self.is_whole(key) || self.peers.values().any(|files| files.holdings.whole.contains(&key))
     }
 
     /// The event of a live file's message.
     pub(crate) fn event_of(&self, key: FileKey) -> Option<EventId> {
-        self.live.get(&key).map(|(_, row)| row.event)
+        self.live.get(&key).map(|file| file.row.event)
     }
 
-    /// A number that changes whenever the result of another method may have.
+    /// A counter by which the driver notices changes. It increases when a file becomes or stops
+    /// being live or whole, and when the peers' claims or the ways to fetch from them change.
     pub const fn version(&self) -> u64 {
         self.version
     }
@@ -439,21 +497,23 @@ impl FileLedger {
         self.live.contains_key(&FileKey::of(message))
     }
 
-    /// The first live file after `after` that is whole on this disk. `None` starts at the beginning.
+    /// Steps through the live files that are whole on this disk: returns the message of the first
+    /// one after `after`. Pass `None` to start at the beginning.
     #[doc(hidden)]
     pub fn next_whole(&self, after: Option<&Identity>) -> Option<Identity> {
         let from = after.map_or(Bound::Unbounded, |after| Bound::Excluded(FileKey::of(after)));
         let mut whole = self.own.whole.range((from, Bound::Unbounded));
-        whole.find_map(|key| self.live.get(key)).map(|(message, _)| *message)
+        whole.find_map(|key| self.live.get(key)).map(|file| file.message)
     }
 
-    /// Takes the files whose messages were deleted or have expired since the last call.
+    /// Takes the messages with files that were deleted or have expired since the last call.
     #[doc(hidden)]
     pub fn take_removed(&mut self) -> Vec<Identity> {
         std::mem::take(&mut self.removed)
     }
 
-    /// Where this server can get a file, if it lacks it.
+    /// Where this server can get a message's file. Returns `None` if the file is not live, is
+    /// already whole here, or has no source at the moment.
     pub fn wanted(&self, now: Time, message: &Identity) -> Option<WantedFile> {
         let key = FileKey::of(message);
         if !self.missing.contains(&key) {
@@ -464,21 +524,21 @@ impl FileLedger {
 
     /// The files that this server lacks and can get, newest first.
     pub fn all_wanted(&self, now: Time) -> impl Iterator<Item = WantedFile> {
-        // A server that fetches on demand lists only the files at its own site. Without a peer there, it can skip the
-        // scan.
-        let has_source =
+        // A server that fetches on demand lists only the files at its own site. Without a peer
+        // there, `take_while` ends the scan at once.
+        let may_have_sources =
             !self.is_on_demand || self.peers.keys().any(|link| self.route(*link) == Route::Local);
-        let missing = self.missing.iter().rev().take_while(move |_| has_source);
+        let missing = self.missing.iter().rev().take_while(move |_| may_have_sources);
 
         missing
             .filter_map(move |key| self.wanted_by_key(now, *key))
             .filter(|wanted| !wanted.is_remote || !self.is_on_demand)
     }
 
-    /// The best sources of a live file. A nearer route wins. On the same route, servers that hold the file whole win
-    /// over those to which it is being uploaded.
+    /// The best sources of a live file. A nearer route wins. On the same route, servers that hold
+    /// the file whole win over those to which it is being uploaded.
     fn wanted_by_key(&self, now: Time, key: FileKey) -> Option<WantedFile> {
-        let (message, _) = *self.live.get(&key)?;
+        let message = self.live.get(&key)?.message;
         let uses_spares = self.is_on_demand || now >= self.spares_from;
 
         for route in [Route::Local, Route::Carrier, Route::Spare] {
@@ -487,12 +547,12 @@ impl FileLedger {
             }
             let is_remote = route != Route::Local;
 
-            let sources = self.sources_on(route, |held| held.whole.contains(&key));
+            let sources = self.sources_on(route, |holdings| holdings.whole.contains(&key));
             if !sources.is_empty() {
                 return Some(WantedFile { message, sources, is_whole: true, is_remote });
             }
 
-            let sources = self.sources_on(route, |held| held.is_receiving(now, key));
+            let sources = self.sources_on(route, |holdings| holdings.is_receiving(now, key));
             if !sources.is_empty() {
                 return Some(WantedFile { message, sources, is_whole: false, is_remote });
             }
@@ -500,20 +560,20 @@ impl FileLedger {
         None
     }
 
-    /// The servers on a route whose holdings pass `test`.
+    /// The names of the servers on a route whose holdings pass `test`.
     fn sources_on(&self, route: Route, test: impl Fn(&Holdings) -> bool) -> Vec<ServerName> {
         let mut sources = Vec::new();
-        for (link, (peer, held)) in &self.peers {
-            if self.route(*link) == route && test(held) {
+        for (link, PeerFiles { peer, holdings }) in &self.peers {
+            if self.route(*link) == route && test(holdings) {
                 sources.push(peer.slot.clone());
             }
         }
         sources
     }
 
-    /// Counts the files.
+    /// Counts the live files, and says where those are that this server lacks.
     pub fn totals(&self) -> FileTotals {
-        let held = self.missing.iter().filter(|key| self.is_held(**key)).count();
+        let on_peers = self.missing.iter().filter(|key| self.is_held(**key)).count();
         let elsewhere = self
             .missing
             .iter()
@@ -523,8 +583,8 @@ impl FileLedger {
         FileTotals {
             files: self.live.len(),
             bytes: self.total_bytes,
-            to_fetch: held - elsewhere,
-            incomplete: self.missing.len() - held,
+            to_fetch: on_peers - elsewhere,
+            incomplete: self.missing.len() - on_peers,
             elsewhere,
         }
     }

@@ -1,4 +1,10 @@
-//! Counts the copies of files, to decide when a file is replicated and which files a draining server must wait for.
+//! Counts the copies of attached files, to decide when a file is replicated, and which files a
+//! server must wait for while it *drains* in preparation for stopping.
+//!
+//! A server has a copy if the file is *whole* there, with all bytes on its disk. Peers report their
+//! copies, and the [`FileLedger`] records those of the linked ones. A file is *live* while this
+//! server has its message. It is replicated once that message is, and a quorum of the voters holds
+//! the file whole.
 
 use std::collections::BTreeSet;
 
@@ -14,8 +20,10 @@ use crate::io::DiskHealth;
 
 impl Broadcast {
     /// Whether the named server is known to hold a file whole. As for events, only the newest disk
-    /// of that name counts, and not if it was rolled back, since it is about to be wiped.
+    /// with that name counts. A disk that was rolled back to an older state doesn't count, since it
+    /// is about to be wiped.
     pub(crate) fn has_file(&self, name: &ServerName, key: FileKey) -> bool {
+        // A name's holder is its newest disk. `slot` is the name, and `server` is the disk's ID.
         let Some(holder) = self.holders().find(|holder| holder.slot == *name) else { return false };
         let disk = holder.server;
         let is_own_disk = disk == self.server();
@@ -24,7 +32,7 @@ impl Broadcast {
             self.files.is_whole(key)
         } else {
             let mut peers = self.files.peers.values();
-            peers.any(|(peer, held)| peer.server == disk && held.whole.contains(&key))
+            peers.any(|files| files.peer.server == disk && files.holdings.whole.contains(&key))
         };
         let is_rolled_back = if is_own_disk {
             self.disk_health() == DiskHealth::RolledBack
@@ -39,32 +47,35 @@ impl Broadcast {
         self.members.is_quorum(|name| self.has_file(name, key))
     }
 
-    /// How far a message's file has got, and how many reachable servers hold it whole. `None` if the file is not live.
+    /// The state of a message's file, and the number of servers that hold it whole, among this one
+    /// and the linked ones. Returns `None` if the file is not live.
     pub(crate) fn file_state(&self, now: Time, message: &Identity) -> Option<(FileState, usize)> {
         let ledger = &self.files;
         let key = FileKey::of(message);
         let event = ledger.event_of(key)?;
 
         let this_server = ledger.is_whole(key).then_some(&self.members.me);
-        let holders: BTreeSet<&ServerName> =
-            ledger.peers_where(|held| held.whole.contains(&key)).chain(this_server).collect();
+        let peers_with_copy = ledger.peers_where(|holdings| holdings.whole.contains(&key));
+        let servers_with_copy: BTreeSet<&ServerName> = peers_with_copy.chain(this_server).collect();
+
         let is_uploading = ledger.own.is_receiving(now, key)
-            || ledger.peers_where(|held| held.is_receiving(now, key)).next().is_some();
+            || ledger.peers.values().any(|files| files.holdings.is_receiving(now, key));
         let has_quorum = self.is_file_on_quorum(key) || bug!(FileOnMinority);
         let is_message_replicated =
             self.replicated_upto(event.log) >= event.seq || bug!(FileBeforeMessage);
 
-        let state = if holders.is_empty() {
+        let state = if servers_with_copy.is_empty() {
             if is_uploading { FileState::Uploading } else { FileState::Incomplete }
         } else if has_quorum && is_message_replicated {
             FileState::Replicated
         } else {
             FileState::Stored
         };
-        Some((state, holders.len()))
+        Some((state, servers_with_copy.len()))
     }
 
-    /// The files that clients have uploaded to this run, and that were not seen on a quorum.
+    /// The files that clients have uploaded to this server in this run, and that are not known to
+    /// have reached a quorum.
     pub(crate) fn unreplicated_uploads(&self) -> impl Iterator<Item = FileKey> {
         self.files.uploaded.iter().copied().filter(|key| !self.is_file_on_quorum(*key))
     }
@@ -76,11 +87,12 @@ impl Broadcast {
 }
 
 impl FileLedger {
-    /// How many of these files are live and whole here, and not known to be whole on a peer.
+    /// How many of `files` a link's peer has yet to copy from this server: those that are live and
+    /// whole here, and not known to be whole on the peer.
     pub(crate) fn missing_on(&self, link: LinkId, files: &BTreeSet<FileKey>) -> u64 {
         let no_files = BTreeSet::new();
-        let on_peer = self.peers.get(&link).map_or(&no_files, |(_, held)| &held.whole);
-        let is_here = |key: &&FileKey| self.is_whole(**key) && self.live.contains_key(key);
-        files.difference(on_peer).filter(is_here).count() as u64
+        let on_peer = self.peers.get(&link).map_or(&no_files, |peer| &peer.holdings.whole);
+        let not_on_peer = files.difference(on_peer).copied();
+        not_on_peer.filter(|key| self.is_whole(*key) && self.live.contains_key(key)).count() as u64
     }
 }
