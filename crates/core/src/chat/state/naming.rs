@@ -1,20 +1,22 @@
-//! Room names, and resolving a name to a room.
+//! Keeps track of room names, and resolves a name to a room.
 //!
-//! A name resolves to the first of these:
+//! A room's ID is normally *derived* from the name with which it was created ([`RoomId::public`]).
+//! Clients of the first release rely on that. But a room keeps its ID when it is renamed, and the
+//! ID of a deleted room is never used again, so a name's derived ID is not always its room.
 //!
-//! - The room whose ID first-release clients derive from the name, while it still has that name.
-//! - The room that has the name in another spelling. If a partition or an old version produced
-//!   several, the earliest.
-//! - The room that last had the name, unless it was deleted, in which case the name is free.
+//! A name is *folded* to the form that all its spellings share: see [`fold`]. Every room that has
+//! or had a folded name has a [`Claim`] to it. A name resolves to the first of these:
 //!
-//! Every room is therefore found by its current name. If the name alone would resolve to another
-//! room, a suffix is added. Names of private rooms have extra protection: see `naming/private.rs`.
+//! 1. The room with the derived ID, while it still has that name.
+//! 2. Another room that has the name now, in any spelling. If a partition or an old version
+//!    produced several, it is the one that got the name first.
+//! 3. The room that got the name last, unless it was deleted, in which case the name is free.
 //!
-//! All of this is derived from the registers in any arrival order, as is what a name resolved to in
-//! the past: see `naming/history.rs`. Rooms that still have their original name and its derived ID
-//! take no space here.
+//! If a room's own name would resolve to another room, the name gets a suffix from its ID, as in
+//! `tea~3fa9c1`. Every room is therefore found by its current name.
 //!
-//! A "folded" name is the form that all spellings of a name share: see [`fold`].
+//! All of this follows from the registers, in any order of arrival. `naming/history.rs` resolves a
+//! name as of an earlier time, and `naming/private.rs` protects the names of private rooms.
 
 mod history;
 mod private;
@@ -37,15 +39,17 @@ pub(crate) use private::{Naming, SECRET_DIGITS};
 /// A time later than all known events, standing for the present.
 const NOW: u64 = u64::MAX;
 
-/// The index of room names.
+/// The index of room names. A room takes no space here if it has only ever had the name from which
+/// its ID is derived, and shares that with no other room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct RoomNames {
-    /// Rooms by their current and former folded names, except where the room's ID derives from the
-    /// name.
+    /// Each folded name that a room has or had, with that room. A pair is left out if the room has
+    /// the name's derived ID.
     by_name: BTreeSet<(String, RoomId)>,
-    /// The current names of rooms that no longer have their original one. `None` means deleted.
+    /// The current name, including any suffix, of each room that no longer has its original one.
+    /// `None` means that the room is deleted.
     changed: BTreeMap<RoomId, Option<String>>,
-    /// The folded names of deleted rooms.
+    /// All folded names that deleted rooms have had.
     deleted_names: BTreeSet<String>,
     /// Deleted rooms, and those with a name that another room has or had. Every message checks its
     /// room against this set.
@@ -53,14 +57,19 @@ pub(super) struct RoomNames {
 }
 
 impl RoomNames {
-    /// Forgets the name that a group conversation had before an earlier creation arrived.
+    /// Forgets a group conversation's name. It is needed if the conversation was created twice, and
+    /// the earlier creation, whose name wins, arrives last.
     pub(super) fn forget(&mut self, room: RoomId, name: &str) {
         self.by_name.remove(&(fold(name), room));
     }
 
-    /// The current name of a room originally named `founded`, or `None` if it is deleted.
-    pub(super) fn name<'a>(&'a self, room: RoomId, founded: &'a str) -> Option<&'a str> {
-        self.changed.get(&room).map_or(Some(founded), Option::as_deref)
+    /// The current name of a room that was created with the name `original`, or `None` if it is
+    /// deleted.
+    pub(super) fn name<'a>(&'a self, room: RoomId, original: &'a str) -> Option<&'a str> {
+        match self.changed.get(&room) {
+            Some(current) => current.as_deref(),
+            None => Some(original),
+        }
     }
 }
 
@@ -68,25 +77,36 @@ impl RoomNames {
 #[derive(Clone, Copy, Debug)]
 struct Claim {
     room: RoomId,
-    /// When the room last received the name.
+    /// The event that last gave the room this name.
     since: Key,
-    holds: ClaimState,
+    state: ClaimState,
 }
 
+/// Whether the room of a [`Claim`] still has the name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ClaimState {
     /// It is the room's current name.
     Current,
     /// The room has been renamed since.
     Former,
-    /// The room was deleted by this event, with all messages whose IDs are up to this Unix
-    /// millisecond.
-    Deleted(Key, u64),
+    /// The room has been deleted.
+    Deleted(RoomDeletion),
+}
+
+/// The deletion of a room.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct RoomDeletion {
+    /// The event that deleted the room.
+    key: Key,
+    /// A message is deleted with the room if the time in its ID is at most this Unix millisecond.
+    /// That is a little later than the event, because servers' clocks differ.
+    cutoff_ms: u64,
 }
 
 /// The suffix that distinguishes rooms of the same name: the ID's first six hexadecimal digits.
 fn room_suffix(room: RoomId) -> String {
-    format!("{:06x}", room.bits() >> 104)
+    // Six digits are 24 bits.
+    format!("{:06x}", room.bits() >> (u128::BITS - 24))
 }
 
 impl ReplicatedState {
@@ -95,7 +115,8 @@ impl ReplicatedState {
         let derived = RoomId::public(name);
         let exists = self.registers.contains_key(&RegisterKey::Room(derived));
         if exists && !self.room_names.changed.contains_key(&derived) {
-            return Some(derived); // the common case
+            // This is the common case: the room still has its original name.
+            return Some(derived);
         }
 
         self.resolve_at(name, NOW).or_else(|| self.find_by_room_suffix(name))
@@ -105,11 +126,12 @@ impl ReplicatedState {
     fn find_by_room_suffix(&self, full_name: &str) -> Option<RoomId> {
         let (name, suffix) = full_name.rsplit_once('~')?;
         let claims = self.claims(&fold(name), NOW);
-        let mut current = claims.iter().filter(|claim| claim.holds == ClaimState::Current);
+        let mut current = claims.iter().filter(|claim| claim.state == ClaimState::Current);
         current.find(|claim| room_suffix(claim.room) == suffix).map(|claim| claim.room)
     }
 
-    /// The folded names that find these rooms, starting with the current ones.
+    /// The folded names by which these rooms can be found, each with its room. The current names
+    /// come first, and then the former ones that still resolve to the same room.
     pub(crate) fn names_leading_to(&self, rooms: &BTreeSet<RoomId>) -> Vec<(RoomId, String)> {
         let current = rooms.iter().filter_map(|room| Some((*room, self.name(*room)?)));
         let original =
@@ -124,11 +146,19 @@ impl ReplicatedState {
         let former = original.chain(indexed).filter(|(room, name)| self.find(name) == Some(*room));
 
         let mut seen = BTreeSet::new();
-        let names = current.chain(former).map(|(room, name)| (room, fold(name)));
-        names.filter(|name| seen.insert(name.clone())).collect()
+        let mut names = Vec::new();
+        for (room, name) in current.chain(former) {
+            let entry = (room, fold(name));
+            let is_new = seen.insert(entry.clone());
+            if is_new {
+                names.push(entry);
+            }
+        }
+        names
     }
 
-    /// The ID that the next room with this name would get.
+    /// The ID that the next room with this name would get. Each name has a fixed sequence of IDs,
+    /// which starts with the derived one, and this is the first that is unused.
     pub fn next_id_for(&self, name: &str) -> RoomId {
         let mut room = RoomId::public(&fold(name));
         while self.is_deleted(room) || self.registers.contains_key(&RegisterKey::Room(room)) {
@@ -139,14 +169,14 @@ impl ReplicatedState {
 
     /// Whether this event created a room with this original name.
     pub(crate) fn was_created_by(&self, name: &str, event: Key) -> bool {
-        let first = RoomId::public(&fold(name));
-        let next = self.next_id_for(name);
-        let rooms = successors(Some(first), |room| Some(room.successor()));
-        let is_created_by_event = |room| self.written_by(&RegisterKey::Room(room)) == Some(event);
-        rooms.take_while(|room| *room != next).any(is_created_by_event)
+        let first_id = RoomId::public(&fold(name));
+        let unused_id = self.next_id_for(name);
+        let ids = successors(Some(first_id), |room| Some(room.successor()));
+        let mut used_ids = ids.take_while(|room| *room != unused_id);
+        used_ids.any(|room| self.written_by(&RegisterKey::Room(room)) == Some(event))
     }
 
-    /// Whether a room was deleted. Its id is never used again.
+    /// Whether a room was deleted. Its ID is never used again.
     pub fn is_deleted(&self, room: RoomId) -> bool {
         self.deletion(room).is_some()
     }
@@ -167,45 +197,53 @@ impl ReplicatedState {
         deleted_names.contains(&folded).then_some(folded)
     }
 
-    /// Messages to this name with IDs up to this Unix millisecond were meant for a deleted room. 0
-    /// means none.
+    /// The Unix millisecond up to which messages to this name were meant for a room that is now
+    /// deleted, going by the time in their IDs. Returns 0 if there is no such room.
     pub fn freed_ms(&self, name: &str) -> u64 {
         let Some(folded) = self.deleted_name(name) else { return 0 };
         let found = self.find(name);
         let claims = self.claims(&folded, NOW);
 
         // If the name resolves to a room, only deletions from before that room got it count.
-        let taken = claims.iter().find(|claim| Some(claim.room) == found).map(|claim| claim.since);
-        let freed = claims.iter().filter_map(|claim| match claim.holds {
-            ClaimState::Deleted(at, ms) if taken.is_none_or(|taken| at < taken) => Some(ms),
-            _ => None,
+        let found_claim = claims.iter().find(|claim| Some(claim.room) == found);
+        let cutoffs = claims.iter().filter_map(|claim| {
+            let ClaimState::Deleted(deletion) = claim.state else { return None };
+            let is_earlier = found_claim.is_none_or(|found_claim| deletion.key < found_claim.since);
+            is_earlier.then_some(deletion.cutoff_ms)
         });
-        freed.max().unwrap_or(0)
+        cutoffs.max().unwrap_or(0)
     }
 
-    /// The room that was opened under this name at that time, if it has been deleted since.
+    /// The room that a client opened under this name at the time `opened`, if that room has been
+    /// deleted since.
     pub fn deleted_since(&self, name: &str, opened: Hlc) -> Option<RoomId> {
         let claims = self.claims(&self.deleted_name(name)?, NOW);
-        let was_there =
-            |room: RoomId| self.names_of(room).first().is_some_and(|(key, _)| key.hlc <= opened);
-        if self.find(name).is_some_and(was_there) {
+
+        // If the name resolves to a room that already existed then, the client opened that one.
+        let existed_then = |room: RoomId| {
+            self.names_of(room).first().is_some_and(|(created_at, _)| created_at.hlc <= opened)
+        };
+        if self.find(name).is_some_and(existed_then) {
             return None;
         }
 
-        let deleted = claims.iter().filter_map(|claim| match claim.holds {
-            ClaimState::Deleted(at, _) if at.hlc > opened => Some((at, claim.room)),
-            _ => None,
+        // Otherwise it opened the first room of that name to be deleted afterwards.
+        let deleted_later = claims.iter().filter_map(|claim| {
+            let ClaimState::Deleted(deletion) = claim.state else { return None };
+            (deletion.key.hlc > opened).then_some((deletion.key, claim.room))
         });
-        deleted.min().map(|(_, room)| room)
+        deleted_later.min().map(|(_, room)| room)
     }
 
-    /// Handles a write to a room's own registers. Returns the rooms whose names change.
-    pub(super) fn on_room_change(&mut self, room: RoomId, about: u128) -> BTreeSet<RoomId> {
-        if about != DELETED && !is_name(about) {
+    /// Updates the indexes after a write to the room's `ROOM` register with this subkey. Only a
+    /// rename or a deletion matters here. Returns the rooms whose names change.
+    pub(super) fn on_room_change(&mut self, room: RoomId, subkey: u128) -> BTreeSet<RoomId> {
+        if subkey != DELETED && !is_name(subkey) {
             return BTreeSet::new();
         }
 
-        if about == DELETED {
+        // A deleted room has no members.
+        if subkey == DELETED {
             let members: Vec<_> = self.members(room).collect();
             for account in members {
                 self.reindex_member(room, account);
@@ -216,114 +254,123 @@ impl ReplicatedState {
 
     /// Updates the index for a room. Returns the rooms whose names change.
     pub(super) fn reindex_names(&mut self, room: RoomId) -> BTreeSet<RoomId> {
-        let names = self.names_of(room);
-        let names: BTreeSet<String> = names.into_iter().map(|(_, name)| fold(name)).collect();
+        let folded_names: BTreeSet<String> =
+            self.names_of(room).into_iter().map(|(_, name)| fold(name)).collect();
         if self.is_deleted(room) {
-            self.room_names.deleted_names.extend(names.iter().cloned());
+            self.room_names.deleted_names.extend(folded_names.iter().cloned());
             self.room_names.shared.insert(room);
         }
 
-        let mut rooms = BTreeSet::from([room]);
-        for name in names {
-            // This room's claim to the name may affect another room's name.
-            let mut named: BTreeSet<RoomId> =
+        // This room's claim to a name may add or remove the suffix of another room with that name.
+        let mut affected = BTreeSet::from([room]);
+        for name in folded_names {
+            let mut claimants: BTreeSet<RoomId> =
                 self.claims(&name, NOW).iter().map(|claim| claim.room).collect();
-            named.insert(room);
-            if named.len() > 1 {
-                self.room_names.shared.extend(&named);
+            claimants.insert(room);
+            if claimants.len() > 1 {
+                self.room_names.shared.extend(&claimants);
             }
 
-            rooms.extend(named);
+            affected.extend(claimants);
             if RoomId::public(&name) != room {
                 self.room_names.by_name.insert((name, room));
             }
         }
-        rooms.retain(|room| self.refresh_name(*room));
-        rooms
+
+        // Refresh every affected room, and keep those whose name has changed.
+        affected.retain(|room| self.refresh_name(*room));
+        affected
     }
 
     /// Recomputes a room's name, and returns whether it changed.
     fn refresh_name(&mut self, room: RoomId) -> bool {
-        let Some(Register::Room { name, .. }) = self.registers.get(&RegisterKey::Room(room)) else {
-            return false;
-        };
+        let creation = self.registers.get(&RegisterKey::Room(room));
+        let Some(Register::Room { name: original, .. }) = creation else { return false };
 
-        // Only a room that no longer has its original name has an entry in `changed`.
-        let current = self.last_name(room);
-        let entry = if current.as_ref() == Some(name) { None } else { Some(current) };
+        // Only a room that no longer has its original name has an entry in `changed`. For a deleted
+        // room, that entry holds `None`.
+        let current = self.compute_room_name(room);
+        let new_entry = if current.as_ref() == Some(original) { None } else { Some(current) };
 
-        let previous_entry = self.room_names.changed.remove(&room);
-        let has_changed = previous_entry != entry;
-        if let Some(current) = entry {
+        let old_entry = self.room_names.changed.remove(&room);
+        let has_changed = old_entry != new_entry;
+        if let Some(current) = new_entry {
             self.room_names.changed.insert(room, current);
         }
         has_changed
     }
 
-    /// An existing room's latest name, with a suffix if it resolves to another room. `None` if the
-    /// room is deleted.
-    fn last_name(&self, room: RoomId) -> Option<String> {
+    /// Works out a room's current name: the last one that it was given, with a suffix if that
+    /// resolves to another room. Returns `None` if the room is deleted or unknown.
+    fn compute_room_name(&self, room: RoomId) -> Option<String> {
         if self.is_deleted(room) {
             return None;
         }
         let (_, name) = self.names_of(room).last().copied()?;
-        let is_its_own = self.resolve_at(name, NOW) == Some(room);
-        Some(if is_its_own { name.to_owned() } else { format!("{name}~{}", room_suffix(room)) })
+        let needs_suffix = self.resolve_at(name, NOW) != Some(room);
+        Some(if needs_suffix { format!("{name}~{}", room_suffix(room)) } else { name.to_owned() })
     }
 
     /// The room that a name resolved to at this Unix millisecond, by the three rules in the
     /// module's comment.
     fn resolve_at(&self, name: &str, at_ms: u64) -> Option<RoomId> {
+        // Rule 1: the room with the derived ID, if its latest name still yields that ID.
         let derived = RoomId::public(name);
-        let last_name = self.names_at(derived, at_ms).last().copied();
-        let has_name = last_name.is_some_and(|(_, last)| RoomId::public(last) == derived);
+        let latest_name = self.names_at(derived, at_ms).last().copied();
+        let has_name = latest_name.is_some_and(|(_, latest)| RoomId::public(latest) == derived);
         if has_name && self.deletion_at(derived, at_ms).is_none() {
             return Some(derived);
         }
 
+        // Rule 2: of the rooms that have the name, the one that got it first.
         let claims = self.claims(&fold(name), at_ms);
-        let current = claims.iter().filter(|claim| claim.holds == ClaimState::Current);
+        let current = claims.iter().filter(|claim| claim.state == ClaimState::Current);
         if let Some(earliest) = current.min_by_key(|claim| claim.since) {
             return Some(earliest.room);
         }
 
+        // Rule 3: the room that got the name last, unless it was deleted.
         let latest = claims.iter().max_by_key(|claim| claim.since)?;
-        if latest.holds == ClaimState::Former { Some(latest.room) } else { None }
+        if latest.state == ClaimState::Former { Some(latest.room) } else { None }
     }
 
     /// All claims to a folded name as of this Unix millisecond.
-    fn claims(&self, name: &str, at_ms: u64) -> Vec<Claim> {
-        let from = (name.to_owned(), RoomId::new(0));
-        let others = self.room_names.by_name.range(from..).take_while(|(found, _)| found == name);
-        let rooms = others.map(|(_, room)| *room).chain([RoomId::public(name)]);
-        rooms.filter_map(|room| self.claim(room, name, at_ms)).collect()
+    fn claims(&self, folded: &str, at_ms: u64) -> Vec<Claim> {
+        let first_possible = (folded.to_owned(), RoomId::new(0));
+        let entries = self.room_names.by_name.range(first_possible..);
+        let indexed_rooms = entries.take_while(|(name, _)| name == folded).map(|(_, room)| *room);
+
+        // The index leaves out the room with the derived ID.
+        let rooms = indexed_rooms.chain([RoomId::public(folded)]);
+        rooms.filter_map(|room| self.claim(room, folded, at_ms)).collect()
     }
 
     /// A room's claim to a folded name as of this Unix millisecond, if it had had the name by then.
-    fn claim(&self, room: RoomId, name: &str, at_ms: u64) -> Option<Claim> {
+    fn claim(&self, room: RoomId, folded: &str, at_ms: u64) -> Option<Claim> {
         let names = self.names_at(room, at_ms);
-        let since = names.iter().rfind(|(_, given)| fold(given) == name).map(|(key, _)| *key)?;
-        let holds = match self.deletion_at(room, at_ms) {
-            Some((at, ms)) => ClaimState::Deleted(at, ms),
-            None if names.last().is_some_and(|(key, _)| *key == since) => ClaimState::Current,
+        let since = names.iter().rfind(|(_, name)| fold(name) == folded).map(|(key, _)| *key)?;
+        let is_latest_name = names.last().is_some_and(|(key, _)| *key == since);
+        let state = match self.deletion_at(room, at_ms) {
+            Some(deletion) => ClaimState::Deleted(deletion),
+            None if is_latest_name => ClaimState::Current,
             None => ClaimState::Former,
         };
-        Some(Claim { room, since, holds })
+        Some(Claim { room, since, state })
     }
 
-    /// All names that a room has had, oldest first. Empty until its creation is known.
+    /// All names that a room has had, oldest first, each with the event that gave it. The list is
+    /// empty until the room's creation has arrived.
     fn names_of(&self, room: RoomId) -> Vec<(Key, &str)> {
-        let founded = self.registers.get(&RegisterKey::Room(room));
-        let Some(Register::Room { key, name, .. }) = founded else { return Vec::new() };
-
-        let all = RegisterKey::Feature(kinds::ROOM, room, 0)
-            ..=RegisterKey::Feature(kinds::ROOM, room, u128::MAX);
+        let creation = self.registers.get(&RegisterKey::Room(room));
+        let Some(Register::Room { key, name, .. }) = creation else { return Vec::new() };
         let mut names = vec![(*key, name.as_str())];
-        for (register, stored) in self.registers.range(all) {
-            if let RegisterKey::Feature(_, _, about) = register
+
+        // Each later name has a register of its own, among those with the room's other settings.
+        for (register, stored) in self.registers.range(RegisterKey::all_of(kinds::ROOM, room)) {
+            if let RegisterKey::Feature(_, _, subkey) = register
                 && let Register::Feature { key, value, .. } = stored
-                && is_name(*about)
-                && let Some(name) = registers::room_name(room, *about).decode(value)
+                && is_name(*subkey)
+                && let Some(name) = registers::room_name(room, *subkey).decode(value)
             {
                 names.push((*key, name));
             }
@@ -340,15 +387,17 @@ impl ReplicatedState {
         names
     }
 
-    fn deletion_at(&self, room: RoomId, at_ms: u64) -> Option<(Key, u64)> {
-        self.deletion(room).filter(|(at, _)| at.hlc.ms() <= at_ms)
+    /// A room's deletion, if it had been deleted by this Unix millisecond.
+    fn deletion_at(&self, room: RoomId, at_ms: u64) -> Option<RoomDeletion> {
+        self.deletion(room).filter(|deletion| deletion.key.hlc.ms() <= at_ms)
     }
 
-    /// The event that deleted a room, and the Unix millisecond up to which its messages were
-    /// deleted.
-    fn deletion(&self, room: RoomId) -> Option<(Key, u64)> {
-        let deletion = registers::room_deletion(room);
-        Some((self.written_by(&deletion.raw())?, self.get(deletion).unwrap_or_default()))
+    /// A room's deletion, or `None` if it was not deleted.
+    fn deletion(&self, room: RoomId) -> Option<RoomDeletion> {
+        let register = registers::room_deletion(room);
+        let key = self.written_by(&register.raw())?;
+        // The room is deleted even if this version can't decode the cutoff.
+        Some(RoomDeletion { key, cutoff_ms: self.get(register).unwrap_or_default() })
     }
 }
 

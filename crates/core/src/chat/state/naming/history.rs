@@ -1,8 +1,11 @@
-//! Resolves a room name as of the time that something was written.
+//! Resolves a room name as of the time at which a message was written.
 //!
 //! Names change hands: `tea` is renamed to `coffee`, and someone creates a new `tea`. After a
 //! server crash, a message from before that may arrive late. It belongs to the room that had the
 //! name when it was written.
+//!
+//! A [`Claim`] says that one room has or had a name, and since when. `naming.rs` finds the claims
+//! to a name, and has the rules that choose among them.
 
 use super::{Claim, ClaimState, NOW};
 use crate::chat::state::ReplicatedState;
@@ -17,47 +20,53 @@ pub enum NameResolution {
     Room(RoomId),
     /// A room that has been deleted.
     Deleted,
-    /// No room has ever had the name.
+    /// No room: the name was unused or free at that time, and no room has taken it since.
     Nothing,
 }
 
 impl ReplicatedState {
-    /// Whether this room's name may have referred to another room. This is a quick lookup for
-    /// nearly all rooms.
+    /// Whether a name that leads to this room may have led to another room at some time. If not,
+    /// the caller need not resolve the name by time. This check is quick, and false for nearly all
+    /// rooms.
     pub fn shares_a_name(&self, room: RoomId) -> bool {
+        // `shared` has the deleted rooms, and those with a name that another room has or had.
         let shared = &self.room_names.shared;
-        // A room that does not exist yet may be the successor of a deleted one.
-        !shared.is_empty()
-            && (shared.contains(&room) || !self.registers.contains_key(&RegisterKey::Room(room)))
+        if shared.is_empty() {
+            return false;
+        }
+
+        // A room that does not exist yet may be about to take the name of a deleted one.
+        shared.contains(&room) || !self.registers.contains_key(&RegisterKey::Room(room))
     }
 
     /// The existing rooms that have or had a name, each with the Unix millisecond at which it last
     /// received it.
     pub fn rooms_named(&self, name: &str) -> Vec<(RoomId, u64)> {
         let claims = self.claims(&fold(name), NOW).into_iter();
-        let existing = claims.filter(|claim| !matches!(claim.holds, ClaimState::Deleted(..)));
+        let existing = claims.filter(|claim| !matches!(claim.state, ClaimState::Deleted(_)));
         existing.map(|claim| (claim.room, claim.since.hlc.ms())).collect()
     }
 
-    /// What a name referred to at this Unix millisecond. Before any room had the name, it refers to
-    /// the first one that did.
+    /// What a name referred to at this Unix millisecond. If no room had the name then, it refers to
+    /// the next room that got it.
     pub fn resolve_historic(&self, name: &str, at_ms: u64) -> NameResolution {
         let claims = self.claims(&fold(name), NOW);
 
-        // Deleting a room also deletes the messages that are written shortly afterwards.
-        let covers_time = |claim: &Claim| match claim.holds {
-            ClaimState::Deleted(at, upto_ms) => at.hlc.ms() <= at_ms && at_ms <= upto_ms,
-            ClaimState::Current | ClaimState::Former => false,
-        };
-
-        let room = match self.resolve_at(name, at_ms) {
-            None if claims.iter().any(covers_time) => return NameResolution::Deleted,
-            None => {
-                let later = claims.iter().filter(|claim| claim.since.hlc.ms() > at_ms);
-                later.min_by_key(|claim| claim.since).map(|claim| claim.room)
+        let mut room = self.resolve_at(name, at_ms);
+        if room.is_none() {
+            // Deleting a room also deletes the messages that are written shortly afterwards.
+            let was_just_deleted = claims.iter().any(|claim: &Claim| {
+                let ClaimState::Deleted(deletion) = claim.state else { return false };
+                (deletion.key.hlc.ms()..=deletion.cutoff_ms).contains(&at_ms)
+            });
+            if was_just_deleted {
+                return NameResolution::Deleted;
             }
-            found => found,
-        };
+
+            let later_claims = claims.iter().filter(|claim| claim.since.hlc.ms() > at_ms);
+            room = later_claims.min_by_key(|claim| claim.since).map(|claim| claim.room);
+        }
+
         match room {
             Some(room) if self.is_deleted(room) => NameResolution::Deleted,
             Some(room) => NameResolution::Room(room),
@@ -65,14 +74,16 @@ impl ReplicatedState {
         }
     }
 
-    /// Like [`Self::resolve_historic`], without the rooms that are hidden from the viewer.
+    /// Like [`Self::resolve_historic`], but a room that is hidden from the viewer resolves to
+    /// nothing. Rooms are hidden only from external members.
     pub(crate) fn resolve_historic_for(
         &self,
         viewer: AccountId,
         name: &str,
         at_ms: u64,
     ) -> NameResolution {
-        let knows_a_deleted_one = || {
+        // Even the news of a deletion would reveal that a hidden room had this name.
+        let can_see_deleted_room = || {
             let claims = self.claims(&fold(name), NOW);
             claims
                 .iter()
@@ -80,7 +91,7 @@ impl ReplicatedState {
         };
         match self.resolve_historic(name, at_ms) {
             NameResolution::Room(room) if self.hides_room(viewer, room) => NameResolution::Nothing,
-            NameResolution::Deleted if self.is_external(viewer) && !knows_a_deleted_one() => {
+            NameResolution::Deleted if self.is_external(viewer) && !can_see_deleted_room() => {
                 NameResolution::Nothing
             }
             found => found,

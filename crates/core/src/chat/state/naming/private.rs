@@ -3,14 +3,19 @@
 //!
 //! Scripts keep using a name after its room was renamed or deleted. Two rules cover that:
 //!
-//! 1. Every name that a private room has or had is reserved. Only its members can give the name to
-//!    another room, and only on purpose: sending to the name or joining it creates no room.
+//! 1. Every name that a private room has or had is *reserved*. Only the room's *insiders*, who are
+//!    its founder and its members, can give the name to another room. They must do so on purpose:
+//!    sending to the name or joining it creates no room.
 //! 2. Another room may get the name anyway: during a partition, on an older server, or before the
-//!    room became private. The name is then ambiguous for everyone who has been in the private
+//!    room became private. The name is then *ambiguous* for everyone who has been in the private
 //!    room, and their requests are refused.
 //!
-//! An ambiguous name is not redirected to the private room. Anyone can add a user to a group, so a
-//! redirect would be another way to capture messages.
+//! An ambiguous name is not redirected to the private room. Anyone can add a user to a private
+//! group, so a redirect would be another way to capture messages. Instead, the refusal offers names
+//! with a suffix from each room's ID, such as `hush~3fa9c1`.
+//!
+//! A [`Claim`] says that one room has or had a name, and since when. A room is private if its join
+//! policy is [`Door::Invited`].
 
 use chatty_protocol::features::room::policy::{Door, RoomRules};
 
@@ -26,8 +31,9 @@ use crate::types::strings::name::fold;
 use crate::types::time::Key;
 use crate::wire::session::ErrorReason;
 
-/// The number at the end of a group conversation's name starts with this many secret digits. In
-/// names that version 0.4.0 made, they are the whole number.
+/// A group conversation's generated name ends with a hyphen and a number, which starts with this
+/// many digits of a secret hash of its ID. Check digits follow, except in names that version 0.4.0
+/// made.
 pub(crate) const SECRET_DIGITS: usize = 10;
 
 /// How a room is about to get its name.
@@ -39,29 +45,33 @@ pub(crate) enum Naming {
     Implicit,
 }
 
-/// The secret digits of the number at the end of a group conversation's name.
+/// The secret digits in a group conversation's name (see [`SECRET_DIGITS`]). Returns `None` if the
+/// name doesn't end with a hyphen and a number.
 fn secret_number(name: &str) -> Option<u64> {
     let (_, digits) = name.rsplit_once('-')?;
     digits.get(..SECRET_DIGITS).unwrap_or(digits).parse().ok()
 }
 
 impl ReplicatedState {
-    /// Refuses a name that is reserved by a private room.
+    /// Checks that a user may give a name to a room, which is rule 1 in the module's comment.
     pub(crate) fn check_unreserved(
         &self,
         account: AccountId,
         name: &str,
         naming: Naming,
     ) -> Result<(), Refusal> {
-        let private = self.private_claims(name);
-        if private.is_empty() || bug!(PrivateNameFree) {
+        let private_claims = self.private_claims(name);
+        if private_claims.is_empty() || bug!(PrivateNameFree) {
             return Ok(());
         }
 
-        // The cluster's owner deletes an abandoned room in order to get its name back.
-        let deleted = |room| self.author(registers::room_deletion(room)) == Some(account);
-        let may_reuse = |claim: &Claim| self.is_insider(claim.room, account) || deleted(claim.room);
-        if !private.iter().all(may_reuse) {
+        // Whoever deleted a room may reuse its name too. That is how the cluster's owner gets back
+        // the name of an abandoned room.
+        let may_reuse = private_claims.iter().all(|claim| {
+            self.is_insider(claim.room, account)
+                || self.author(registers::room_deletion(claim.room)) == Some(account)
+        });
+        if !may_reuse {
             let reason =
                 text!("room-name-taken", "the name {name} is taken; choose another name", name);
             return Err((ErrorReason::NameTaken, reason));
@@ -78,7 +88,10 @@ impl ReplicatedState {
         Err((ErrorReason::NameTaken, reason))
     }
 
-    /// Refuses a name that leads to `found` if the user may mean a private room instead.
+    /// Refuses a name that resolves to the room `found`, if the user may mean a private room
+    /// instead. This is rule 2 in the module's comment.
+    ///
+    /// `may_see` says whether the refusal may tell the user a private room's current name.
     pub(crate) fn check_unambiguous(
         &self,
         account: AccountId,
@@ -86,11 +99,11 @@ impl ReplicatedState {
         found: RoomId,
         may_see: impl Fn(RoomId) -> bool,
     ) -> Result<(), Refusal> {
-        let private = self.confusable_with(account, name, found).or_else(|| {
-            self.conversation_numbered(account, name)
+        let private_room = self.confusable_with(account, name, found).or_else(|| {
+            self.conversation_with_same_number(account, name)
                 .filter(|room| *room != found && !bug!(LostNameIsFree))
         });
-        let Some(private) = private else { return Ok(()) };
+        let Some(private_room) = private_room else { return Ok(()) };
 
         let mut reason = text!(
             "room-ambiguous",
@@ -99,13 +112,15 @@ impl ReplicatedState {
         );
 
         // Tell the user how to address each of the two rooms, if they may see it.
-        for room in [private, found] {
+        for room in [private_room, found] {
             let is_visible = RoomRules::of(self, room).door == Door::Open || may_see(room);
-            let Some(current) = self.name(room).filter(|_| is_visible) else { continue };
-            let is_same = fold(current) == fold(name);
-            let suffix = if is_same { format!("~{}", room_suffix(room)) } else { String::new() };
-            let name = format!("{current}{suffix}");
-            reason = if room == private {
+            if !is_visible {
+                continue;
+            }
+
+            // From here on, `name` is the name that the refusal suggests.
+            let Some(name) = self.unambiguous_name(room, name) else { continue };
+            reason = if room == private_room {
                 text!("room-ambiguous-private", "{reason}; use {name} for that room", reason, name)
             } else {
                 text!(
@@ -119,55 +134,85 @@ impl ReplicatedState {
         Err((ErrorReason::NameTaken, reason))
     }
 
+    /// A room's current name, with the room's suffix if that is the ambiguous name. Returns `None`
+    /// if the room is deleted.
+    fn unambiguous_name(&self, room: RoomId, ambiguous_name: &str) -> Option<String> {
+        let current = self.name(room)?;
+        if fold(current) == fold(ambiguous_name) {
+            return Some(format!("{current}~{}", room_suffix(room)));
+        }
+        Some(current.to_owned())
+    }
+
     /// The user's group conversation whose name ends with the same number as `name`. The two sides
     /// of a partition may have given it different names, of which only one is stored.
-    fn conversation_numbered(&self, account: AccountId, name: &str) -> Option<RoomId> {
+    fn conversation_with_same_number(&self, account: AccountId, name: &str) -> Option<RoomId> {
         let number = secret_number(name)?;
         let has_number = |room: &RoomId| self.name(*room).and_then(secret_number) == Some(number);
         self.memberships(account).filter(|room| room.is_conversation()).find(has_number)
     }
 
-    /// The private room that the user may mean by a name that leads to `found`.
+    /// The private room that the user may mean by a name that resolves to the room `found`.
     fn confusable_with(&self, account: AccountId, name: &str, found: RoomId) -> Option<RoomId> {
-        if !(self.shares_a_name(found) || name.contains('~')) || bug!(PrivateNameMisleads) {
+        // A room whose own name contains `~` can imitate a private room's name with its suffix.
+        let may_be_ambiguous = self.shares_a_name(found) || name.contains('~');
+        if !may_be_ambiguous || bug!(PrivateNameMisleads) {
             return None;
         }
+
         // A user who has joined `found` means that room. Being added to a group proves nothing,
         // because that needs no consent.
         if self.is_member(found, account) && !found.is_group() {
             return None;
         }
 
-        let taken = self.claim(found, &fold(name), NOW)?;
+        // There is no such claim if the user has addressed `found` by its suffix.
+        let found_claim = self.claim(found, &fold(name), NOW)?;
         let renamed_by = self.author(registers::room_name(found, name_subkey(name)));
         let named_by = renamed_by.or_else(|| self.creator(found))?;
-        let is_confusable = |private: &Claim| {
-            let room = private.room;
-            let has_been_in =
-                self.membership(room, account).is_some() || self.is_insider(room, account);
-            let was_handed_on = self.precedes(private, &taken) && self.is_insider(room, named_by);
-            // A delayed message goes to the room that had the name when it was written.
-            let is_delayed = self.precedes(&taken, private);
-            room != found && has_been_in && !was_handed_on && !is_delayed
-        };
-        self.private_claims(name).into_iter().find(is_confusable).map(|claim| claim.room)
+
+        for private_claim in self.private_claims(name) {
+            let private_room = private_claim.room;
+            let has_been_in = self.membership(private_room, account).is_some()
+                || self.is_insider(private_room, account);
+            if private_room == found || !has_been_in {
+                continue;
+            }
+
+            // The private room gave up the name, and then an insider gave it to `found`.
+            if self.gave_up_name_before(&private_claim, found_claim.since)
+                && self.is_insider(private_room, named_by)
+            {
+                continue;
+            }
+
+            // `found` gave up the name before the private room got it. So this is a delayed
+            // message, which belongs to the room that had the name when it was written.
+            if self.gave_up_name_before(&found_claim, private_claim.since) {
+                continue;
+            }
+            return Some(private_room);
+        }
+        None
     }
 
-    /// The private rooms, deleted ones included, that have or had this name. If the name ends in a
-    /// `~` suffix, they include the room that the suffix identifies.
+    /// The claims of private rooms to this name, including those of deleted rooms. For a name such
+    /// as `hush~3fa9c1`, they include the claim to `hush` of the room with that suffix.
     fn private_claims(&self, name: &str) -> Vec<Claim> {
         let name = fold(name);
         let mut claims = self.claims(&name, NOW);
         if let Some((base, suffix)) = name.rsplit_once('~') {
-            let marked = self.claims(base, NOW).into_iter();
-            claims.extend(marked.filter(|claim| room_suffix(claim.room) == suffix));
+            let base_claims = self.claims(base, NOW).into_iter();
+            claims.extend(base_claims.filter(|claim| room_suffix(claim.room) == suffix));
         }
         claims.retain(|claim| RoomRules::of(self, claim.room).door == Door::Invited);
         claims
     }
 
-    /// Whether a user is the founder or a member of a room, or was when it was deleted.
+    /// Whether a user is a member of a room, or was one when it was deleted. A founder who has
+    /// never joined the room counts too.
     fn is_insider(&self, room: RoomId, account: AccountId) -> bool {
+        // `is_member` won't do, because it is false for every deleted room.
         let has_joined = |(key, state): (Key, &Membership)| {
             *state == Membership::Joined && !bans::overrides_join(self, room, account, key)
         };
@@ -175,14 +220,14 @@ impl ReplicatedState {
             || self.membership(room, account).is_some_and(has_joined)
     }
 
-    /// Whether one room gave up a name before the next one got it.
-    fn precedes(&self, first: &Claim, next: &Claim) -> bool {
-        let mut names = self.names_of(first.room).into_iter().map(|(key, _)| key);
-        let deleted = match first.holds {
-            ClaimState::Deleted(at, _) => Some(at),
+    /// Whether the room of a claim gave up the name before `event`, by being renamed or deleted.
+    fn gave_up_name_before(&self, claim: &Claim, event: Key) -> bool {
+        let mut naming_events = self.names_of(claim.room).into_iter().map(|(key, _)| key);
+        let renamed_at = naming_events.find(|key| *key > claim.since);
+        let deleted_at = match claim.state {
+            ClaimState::Deleted(deletion) => Some(deletion.key),
             ClaimState::Current | ClaimState::Former => None,
         };
-        let renamed = names.find(|key| *key > first.since);
-        renamed.or(deleted).is_some_and(|given_up| given_up < next.since)
+        renamed_at.or(deleted_at).is_some_and(|given_up_at| given_up_at < event)
     }
 }
