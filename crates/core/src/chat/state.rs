@@ -1,17 +1,29 @@
-//! The replicated state as stored on this server's disk: rooms, members, roles, logins and settings. Nicknames are in
-//! `chat/accounts/nicknames.rs`.
+//! The replicated state that a server holds in memory: rooms, members, roles, logins and settings.
 //!
-//! Everything here is a fold over registers ([`crate::store::register`]), independent of sessions,
-//! links and arrival order. The indexes are derived from the registers and rebuilt at startup.
+//! [`ReplicatedState`] holds every register ([`crate::store::register`]), and indexes that are
+//! derived from the registers, such as each room's members. The chat loads it at startup, applies
+//! each event once that is on disk, and queries it to handle requests. The result does not depend
+//! on the order in which the events arrived.
 //!
+//! Two kinds of key occur here. A [`RegisterKey`] identifies a register, and a [`Key`] identifies
+//! the event that wrote it. Topics, memberships and a few other things have built-in registers. All
+//! others are *feature registers*, which are identified by a feature's number, a room and a
+//! *subkey*, such as a user's ID. `chat/registers/kinds.rs` declares those.
+//!
+//! A *direct conversation* has two users, and a *group conversation* has more. Both have a
+//! [`RoomId`], like a room.
+//!
+//! This file has the path of a write, and the basic queries. The submodules add queries and indexes
+//! by topic, and `chat/accounts/nicknames.rs` does so for nicknames. The main ones are:
+//!
+//! - `typed.rs`: reading a feature register as a typed value
 //! - `naming.rs`: room names and their resolution
 //! - `membership.rs`: members and founders, taking bans and transfers into account
-//! - `modes.rs` and `masks.rs`: a room's key, limit, voiced members and lists of masks
+//! - `modes.rs` and `masks.rs`: a room's IRC modes, such as its member limit and its ban masks
 //! - `deleted_accounts.rs`: what a deletion removes, and who inherits the account's rooms
 //! - `imported.rs`: imported identities and rooms, and what assigning an identity grants
-//! - `profiles.rs`: users' profiles, and the directory's index
-//! - `visitors.rs`: the names and rooms of visitors, which unlike everything else here are not stored
-//! - `simulation_accessors.rs`: accessors for simulations only
+//! - `profiles.rs`: users' profiles, and the index for searching them
+//! - `visitors.rs`: users without an account, who unlike everything else here are not stored
 
 pub(crate) mod account_kinds;
 mod administrators;
@@ -80,65 +92,69 @@ pub(crate) type Refusal = (ErrorReason, Text);
 /// The replicated state of all rooms and accounts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct ReplicatedState {
+    /// Every register that has been written.
     registers: BTreeMap<RegisterKey, Register>,
-    /// The message count and digest of each room that holds messages.
-    sums: BTreeMap<RoomId, RoomChecksum>,
+    /// The message count and digest of each room that holds messages, as they are on disk.
+    checksums: BTreeMap<RoomId, RoomChecksum>,
     /// The members of each room.
     members: BTreeMap<RoomId, BTreeSet<AccountId>>,
-    /// The rooms of each account.
+    /// The rooms of each account. This is the inverse of `members`.
     memberships: BTreeMap<AccountId, BTreeSet<RoomId>>,
     /// The index of nicknames.
     pub(super) names: NickIndex,
+    /// The index for searching profiles.
     profiles: ProfileIndex,
     /// The addresses of banned users.
     pub(super) address_bans: AddressBanIndex,
-    /// The masks in each room's lists.
+    /// Each room's masks, which are IRC patterns such as `spam*!*@*`.
     masks: MaskIndex,
     /// The cluster's owner, cached because it is needed for every room sent to a user.
     pub(super) owner: Option<AccountId>,
-    /// Each account's direct-message rooms.
+    /// Each account's direct conversations.
     directs: BTreeMap<AccountId, BTreeSet<RoomId>>,
     /// The total number of direct and group conversations.
-    conversations: usize,
+    conversation_count: usize,
     /// The rooms that each account has created, including deleted ones.
-    founded: BTreeMap<AccountId, BTreeSet<RoomId>>,
-    /// The total number of rooms.
-    rooms: usize,
+    created_rooms: BTreeMap<AccountId, BTreeSet<RoomId>>,
+    /// The number of rooms, including deleted ones. Conversations don't count.
+    room_count: usize,
     /// How many of the rooms are deleted.
-    deleted_rooms: usize,
+    deleted_room_count: usize,
     /// The index of room names.
     room_names: RoomNames,
-    /// How many accounts have a name.
-    accounts: usize,
+    /// How many accounts have a nickname.
+    named_account_count: usize,
     /// Who has inherited the rooms of deleted accounts.
     heirs: Heirs,
-    /// The imported identities, with their rooms and holders.
+    /// The imported identities, with their rooms and the accounts that have taken them over.
     identities: IdentityIndex,
     /// The visitors of all servers.
     visitors: BTreeMap<AccountId, Visitor>,
-    /// The last names of visitors who are gone.
+    /// The nickname that each visitor who is gone had last.
     former_visitors: AccountCache<String>,
     /// When the cluster was last restored from a backup, in Unix milliseconds.
     pub(super) restored_ms: Option<u64>,
 }
 
+// The name of this type in the released API.
 #[doc(hidden)]
 pub use ReplicatedState as Rooms;
 
-/// The nickname that a register requests, and the event that wrote it. `None` unless it is a nickname register.
-fn nick_request(register: Option<&Register>) -> Option<(Key, &str)> {
+/// The event that wrote a nickname register, and the nickname that it requests. Returns `None` if
+/// `register` is not a nickname register.
+fn nick_request_in(register: Option<&Register>) -> Option<(Key, &str)> {
     match register {
         Some(Register::Nick { key, nick }) => Some((*key, nick.as_str())),
         _ => None,
     }
 }
 
-/// What an event changed besides its register.
+/// The accounts and rooms that an event has changed, besides writing its register.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Applied {
     /// Accounts whose nickname changed.
     pub renamed: BTreeSet<AccountId>,
-    /// Rooms that were renamed, deleted or inherited, or that lost a deleted account.
+    /// Rooms that were renamed, deleted or inherited, or whose member or founder was deleted.
     pub renamed_rooms: BTreeSet<RoomId>,
 }
 
@@ -152,7 +168,7 @@ impl ReplicatedState {
             state.set_sum(*room, *sum);
         }
 
-        // Deletions of accounts come first, because each one scans the rooms that are loaded so far.
+        // Each deletion of an account scans all rooms, so it is cheapest before any room is loaded.
         let deletions = loaded.registers.iter().filter(|(key, _)| deleted_by(key).is_some());
         let rest = loaded.registers.iter().filter(|(key, _)| deleted_by(key).is_none());
         for (key, value) in deletions.chain(rest) {
@@ -161,9 +177,11 @@ impl ReplicatedState {
         state
     }
 
-    /// Applies a durable event.
+    /// Applies an event that is on disk. An event that writes no register, such as a message,
+    /// changes nothing.
     pub fn apply(&mut self, log: Log, event: &Event) -> Applied {
         match write_of(log, event) {
+            // Only the server that accepts an event authorizes it. This seeded bug does so again.
             Some((RegisterKey::Role(room, _), _))
                 if bug!(JudgedAgain) && self.rank(room, event.actor) < Rank::Op =>
             {
@@ -174,13 +192,13 @@ impl ReplicatedState {
         }
     }
 
-    /// Updates a room's summary to match the disk.
+    /// Records the message count and digest that a room now has on disk.
     pub fn set_sum(&mut self, room: RoomId, sum: RoomChecksum) {
         if sum.messages == 0 {
             // All of the room's messages were erased.
-            self.sums.remove(&room);
+            self.checksums.remove(&room);
         } else {
-            self.sums.insert(room, sum);
+            self.checksums.insert(room, sum);
         }
     }
 
@@ -210,7 +228,7 @@ impl ReplicatedState {
                 self.registers.insert(key, value.clone());
             }
         }
-        self.index(key, before.as_ref(), &value)
+        self.update_indexes(key, before.as_ref(), &value)
     }
 
     /// Writes a register without an event.
@@ -220,15 +238,22 @@ impl ReplicatedState {
     }
 
     /// Updates the indexes after a register has changed from `before` to `value`.
-    fn index(&mut self, key: RegisterKey, before: Option<&Register>, value: &Register) -> Applied {
+    fn update_indexes(
+        &mut self,
+        key: RegisterKey,
+        before: Option<&Register>,
+        value: &Register,
+    ) -> Applied {
         let mut applied = self.index_by_kind(key, before, value);
 
+        // `index_by_kind` ignores the deletion of an account, so `applied` is still empty then.
         if let Some(account) = deleted_by(&key) {
             applied = self.remove_account(account);
             self.reindex_profile(account);
             self.owner = ownership::granted_to(self);
         }
 
+        // The index of profiles also covers nicknames.
         match (key, value) {
             (RegisterKey::Nick(account), _) => self.reindex_profile(account),
             (RegisterKey::Feature(PROFILE, ..), Register::Feature { by, .. }) => {
@@ -274,11 +299,15 @@ impl ReplicatedState {
                 applied.renamed_rooms = self.index_room_creation(room, before, *founder);
             }
             (RegisterKey::Feature(ROOM, room, subkey), _) => {
-                self.deleted_rooms += usize::from(subkey == rules::DELETED && is_new);
+                if subkey == rules::DELETED && is_new {
+                    self.deleted_room_count += 1;
+                }
                 applied.renamed_rooms = self.on_room_change(room, subkey);
             }
             (RegisterKey::Direct(room), Register::Direct { low, high }) => {
-                self.conversations += usize::from(is_new);
+                if is_new {
+                    self.conversation_count += 1;
+                }
                 self.directs.entry(*low).or_default().insert(room);
                 self.directs.entry(*high).or_default().insert(room);
             }
@@ -291,19 +320,29 @@ impl ReplicatedState {
                 RegisterKey::Feature(ACCOUNT, _, subkey),
                 Register::Feature { key, value, by, .. },
             ) => {
-                let nick = nick_request(self.registers.get(&RegisterKey::Nick(*by)));
-                let before = before.and_then(Register::winner);
+                // An account's own registers are always written as that account.
+                let account = *by;
+                let nick = nick_request_in(self.registers.get(&RegisterKey::Nick(account)));
+                let replaced_key = before.and_then(Register::winner);
                 applied.renamed =
-                    self.names.on_account_change(*by, nick, subkey, before, *key, value);
+                    self.names.on_account_change(account, nick, subkey, replaced_key, *key, value);
             }
             (RegisterKey::Feature(registers::USER_GROUP, ..), _) => {
-                let groups = self.user_group_names().into_iter().flatten().map(fold).collect();
-                applied.renamed = self.names.on_groups_change(groups);
+                // No account can hold the name of a user group, in any spelling.
+                let group_names = self.user_group_names().unwrap_or_default();
+                let folded_names = group_names.into_iter().map(fold).collect();
+                applied.renamed = self.names.on_groups_change(folded_names);
             }
             (RegisterKey::Feature(registers::EXTERNAL, _, account), _) => {
-                // The account's rooms choose their heirs again, and those whose heir changes are reported.
-                applied.renamed_rooms = self.memberships(AccountId::new(account)).collect();
-                applied.renamed_rooms.retain(|room| self.choose_heir(*room));
+                // An external member can't inherit a room, so the account's rooms may get new
+                // heirs.
+                let rooms: BTreeSet<RoomId> = self.memberships(AccountId::new(account)).collect();
+                for room in rooms {
+                    let has_heir_changed = self.choose_heir(room);
+                    if has_heir_changed {
+                        applied.renamed_rooms.insert(room);
+                    }
+                }
             }
             (RegisterKey::Feature(OWNER, ..), _) => self.owner = ownership::granted_to(self),
 
@@ -338,10 +377,13 @@ impl ReplicatedState {
         room: RoomId,
         before: Option<&Register>,
     ) -> BTreeSet<RoomId> {
+        // It was created twice, and the earlier creation has arrived last.
         if let Some(Register::Room { name, .. }) = before {
             self.room_names.forget(room, name);
         }
-        self.conversations += usize::from(before.is_none());
+        if before.is_none() {
+            self.conversation_count += 1;
+        }
         self.reindex_names(room)
     }
 
@@ -355,11 +397,11 @@ impl ReplicatedState {
         match before {
             // The room was created twice, and the earlier creation has arrived last.
             Some(Register::Room { founder: previous, .. }) => {
-                membership::remove_from(&mut self.founded, *previous, &room);
+                membership::remove_from(&mut self.created_rooms, *previous, &room);
             }
-            _ => self.rooms += 1,
+            _ => self.room_count += 1,
         }
-        self.founded.entry(founder).or_default().insert(room);
+        self.created_rooms.entry(founder).or_default().insert(room);
         self.reindex_names(room)
     }
 
@@ -370,15 +412,16 @@ impl ReplicatedState {
         before: Option<&Register>,
         value: &Register,
     ) -> BTreeSet<AccountId> {
-        let previous = nick_request(before);
+        let previous = nick_request_in(before);
         if previous.is_none() {
-            self.accounts += 1;
+            self.named_account_count += 1;
+            // A guest's name expires after a long absence, even if no visit is ever recorded.
             if account.is_of_guest() && self.last_used(account).is_none() {
                 self.names.add_guest(account);
             }
         }
 
-        let renamed = self.names.on_nick_change(account, previous, nick_request(Some(value)));
+        let renamed = self.names.on_nick_change(account, previous, nick_request_in(Some(value)));
         if self.is_visitor(account) {
             // The visitor has registered, and their rooms were stored before their name.
             self.set_visitor(account, None);
@@ -394,7 +437,8 @@ impl ReplicatedState {
         }
     }
 
-    /// A room's topic; empty if none.
+    /// A room's topic, or the imported one if no topic was ever set here. It is empty if there is
+    /// none.
     pub fn topic(&self, room: RoomId) -> &str {
         match self.registers.get(&RegisterKey::Topic(room)) {
             Some(Register::Topic { text, .. }) => text,
@@ -413,22 +457,26 @@ impl ReplicatedState {
         }
     }
 
-    /// [`Rank::Op`] if an account was made a moderator of a room or created it, and [`Rank::Member`] otherwise.
+    /// [`Rank::Op`] if an account was made a moderator of a room or created it, and has not lost
+    /// that role since. Otherwise [`Rank::Member`].
     fn role(&self, room: RoomId, account: AccountId) -> Rank {
-        let role_key = RegisterKey::Role(room, account);
-        let (rank, granted_by) = match self.registers.get(&role_key) {
-            Some(Register::Role { rank, .. }) => ((*rank).min(Rank::Op), role_key),
+        let role_register = RegisterKey::Role(room, account);
+        let (rank, granting_register) = match self.registers.get(&role_register) {
+            // A role never makes its holder the founder.
+            Some(Register::Role { rank, .. }) => ((*rank).min(Rank::Op), role_register),
             _ if self.creator(room) == Some(account) => (Rank::Op, RegisterKey::Room(room)),
             _ => return Rank::Member,
         };
-        if self.keeps_role(account, &granted_by) { rank } else { Rank::Member }
+        if self.keeps_role(account, &granting_register) { rank } else { Rank::Member }
     }
 
-    /// A user's last join, leave or kick in a room, with the key of that event. This ignores bans: see
-    /// [`Self::is_member`].
+    /// A user's last join, leave or kick in a room, with the key of that event. This ignores bans:
+    /// see [`Self::is_member`].
     pub fn membership(&self, room: RoomId, account: AccountId) -> Option<(Key, &Membership)> {
         let stored = self.stored_membership(room, account);
-        stored.into_iter().chain(self.visit(room, account)).max_by_key(|(key, _)| *key)
+        // A visitor's joins and leaves are not stored. The later of the two sources wins.
+        let as_visitor = self.visit(room, account);
+        stored.into_iter().chain(as_visitor).max_by_key(|(key, _)| *key)
     }
 
     /// An account's membership register and the event that wrote it, or else its membership through
@@ -455,44 +503,45 @@ impl ReplicatedState {
         self.memberships.get(&account).into_iter().flatten().copied()
     }
 
-    /// The number of rooms, excluding direct conversations.
+    /// The number of rooms, including deleted ones. Direct and group conversations don't count.
     pub const fn count(&self) -> usize {
-        self.rooms
+        self.room_count
     }
 
     /// The number of accounts that have a name.
     pub const fn accounts(&self) -> usize {
-        self.accounts
+        self.named_account_count
     }
 
     /// The accounts that have a name and whose ID is greater than `after`, in order.
     pub fn accounts_after(&self, after: AccountId) -> impl Iterator<Item = AccountId> + '_ {
-        let accounts =
-            self.registers.range(RegisterKey::Nick(after)..).map_while(|(key, _)| match key {
-                RegisterKey::Nick(account) => Some(*account),
-                _ => None,
-            });
+        // Registers sort by kind, so the first one of another kind ends the nicknames.
+        let registers = self.registers.range(RegisterKey::Nick(after)..);
+        let accounts = registers.map_while(|(key, _)| match key {
+            RegisterKey::Nick(account) => Some(*account),
+            _ => None,
+        });
         accounts.filter(move |account| *account != after)
     }
 
-    /// How many rooms an account has founded.
+    /// How many rooms an account has created, including those that were deleted or transferred.
     pub fn founded(&self, account: AccountId) -> usize {
-        self.founded.get(&account).map_or(0, BTreeSet::len)
+        self.created_rooms.get(&account).map_or(0, BTreeSet::len)
     }
 
     /// The rooms that an account has created, including deleted ones.
     pub(crate) fn created_by(&self, account: AccountId) -> impl Iterator<Item = RoomId> + '_ {
-        self.founded.get(&account).into_iter().flatten().copied()
+        self.created_rooms.get(&account).into_iter().flatten().copied()
     }
 
     /// Like [`Self::count`], without deleted rooms.
     pub(crate) const fn existing_count(&self) -> usize {
-        self.rooms.saturating_sub(self.deleted_rooms)
+        self.room_count.saturating_sub(self.deleted_room_count)
     }
 
     /// The number of direct and group conversations.
     pub const fn conversations(&self) -> usize {
-        self.conversations
+        self.conversation_count
     }
 
     /// Whether `room` is a direct conversation that has been started.
@@ -502,10 +551,10 @@ impl ReplicatedState {
 
     /// How many rooms hold messages.
     pub fn sums_len(&self) -> usize {
-        self.sums.len()
+        self.checksums.len()
     }
 
-    /// The ID and name of every room, excluding direct conversations.
+    /// The ID and current name of every room and group conversation that is not deleted.
     pub fn rooms(&self) -> impl Iterator<Item = (RoomId, &str)> {
         let keys = RegisterKey::Room(RoomId::new(0))..=RegisterKey::Room(RoomId::new(u128::MAX));
         self.registers.range(keys).filter_map(|(key, value)| match (key, value) {
@@ -516,18 +565,18 @@ impl ReplicatedState {
         })
     }
 
-    /// The ID and summary of every room that holds messages.
+    /// The ID, message count and digest of every room that holds messages.
     pub fn sums(&self) -> impl Iterator<Item = (RoomId, RoomChecksum)> + '_ {
-        self.sums.iter().map(|(room, sum)| (*room, *sum))
+        self.checksums.iter().map(|(room, sum)| (*room, *sum))
     }
 
-    /// A room's summary: its message count and digest.
+    /// A room's message count and digest. Both are 0 if it holds no messages.
     pub fn sum(&self, room: RoomId) -> RoomChecksum {
-        self.sums.get(&room).copied().unwrap_or_default()
+        self.checksums.get(&room).copied().unwrap_or_default()
     }
 
-    /// A room's retention cutoff: messages with IDs up to this Unix millisecond are gone. 0 means
-    /// none.
+    /// A room's retention cutoff in Unix milliseconds, or 0 if it has none. A message is gone if
+    /// the time in its ID is at or before the cutoff.
     pub fn cutoff_ms(&self, room: RoomId) -> u64 {
         match self.registers.get(&RegisterKey::Floor(room)) {
             Some(Register::Floor { ms, .. }) => *ms,
@@ -535,8 +584,10 @@ impl ReplicatedState {
         }
     }
 
-    /// Every room that has a cutoff, with its Unix millisecond and the event that set it.
+    /// Every room that has a retention cutoff, with the cutoff in Unix milliseconds and the event
+    /// that set it.
     pub fn cutoffs(&self) -> impl Iterator<Item = (RoomId, u64, Key)> + '_ {
+        // `Floor` is the register that holds a cutoff.
         let first = RegisterKey::Floor(RoomId::new(0));
         self.registers.range(first..).map_while(|(key, value)| match (key, value) {
             (RegisterKey::Floor(room), Register::Floor { ms, key }) => Some((*room, *ms, *key)),
@@ -544,7 +595,7 @@ impl ReplicatedState {
         })
     }
 
-    /// A room's own retention policy.
+    /// A room's own retention policy, or `None` if none was ever set for it.
     pub fn retention(&self, room: RoomId) -> Option<Retention> {
         match self.registers.get(&RegisterKey::Keep(room)) {
             Some(Register::Keep { keep, .. }) => Some(*keep),
@@ -552,18 +603,20 @@ impl ReplicatedState {
         }
     }
 
-    /// The rooms of an account's direct messages.
+    /// An account's direct conversations.
     pub fn directs(&self, account: AccountId) -> impl Iterator<Item = RoomId> + '_ {
         self.directs.get(&account).into_iter().flatten().copied()
     }
 
-    /// The direct conversation with the next ID after `after`, or the first one if `after` is `None`.
+    /// The direct conversation with the next ID after `after`, or the first one if `after` is
+    /// `None`.
     pub(crate) fn direct_after(&self, after: Option<RoomId>) -> Option<RoomId> {
         let first = RegisterKey::Direct(after.unwrap_or_default());
         let mut directs = self.registers.range(first..).map_while(|(key, _)| match key {
             RegisterKey::Direct(room) => Some(*room),
             _ => None,
         });
+        // This skips `after` itself. Every `Some` is greater than `None`.
         directs.find(|room| Some(*room) > after)
     }
 
@@ -599,7 +652,8 @@ impl ReplicatedState {
         })
     }
 
-    /// What an account has read in a room, according to first-release marks.
+    /// What an account has read in a room, as servers of the first release stored it. See
+    /// `state/read_state.rs` for the current format.
     pub fn legacy_read_marks(&self, room: RoomId, account: AccountId) -> Vector {
         match self.registers.get(&RegisterKey::Mark(room, account)) {
             Some(Register::Mark { seen }) => seen.clone(),
@@ -607,7 +661,8 @@ impl ReplicatedState {
         }
     }
 
-    /// The value and writer of one feature register; see [`Change`](crate::types::event::Change).
+    /// The encoded value and the writer of one feature register. `about` is its subkey, as in
+    /// [`Change`](crate::types::event::Change).
     pub fn feature(&self, feature: u16, room: RoomId, about: u128) -> Option<(&[u8], AccountId)> {
         match self.registers.get(&RegisterKey::Feature(feature, room, about)) {
             Some(Register::Feature { value, by, .. }) => Some((value.as_slice(), *by)),
@@ -615,13 +670,14 @@ impl ReplicatedState {
         }
     }
 
-    /// The event that wrote a register's value, if a single one did.
+    /// The event that wrote a register's value. Returns `None` if the register is unset, or records
+    /// no such event, like the read marks, which combine many writes.
     pub fn written_by(&self, key: &RegisterKey) -> Option<Key> {
         self.registers.get(key)?.winner()
     }
 
-    /// The key that a write to this register must exceed to take effect. It is `None` if the register is unset, or
-    /// is not one in which the last write wins.
+    /// The event that wrote a register in which the last write wins. A new write must be later to
+    /// take effect. Unlike [`Self::written_by`], this returns `None` for all other registers.
     pub fn winner(&self, key: &RegisterKey) -> Option<Key> {
         match self.registers.get(key)? {
             Register::Topic { key, .. }
@@ -653,7 +709,7 @@ mod tests {
 
     #[test]
     fn room_and_founder_counts_are_order_independent() {
-        let found = |state: &mut ReplicatedState, founder: u128, at: u64| {
+        let create_room = |state: &mut ReplicatedState, founder: u128, at: u64| {
             let key = Key { hlc: Hlc::from_bits(at), origin: Origin::new(1), seq: at };
             let founder = AccountId::new(founder);
             let value = Register::Room { key, founder, name: "x".into() };
@@ -661,7 +717,8 @@ mod tests {
         };
         let in_order = |order: [u64; 2]| {
             let mut state = ReplicatedState::default();
-            order.into_iter().for_each(|at| found(&mut state, u128::from(at), at));
+            // Each creation's time is also its founder's ID.
+            order.into_iter().for_each(|at| create_room(&mut state, u128::from(at), at));
             state
         };
         assert_eq!(in_order([10, 20]), in_order([20, 10]));
@@ -684,6 +741,7 @@ mod tests {
         let mut replicated = ReplicatedState::default();
         let ann = AccountId::new(1);
         let bob = AccountId::new(2);
+        // Writes a membership, and returns the room's members after that.
         let mut set = |who, at, state: Membership| {
             let value = Register::Member { key: key(at), state };
             replicated.write(RegisterKey::Member(ROOM, who), value);
@@ -692,7 +750,11 @@ mod tests {
         assert_eq!(set(bob, 1, Membership::Joined), [bob]);
         assert_eq!(set(ann, 2, Membership::Joined), [ann, bob]);
         assert_eq!(set(bob, 3, Membership::Left), [ann]);
-        assert_eq!(set(bob, 2, Membership::Joined), [ann], "older news is none");
+        assert_eq!(
+            set(bob, 2, Membership::Joined),
+            [ann],
+            "a join that is older than the leave has no effect"
+        );
         let kicked = Membership::Kicked { by: "ann".into(), reason: String::new() };
         assert_eq!(set(bob, 4, Membership::Joined), [ann, bob]);
         assert_eq!(set(bob, 5, kicked.clone()), [ann]);
@@ -730,13 +792,13 @@ mod tests {
         let ann = AccountId::new(1);
         let bob = AccountId::new(2);
         let cid = AccountId::new(3);
-        let with = |state: &mut ReplicatedState, room, low, high| {
+        let start_direct = |state: &mut ReplicatedState, room, low, high| {
             state.write(RegisterKey::Direct(room), Register::Direct { low, high });
         };
         let first = RoomId::new(8);
         let second = RoomId::new(9);
-        with(&mut state, first, ann, bob);
-        with(&mut state, second, ann, cid);
+        start_direct(&mut state, first, ann, bob);
+        start_direct(&mut state, second, ann, cid);
         let value = Register::Room { key: key(1), founder: ann, name: "Tea".into() };
         state.write(RegisterKey::Room(ROOM), value);
         assert_eq!(state.direct_with(first, ann), Some(bob));
@@ -752,10 +814,10 @@ mod tests {
         let retained = state.without_empty_conversations();
         assert!(!retained.has_direct(first) && retained.has_direct(second));
         assert_eq!(retained.directs(ann).collect::<Vec<_>>(), [second]);
-        assert_eq!(retained.directs.len(), 2, "bob has none left");
+        assert_eq!(retained.directs.len(), 2, "bob has no direct conversation left");
         assert_eq!((retained.count(), retained.name(ROOM)), (1, Some("Tea")));
         state.set_sum(second, RoomChecksum::default());
-        assert_eq!((state.sums_len(), state.sums().count()), (0, 0), "all of it was erased");
+        assert_eq!((state.sums_len(), state.sums().count()), (0, 0), "all messages were erased");
     }
 
     #[test]
@@ -775,15 +837,15 @@ mod tests {
     #[test]
     fn feature_register_is_found_by_subkey() {
         let mut state = ReplicatedState::default();
-        let name = RegisterKey::Feature(3, ROOM, 9);
+        let register = RegisterKey::Feature(3, ROOM, 9);
         let ann = AccountId::new(1);
         let value = |at, merge| Register::Feature { key: key(at), merge, value: vec![5], by: ann };
-        state.write(name, value(1, Merge::Last));
+        state.write(register, value(1, Merge::Last));
         assert_eq!(state.feature(3, ROOM, 9), Some((&[5][..], ann)));
         assert_eq!((state.feature(4, ROOM, 9), state.feature(3, ROOM, 8)), (None, None));
-        assert_eq!(state.winner(&name), Some(key(1)));
-        state.write(name, value(2, Merge::First));
-        assert_eq!(state.winner(&name), None, "none beats the first by being later");
+        assert_eq!(state.winner(&register), Some(key(1)));
+        state.write(register, value(2, Merge::First));
+        assert_eq!(state.winner(&register), None, "a later write can't win if the first one wins");
         assert_eq!(state.cutoffs().count(), 0);
     }
 

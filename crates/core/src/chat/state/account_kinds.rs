@@ -1,4 +1,10 @@
-//! What each kind of account can be, and who is behind a bot.
+//! The kinds of account, and what each kind is able to do or be.
+//!
+//! [`AccountKind::can`] is the one table of these abilities. For example, an app can be added to a
+//! room, but can't become a moderator. Handlers consult it before they give an account a role, a
+//! login or the like.
+//!
+//! Apps and webhooks are *bots*. This file also finds the person who is responsible for a bot.
 #![deny(clippy::wildcard_enum_match_arm)]
 
 use super::Refusal;
@@ -9,28 +15,38 @@ use crate::text;
 use crate::types::id::AccountId;
 use crate::wire::session::ErrorReason;
 
+/// What sort of person or program an account stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum AccountKind {
-    /// A registered user, a guest or a visitor.
+    /// An ordinary user: a registered user, a guest or a visitor.
     Member,
+    /// An external member, who sees only their own rooms and the people in them.
     External,
+    /// A program that has an account of its own.
     App,
+    /// The author of a webhook's messages.
     Webhook,
+    /// An imported identity: the placeholder for a user of another chat.
     Imported,
 }
 
+/// Something that only some kinds of account can do or be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Ability {
-    /// This includes inheriting a room.
+    /// Be a moderator, a founder or an administrator. This includes inheriting a room.
     HoldRole,
+    /// Be allowed to post in a room where otherwise only moderators can (IRC's `+v`).
     HaveVoice,
+    /// Be made a member of a room by another user.
     BeAddedToRoom,
-    /// Through a user group.
+    /// Be alerted as a member of a user group.
     BePaged,
-    /// This includes having a password or a reset link, and claiming an imported author.
+    /// Log in. This includes having a password or a reset link, and taking over an imported
+    /// identity.
     LogIn,
 }
 
+/// The refusal for a request that needs an account to which a person can log in.
 pub(crate) fn not_a_person() -> Refusal {
     (
         ErrorReason::Forbidden,
@@ -50,7 +66,7 @@ impl AccountKind {
             Self::App if bug!(AppHoldsRole) => &[HoldRole, HaveVoice, BeAddedToRoom],
             Self::App => &[HaveVoice, BeAddedToRoom],
             Self::Webhook => &[],
-            // It keeps its rooms for whoever claims it.
+            // An imported identity keeps its roles for the account that takes it over.
             Self::Imported => &[HoldRole],
         };
         abilities.contains(&ability)
@@ -76,7 +92,8 @@ impl ReplicatedState {
         self.account_kind(account).can(Ability::HoldRole)
     }
 
-    /// The user who knows a bot's secret. What the bot reads or posts counts as read or posted by them.
+    /// The user who created an app or a webhook, and so knows its secret. What the bot reads or
+    /// posts counts as read or posted by that user. Returns `None` if `bot` is not a known bot.
     pub(crate) fn person_behind(&self, bot: AccountId) -> Option<AccountId> {
         if bot.is_app() {
             self.author(registers::app(bot))
@@ -87,7 +104,9 @@ impl ReplicatedState {
         }
     }
 
-    /// Whether the person behind an app can read nothing. It still posts, so that alerts don't stop during a holiday.
+    /// Whether an app may no longer read, because the person behind it can't: their account was
+    /// deleted, or their single sign-on login has expired. The app can still post, so that its
+    /// alerts don't stop while that person is on holiday.
     pub(crate) fn can_only_post(&self, app: AccountId) -> bool {
         self.person_behind(app)
             .is_some_and(|person| self.is_account_deleted(person) || self.is_login_expired(person))

@@ -1,10 +1,17 @@
-//! Stored bans: whether a user is banned from a room, and the index of banned addresses.
+//! Reads the stored bans of users from rooms.
+//!
+//! One register for each room and user holds the ban, or `None` once the ban is lifted. A ban that
+//! expires stays in its register. [`overrides_join`] decides whether a ban has ended a membership.
+//!
+//! A ban can come with an [`AddressBan`], which for a day also keeps out new accounts from the
+//! banned user's IP address. [`AddressBanIndex`] finds those bans by address.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
 use super::ReplicatedState;
+use super::membership::remove_from;
 use super::typed::Written;
 use crate::bugs::bug;
 use crate::chat::registers;
@@ -27,7 +34,8 @@ pub(crate) struct StoredBan {
 }
 
 impl StoredBan {
-    /// A user's ban, or `None` if there is none or it was lifted.
+    /// A user's ban from a room, even if it has expired. Returns `None` if there never was one, or
+    /// if it was lifted.
     pub(crate) fn of(state: &ReplicatedState, room: RoomId, account: AccountId) -> Option<Self> {
         let Written { value: (ban, _), by, .. } = state.written(registers::ban(room, account))?;
         ban.map(|(until_ms, reason)| Self { until_ms, reason: reason.into(), by })
@@ -38,8 +46,8 @@ impl StoredBan {
     }
 }
 
-/// Whether a ban overrides a membership that began with this event. Only a join after the ban ends
-/// counts.
+/// Whether a ban cancels a user's join, which is the event `joined`. Only a join after the ban has
+/// expired or was lifted is valid.
 pub(crate) fn overrides_join(
     state: &ReplicatedState,
     room: RoomId,
@@ -52,8 +60,9 @@ pub(crate) fn overrides_join(
     match StoredBan::of(state, room, account) {
         Some(ban) => !ban.is_expired(joined.hlc.ms()),
         None => {
-            let lifted = state.winner(&registers::ban(room, account).raw());
-            lifted.is_some_and(|lifted| joined < lifted)
+            // There is no ban now. If the register was ever written, its last write lifted one.
+            let lifted_at = state.winner(&registers::ban(room, account).raw());
+            lifted_at.is_some_and(|lifted_at| joined < lifted_at)
         }
     }
 }
@@ -62,7 +71,7 @@ pub(crate) fn overrides_join(
 /// same register value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct AddressBan {
-    /// The banned user's address.
+    /// A hash of the banned user's IP address.
     pub(crate) address: AddressHash,
     /// When the ban was issued, in Unix milliseconds. Older accounts are assumed to belong to other
     /// users.
@@ -78,25 +87,27 @@ impl AddressBan {
         room: RoomId,
         account: AccountId,
     ) -> Option<Self> {
-        let (Some((until_ms, _)), address_ban) = state.get(registers::ban(room, account))? else {
-            return None;
-        };
+        let (ban, address_ban) = state.get(registers::ban(room, account))?;
+        let (until_ms, _reason) = ban?;
 
+        // `or_default` gives `None` for a value that was written without this trailing field.
         let is_permanent = until_ms == 0;
         if is_permanent || now_ms <= until_ms { address_ban.or_default() } else { None }
     }
 
+    /// Whether the ban was issued less than [`ADDRESS_BAN_MS`] ago.
     pub(crate) const fn is_active(&self, now_ms: u64) -> bool {
         now_ms < self.since_ms.saturating_add(ADDRESS_BAN_MS)
     }
 
+    /// Whether this ban keeps out an account that connects from `address`.
     pub(crate) fn applies_to(&self, now_ms: u64, address: AddressHash, account: AccountId) -> bool {
         self.is_active(now_ms) && self.address == address && account.made_ms() >= self.since_ms
     }
 }
 
-/// An index of banned users' addresses by room. Every message from a new account is checked against
-/// it, and a room may have thousands of bans.
+/// The banned users, by room and address. Bans that have expired are included. Every message from a
+/// new account is checked against this index, because a room may have thousands of bans.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct AddressBanIndex(BTreeMap<(RoomId, AddressHash), BTreeSet<AccountId>>);
 
@@ -109,22 +120,19 @@ impl AddressBanIndex {
         before: Option<&Register>,
         after: &Register,
     ) {
-        let address_of = |ban: &Register| {
-            let Register::Feature { value, .. } = ban else { return None };
-            let (ban, address_ban) = registers::ban(room, account).decode(value)?;
-            ban.and(address_ban.or_default()).map(|address_ban| address_ban.address)
+        let banned_address = |register: &Register| {
+            let Register::Feature { value, .. } = register else { return None };
+            // A ban that was lifted bans no address.
+            let (Some(_), address_ban) = registers::ban(room, account).decode(value)? else {
+                return None;
+            };
+            address_ban.or_default().map(|address_ban| address_ban.address)
         };
 
-        if let Some(address) = before.and_then(address_of)
-            && let Some(accounts) = self.0.get_mut(&(room, address))
-        {
-            accounts.remove(&account);
-            if accounts.is_empty() {
-                self.0.remove(&(room, address));
-            }
+        if let Some(address) = before.and_then(banned_address) {
+            remove_from(&mut self.0, (room, address), &account);
         }
-
-        if let Some(address) = address_of(after) {
+        if let Some(address) = banned_address(after) {
             self.0.entry((room, address)).or_default().insert(account);
         }
     }

@@ -1,13 +1,18 @@
-//! The stored values of cluster settings.
+//! Reads the settings of the whole cluster, such as whether guests can join.
+//!
+//! Each [`Setting`] has one register. It holds the value as text, or `None` if the value was
+//! removed.
 
 use super::ReplicatedState;
 use crate::chat::registers;
 use crate::node::setting_table::Setting;
 
 impl ReplicatedState {
-    /// A setting's value in its register.
+    /// A setting's stored value, in its standard spelling. Returns `None` if the setting was never
+    /// set or was removed, or if its value is not valid.
     pub(crate) fn cluster_setting(&self, setting: Setting) -> Option<String> {
-        setting.kind.normalize(self.get(registers::cluster_setting(setting))??)
+        let text = self.get(registers::cluster_setting(setting)).flatten()?;
+        setting.kind.normalize(text)
     }
 
     /// Whether a setting has or once had a value.

@@ -1,9 +1,16 @@
-//! Deleted accounts, and who inherits their rooms.
+//! Applies the deletion of an account, and decides who inherits its rooms.
 //!
 //! A deleted account has no name, password, settings, memberships or roles, whatever is written
-//! concurrently. A room that it founded passes to one of those who were members at the time: the
-//! moderator who joined first, or else the member who did. Like all room state this is derived from
-//! the registers, so every server chooses the same heir without a write.
+//! concurrently.
+//!
+//! Each room that the account founded passes to an *heir*, who is one of the users who were members
+//! at the time of the deletion. The heir is the moderator who joined first, or else the member who
+//! did. Read-only members come last. A room whose founder is an app gets an heir in the same way,
+//! because an app can't hold that role.
+//!
+//! Heirs are derived from the registers, so every server chooses the same heir without a write.
+//! Suspensions play no part here. To skip a suspended member, the server that accepts the deletion
+//! transfers the room to the next one (`chat/features/moderation/transfer.rs`).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,17 +24,21 @@ use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 
-/// The heir of each room whose founder was deleted.
+/// The heir of each room whose founder was deleted or is an app. A room without any candidate has
+/// no entry.
 pub(super) type Heirs = BTreeMap<RoomId, Heir>;
 
-/// A candidate for inheriting a room. The least one inherits it.
+/// A candidate for inheriting a room. Candidates are compared field by field, and the one that
+/// sorts first inherits it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Heir {
     precedence: Precedence,
+    /// The event with which the candidate joined the room.
     joined: Key,
     pub(super) account: AccountId,
 }
 
+/// A candidate's standing in the room, best first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Precedence {
     Moderator,
@@ -51,8 +62,11 @@ impl ReplicatedState {
         self.has(registers::account_erasure(account))
     }
 
-    /// The event that deleted a room's founder, or that gave the room to an app.
+    /// The event since which a room needs an heir: the deletion of its founder, or the transfer of
+    /// the room to an app. Returns `None` if there is no such event.
     pub(crate) fn founder_deletion(&self, room: RoomId) -> Option<Key> {
+        // Group conversations have no creator and no heir. Nor has a room whose creation has not
+        // arrived yet.
         self.creator(room)?;
         let founder = self.appointed_founder(room)?;
         if self.is_ineligible_app(founder) {
@@ -61,31 +75,47 @@ impl ReplicatedState {
         self.account_deletion(founder)
     }
 
-    /// Removes everything that a deleted account had, except for its ownership of the cluster.
+    /// Removes a deleted account's name, personal registers and memberships, and chooses heirs for
+    /// its rooms. The caller updates the cluster's owner.
     pub(super) fn remove_account(&mut self, account: AccountId) -> Applied {
-        let request = self.nick_request(account);
-        let last_used = self.last_used(account);
-        let request = request.map(|(key, nick)| (key, nick.to_owned()));
-        let request = request.as_ref().map(|(key, nick)| (*key, nick.as_str()));
-        let renamed = self.names.on_account_deleted(account, request, last_used);
-        self.accounts -= usize::from(self.registers.remove(&RegisterKey::Nick(account)).is_some());
+        // The nickname is copied, because it borrows `self`, which the name index needs mutably.
+        let owned_request = self.nick_request(account).map(|(key, nick)| (key, nick.to_owned()));
+        let nick_request = owned_request.as_ref().map(|(key, nick)| (*key, nick.as_str()));
+        let last_visit = self.last_used(account);
+        let renamed = self.names.on_account_deleted(account, nick_request, last_visit);
+
+        let had_nick = self.registers.remove(&RegisterKey::Nick(account)).is_some();
+        if had_nick {
+            self.named_account_count -= 1;
+        }
+
+        // Imported identities and visitors can be deleted too.
         self.identities.known.remove(&account);
         for feature in PERSONAL_FEATURES {
+            // This removes all of the feature's registers in the account's own pseudo-room.
             let personal = RegisterKey::all_of(feature, RoomId::own(account));
             self.registers.extract_if(personal, |_, _| true).for_each(drop);
         }
 
+        // The account now counts as deleted, so reindexing ends its memberships.
         let mut rooms: BTreeSet<RoomId> = self.memberships(account).collect();
-        rooms.iter().for_each(|room| self.reindex_member(*room, account));
+        for room in &rooms {
+            self.reindex_member(*room, account);
+        }
         self.set_visitor(account, None);
         self.former_visitors.forget(account);
+
+        // Its rooms need an heir, and so do those that it had inherited as a member.
         rooms.extend(self.founded_by(account));
-        rooms.iter().for_each(|room| _ = self.choose_heir(*room));
+        for room in &rooms {
+            self.choose_heir(*room);
+        }
         Applied { renamed, renamed_rooms: rooms }
     }
 
     /// The rooms that an account created or was given, and has not passed on.
     fn founded_by(&self, account: AccountId) -> Vec<RoomId> {
+        // The `Room` registers sort before all others.
         let rooms = self.registers.keys().map_while(|key| match key {
             RegisterKey::Room(room) => Some(*room),
             _ => None,
@@ -93,27 +123,38 @@ impl ReplicatedState {
         rooms.filter(|room| self.appointed_founder(*room) == Some(account)).collect()
     }
 
-    /// Updates the heirs after a register has changed. Returns the room whose heir changed.
+    /// Updates the heir of the room that a changed register belongs to. Returns that room if its
+    /// heir has changed.
     pub(super) fn update_heirs(&mut self, register: RegisterKey) -> Option<RoomId> {
         let (room, account) = match register {
             RegisterKey::Member(room, account) | RegisterKey::Role(room, account) => {
                 (room, account)
             }
+            // `QUIET` holds whether a user is read-only.
             RegisterKey::Feature(BANS | QUIET, room, account) => (room, AccountId::new(account)),
+            // The room itself has changed, so it may have another founder.
             RegisterKey::Room(room) | RegisterKey::Feature(ROOM, room, _) => {
-                return self.choose_heir(room).then_some(room);
+                let has_changed = self.choose_heir(room);
+                return has_changed.then_some(room);
             }
             _ => return None,
         };
-        let current = self.heirs.get(&room).copied();
-        if current.is_some_and(|heir| heir.account == account) {
-            return self.choose_heir(room).then_some(room);
+
+        // After a change to the heir, any other member may be the better candidate.
+        let current_heir = self.heirs.get(&room).copied();
+        if current_heir.is_some_and(|heir| heir.account == account) {
+            let has_changed = self.choose_heir(room);
+            return has_changed.then_some(room);
         }
 
-        // Only this user has changed, so a large room need not be scanned.
-        let candidate = self.candidate(room, account, self.founder_deletion(room)?)?;
-        let wins = current.is_none_or(|heir| candidate < heir);
-        wins.then(|| self.heirs.insert(room, candidate)).map(|_| room)
+        // Only this user can displace the heir, so a large room need not be scanned.
+        let deletion = self.founder_deletion(room)?;
+        let candidate = self.candidate(room, account, deletion)?;
+        if current_heir.is_some_and(|heir| heir <= candidate) {
+            return None;
+        }
+        self.heirs.insert(room, candidate);
+        Some(room)
     }
 
     /// Chooses a room's heir among all its members, and returns whether that changed anything.
@@ -128,10 +169,13 @@ impl ReplicatedState {
         before != heir
     }
 
-    /// Joins and promotions after the deletion do not count. Otherwise a stranger could take over an
-    /// empty room, and an heir would lose the room by appointing a moderator.
+    /// A user as a candidate for inheriting a room, or `None` if they can't inherit it. `deletion`
+    /// is the room's [`Self::founder_deletion`].
+    ///
+    /// Joins and promotions after the deletion do not count. Otherwise a stranger could take over
+    /// an empty room, and an heir would lose the room by appointing a moderator.
     fn candidate(&self, room: RoomId, account: AccountId, deletion: Key) -> Option<Heir> {
-        // Visitors don't count, because servers can disagree about them.
+        // Only stored joins count. That leaves out visitors, about whom servers can disagree.
         let stored = self.stored_membership(room, account);
         let (joined, _) = stored.filter(|(_, state)| **state == Membership::Joined)?;
         if !self.is_member(room, account) || joined > deletion || bug!(RoomsOrphaned) {
@@ -139,14 +183,16 @@ impl ReplicatedState {
         }
 
         // An external member who becomes a full member later must not displace the heir.
-        if !self.can_hold_role(account)
-            || self.winner(&registers::external(account).raw()) > Some(deletion)
-        {
+        let external_changed_at = self.winner(&registers::external(account).raw());
+        let was_converted_later = external_changed_at.is_some_and(|at| at > deletion);
+        if !self.can_hold_role(account) || was_converted_later {
             return None;
         }
 
-        let was_moderator = self.role(room, account) == Rank::Op
-            && self.winner(&RegisterKey::Role(room, account)) < Some(deletion);
+        // The room's creator is a moderator without any write to their role.
+        let role_changed_at = self.winner(&RegisterKey::Role(room, account));
+        let was_moderator =
+            self.role(room, account) == Rank::Op && role_changed_at.is_none_or(|at| at < deletion);
         let precedence = if members::is_quiet(self, room, account) {
             Precedence::ReadOnly
         } else if was_moderator {

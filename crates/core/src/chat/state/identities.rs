@@ -1,7 +1,9 @@
-//! What imported identities have besides their rooms: contact details, profiles and invitations.
+//! Reads what imported identities have besides their rooms: contact details, profiles and personal
+//! invitations.
 //!
-//! An identity is the placeholder account of a user of another chat. Once it is assigned to an
-//! account here, that account "holds" it. See `imported.rs`.
+//! An *identity* is the placeholder account of a user of another chat. Once it is assigned to an
+//! account here, that account *holds* it. A *personal invitation* is a link that gives one identity
+//! to the user who accepts it. `imported.rs` has the assignments and the rooms.
 
 use std::iter::once;
 
@@ -14,12 +16,13 @@ use crate::types::id::AccountId;
 use crate::types::time::Key;
 
 impl ReplicatedState {
-    /// An identity's contact details.
+    /// An identity's contact details. They are empty if none were imported.
     pub fn identity_contact(&self, identity: AccountId) -> IdentityContact {
         self.get(registers::identity_contact(identity)).unwrap_or_default()
     }
 
-    /// Whether an identity belongs to an active person, not a bot, and nobody holds it.
+    /// Whether a user can take over an identity. Nobody must hold it, and in the other chat it must
+    /// have been a person whose account was not deactivated.
     pub(crate) fn is_identity_claimable(&self, identity: AccountId) -> bool {
         self.identity(identity).is_some_and(|profile| !profile.is_bot)
             && self.identity_holder(identity).is_none()
@@ -28,10 +31,11 @@ impl ReplicatedState {
 
     /// Whether an identity was a guest or an external member in the chat that it came from.
     pub(crate) fn was_guest(&self, identity: AccountId) -> bool {
+        // The import marks such an identity, so that its invitations create external members.
         self.has(registers::admits_external(identity.bits()))
     }
 
-    /// Whether this email address was imported, and only for guests.
+    /// Whether at least one identity has this email address, and all that have it were guests.
     pub(crate) fn is_address_of_guest(&self, address: &str) -> bool {
         let has_address = |identity: &AccountId| {
             !address.is_empty()
@@ -49,23 +53,25 @@ impl ReplicatedState {
 
     /// The IDs of all personal invitations that were created for an identity.
     pub(crate) fn invitations_for(&self, identity: AccountId) -> impl Iterator<Item = u128> {
-        self.identities.invitations.range((identity, 0)..=(identity, u128::MAX)).map(|(_, id)| *id)
+        let of_identity = (identity, 0)..=(identity, u128::MAX);
+        self.identities.invitations.range(of_identity).map(|(_, invitation_id)| *invitation_id)
     }
 
-    /// The account or identity whose register supplies one part of an account's profile.
+    /// The account or identity whose register supplies one part of an account's profile, or `None`
+    /// if none of them has set that part. `register` gives the key of that part for a user.
     ///
-    /// What an account has never set comes from its identities, so that correcting a wrong
-    /// assignment also removes the name and the photo.
+    /// A part that the account has never set is read from its identities. It is not copied, so
+    /// correcting a wrong assignment also removes the name and the photo.
     pub(crate) fn profile_source<V>(
         &self,
         account: AccountId,
         register: impl Fn(AccountId) -> TypedKey<V>,
     ) -> Option<AccountId> {
-        let is_inherited = |identity: &AccountId| {
+        let can_inherit_from = |identity: &AccountId| {
             !self.is_account_deleted(account)
                 && self.identity(*identity).is_some_and(|profile| !profile.is_bot)
         };
-        let mut sources = once(account).chain(self.identities_of(account).filter(is_inherited));
+        let mut sources = once(account).chain(self.identities_of(account).filter(can_inherit_from));
         sources.find(|source| self.has(register(*source)))
     }
 }

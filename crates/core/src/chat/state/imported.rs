@@ -1,13 +1,17 @@
-//! Imported identities and rooms, and what an account gets when an identity is assigned to it.
+//! Keeps track of imported identities and rooms, and of what an account gets from an identity.
 //!
-//! An identity is the placeholder account of a user of another chat. It is a member of nothing
-//! itself. The account that it is assigned to, its holder, is a member of its rooms and the creator
-//! of those that it owned. This is derived from the registers, so an assignment is one write, and
-//! replacing it undoes all of that on every server.
+//! An *identity* is the placeholder account of a user of another chat. It can be *assigned* to a
+//! real account, which is then its *holder*. For example, an import from Slack lists the identity
+//! "bob" as a member of `tea`. That alone gives `tea` no member. Once "bob" is assigned to Bob's
+//! account, that account is a member of `tea`. It also counts as the author of the identity's
+//! messages, and as the creator of the rooms that the identity owned.
 //!
-//! Everything that an import writes is only a default. A join, leave or kick of the account, and a
-//! room's own topic and join policy, take precedence whenever they were written. Repeating an
-//! import therefore undoes nothing, even on a server that has not heard of those changes.
+//! All of this is derived from the registers. An assignment is therefore one write, and replacing
+//! it undoes its effects on every server.
+//!
+//! What an import writes is only a default. The holder's own joins, leaves and kicks override it,
+//! and so do a topic and a join policy that were set here, whether before or after the import.
+//! Repeating an import therefore undoes nothing, even on a server that lacks those changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -27,56 +31,59 @@ use crate::types::time::Key;
 pub(super) struct IdentityIndex {
     /// The identities that have a profile.
     pub(super) known: BTreeSet<AccountId>,
-    /// The IDs of each identity's personal invitations.
+    /// Pairs of an identity and the ID of a personal invitation to take it over.
     pub(super) invitations: BTreeSet<(AccountId, u128)>,
-    /// Each identity's rooms, with the first event that listed it as a member.
+    /// For each identity and each of its rooms, the first event that listed it as a member.
     rooms: BTreeMap<(AccountId, RoomId), Key>,
-    /// Each account's identities, with the event that assigned them.
-    held: BTreeMap<AccountId, BTreeMap<AccountId, Key>>,
+    /// For each holder, its identities, each with the event that assigned it.
+    by_holder: BTreeMap<AccountId, BTreeMap<AccountId, Key>>,
 }
 
 impl ReplicatedState {
-    /// Who an imported identity was. `None` if it is unknown or was erased.
+    /// An identity's profile from the other chat. Returns `None` if the identity is unknown or was
+    /// erased.
     pub fn identity(&self, identity: AccountId) -> Option<IdentityProfile> {
         self.get(registers::imported_user(identity))
     }
 
-    /// The imported identities after this one, in order.
+    /// The identities whose ID is greater than `after`, in order.
     pub fn identities_after(&self, after: AccountId) -> impl Iterator<Item = AccountId> + '_ {
         self.identities.known.range((Bound::Excluded(after), Bound::Unbounded)).copied()
     }
 
-    /// The account to which an identity is assigned, even if that account was deleted.
+    /// The account to which an identity is assigned, even if that account was deleted. Returns
+    /// `None` if it is unassigned, or if the ID is not an identity's.
     pub fn identity_holder(&self, identity: AccountId) -> Option<AccountId> {
         if !identity.is_imported() {
             return None;
         }
-        self.get(registers::assignment(identity))?
+        self.get(registers::assignment(identity)).flatten()
     }
 
     /// The identities that are assigned to an account.
     pub fn identities_of(&self, account: AccountId) -> impl Iterator<Item = AccountId> + '_ {
-        self.identities.held.get(&account).into_iter().flat_map(BTreeMap::keys).copied()
+        self.identities.by_holder.get(&account).into_iter().flat_map(BTreeMap::keys).copied()
     }
 
-    /// Whether messages by this author are the account's own.
+    /// Whether the messages by `author` count as those of `account`: it is the same account, or an
+    /// identity that the account holds.
     pub fn is_author(&self, account: AccountId, author: AccountId) -> bool {
         author == account || self.identity_holder(author) == Some(account)
     }
 
     /// The identities that were members of an imported room, assigned or not.
     pub fn imported_members(&self, room: RoomId) -> BTreeSet<AccountId> {
-        let parts = self.subjects(IMPORTED_MEMBERS, room);
-        parts
-            .filter_map(|hash| self.get(registers::imported_members(room, hash)))
-            .flatten()
-            .collect()
+        // The list is stored in parts. Each is a register whose subkey is the part's hash.
+        let part_hashes = self.subjects(IMPORTED_MEMBERS, room);
+        let parts =
+            part_hashes.filter_map(|hash| self.get(registers::imported_members(room, hash)));
+        parts.flatten().collect()
     }
 
     /// The existing rooms that an identity was a member of.
     pub(crate) fn identity_rooms(&self, identity: AccountId) -> impl Iterator<Item = RoomId> + '_ {
-        let all = (identity, RoomId::new(0))..=(identity, RoomId::new(u128::MAX));
-        let rooms = self.identities.rooms.range(all).map(|((_, room), _)| *room);
+        let of_identity = (identity, RoomId::new(0))..=(identity, RoomId::new(u128::MAX));
+        let rooms = self.identities.rooms.range(of_identity).map(|((_, room), _)| *room);
         rooms.filter(|room| !self.is_deleted(*room))
     }
 
@@ -100,67 +107,76 @@ impl ReplicatedState {
         self.get(registers::imported_topic(room)).unwrap_or_default()
     }
 
-    /// Since when an account's identities make it a member of a room. Earlier messages count as
-    /// read.
+    /// The event since which an account is a member of a room through one of its identities, or
+    /// `None` if none of them was in the room. Messages before that event count as read.
     pub(crate) fn joined_by_identity(&self, room: RoomId, account: AccountId) -> Option<Key> {
-        // Each identity counts from when it was both listed as a member and assigned.
-        let since = |(identity, assigned): (&AccountId, &Key)| {
-            let listed = self.identities.rooms.get(&(*identity, room))?;
-            Some(*listed.max(assigned))
-        };
-        self.identities.held.get(&account)?.iter().filter_map(since).min()
+        let identities = self.identities.by_holder.get(&account)?;
+        let joins = identities.iter().filter_map(|(identity, assigned_at)| {
+            // An identity counts from when it was both listed as a member and assigned.
+            let listed_at = self.identities.rooms.get(&(*identity, room))?;
+            Some(*listed_at.max(assigned_at))
+        });
+        joins.min()
     }
 
-    /// Handles a list of a room's imported members.
+    /// Updates the indexes after the event `listed_at` has listed these identities as members of a
+    /// room.
     pub(super) fn on_members_imported(
         &mut self,
         room: RoomId,
-        key: Key,
+        listed_at: Key,
         identities: Vec<AccountId>,
     ) {
         for identity in identities {
-            let first = self.identities.rooms.entry((identity, room)).or_insert(key);
-            *first = key.min(*first);
+            let earliest = self.identities.rooms.entry((identity, room)).or_insert(listed_at);
+            *earliest = listed_at.min(*earliest);
             if let Some(holder) = self.identity_holder(identity) {
                 self.reindex_member(room, holder);
             }
         }
+
+        // If the room's founder was deleted, one of the new members may inherit it.
         self.choose_heir(room);
     }
 
-    /// Moves an identity's rooms from its previous holder to its new one.
-    pub(super) fn on_assigned(&mut self, identity: AccountId, before: Option<&Register>, key: Key) {
-        let previous = match before {
+    /// Moves an identity's profile and rooms from its previous holder to its new one, after the
+    /// event `assigned_at` has changed its assignment. `before` is the register's previous value.
+    pub(super) fn on_assigned(
+        &mut self,
+        identity: AccountId,
+        before: Option<&Register>,
+        assigned_at: Key,
+    ) {
+        let old_holder = match before {
             Some(Register::Feature { value, .. }) => {
                 registers::assignment(identity).decode(value).flatten()
             }
             _ => None,
         };
-        let previous = previous.filter(|_| !bug!(FormerHolderStays));
-        let holder = self.identity_holder(identity);
+        let old_holder = old_holder.filter(|_| !bug!(FormerHolderStays));
+        let new_holder = self.identity_holder(identity);
 
-        let held = &mut self.identities.held;
-        if let Some(previous) = previous
-            && let Some(remaining) = held.get_mut(&previous)
+        let by_holder = &mut self.identities.by_holder;
+        if let Some(old_holder) = old_holder
+            && let Some(identities) = by_holder.get_mut(&old_holder)
         {
-            remaining.remove(&identity);
-            if remaining.is_empty() {
-                held.remove(&previous);
+            identities.remove(&identity);
+            if identities.is_empty() {
+                by_holder.remove(&old_holder);
             }
         }
-
-        if let Some(holder) = holder {
-            held.entry(holder).or_default().insert(identity, key);
+        if let Some(new_holder) = new_holder {
+            by_holder.entry(new_holder).or_default().insert(identity, assigned_at);
         }
 
-        let affected = [previous, holder];
-        for account in affected.into_iter().flatten() {
+        let holders = [old_holder, new_holder];
+        for account in holders.into_iter().flatten() {
             self.reindex_profile(account);
         }
 
         let rooms: Vec<_> = self.identity_rooms(identity).collect();
         for room in rooms {
-            for account in affected.into_iter().flatten() {
+            for account in holders.into_iter().flatten() {
                 self.reindex_member(room, account);
             }
             self.choose_heir(room);

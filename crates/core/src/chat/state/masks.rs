@@ -1,4 +1,11 @@
-//! A room's lists of `nick!user@host` patterns, and the index that messages are checked against.
+//! Stores a room's masks, and matches users against them.
+//!
+//! A *mask* is an IRC pattern of the form `nick!user@host`, such as `spam*!*@*`. A room has a list
+//! of masks for each [`MaskList`]: bans, exceptions to bans, and invitations. The access checks
+//! match a user against them, whichever client the user has.
+//!
+//! Each entry of a list is a register, which remains when the mask is removed. [`MaskIndex`] knows
+//! which entries are still listed, so that a check need not read the removed ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,30 +18,32 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::fold;
 use crate::types::{first_sixteen, mask, to_bytes};
 
-/// The value of a `ROOM_MASKS` register.
+/// One entry in one of a room's lists, as its register holds it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct StoredMask {
     pub(crate) list: MaskList,
     pub(crate) mask: String,
-    /// False once it is removed.
+    /// Whether the mask is still in the list.
     pub(crate) is_listed: bool,
-    /// The moderator's name at the time.
+    /// The name that the moderator had when they wrote this entry.
     pub(crate) by: String,
 }
 
-/// The subkey of a mask's register, which is the same for all its spellings.
+/// The subkey that identifies a mask's register within its room. It is a hash of the list and the
+/// mask, and ignores the mask's case.
 pub(crate) fn subkey(list: MaskList, mask: &str) -> u128 {
     first_sixteen(&blake3::hash(&to_bytes(&(list, fold(mask)))))
 }
 
-/// The subkeys of each room's listed masks. The registers also hold all that were ever removed.
+/// For each room, the subkeys of the masks that are in its lists now.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct MaskIndex(BTreeMap<RoomId, BTreeSet<u128>>);
 
 impl MaskIndex {
     /// Updates the index after a mask's register has changed to `value`.
     pub(super) fn update(&mut self, room: RoomId, subkey: u128, value: &[u8]) {
-        if registers::room_mask(room, subkey).decode(value).is_some_and(|stored| stored.is_listed) {
+        let stored = registers::room_mask(room, subkey).decode(value);
+        if stored.is_some_and(|stored| stored.is_listed) {
             self.0.entry(room).or_default().insert(subkey);
         } else {
             super::membership::remove_from(&mut self.0, room, &subkey);
@@ -48,7 +57,10 @@ pub(crate) fn listed(
     room: RoomId,
 ) -> impl Iterator<Item = (u128, StoredMask)> {
     let subkeys = state.masks.0.get(&room).into_iter().flatten();
-    subkeys.filter_map(move |key| Some((*key, state.get(registers::room_mask(room, *key))?)))
+    subkeys.filter_map(move |&subkey| {
+        let stored = state.get(registers::room_mask(room, subkey))?;
+        Some((subkey, stored))
+    })
 }
 
 /// Whether a mask is in a list.
@@ -70,14 +82,17 @@ pub(crate) fn is_matched(
     account: AccountId,
 ) -> bool {
     let mut masks = listed(state, room).filter(|(_, stored)| stored.list == list).peekable();
+    // Without masks, the user's name and host need not be computed.
     if masks.peek().is_none() {
         return false;
     }
 
     let nick = state.display_name(account);
     let host = mask::host(account);
+    // The middle part of `nick!user@host` is the same for all users.
+    let user_parts = [nick.as_str(), mask::USER, host.as_str()];
     masks.any(|(_, stored)| {
-        let mut parts = split(&stored.mask).into_iter().zip([&nick, mask::USER, &host]);
+        let mut parts = split(&stored.mask).into_iter().zip(user_parts);
         parts.all(|(pattern, text)| mask::matches(pattern, text))
     })
 }
@@ -88,14 +103,17 @@ pub(crate) fn is_banned(state: &ReplicatedState, room: RoomId, account: AccountI
         && !is_matched(state, room, MaskList::BanExceptions, account)
 }
 
-/// A mask's patterns for the name, the user and the host. Those that it leaves out match anything.
+/// Splits a mask into its patterns for the nickname, the user and the host. A part that the mask
+/// leaves out becomes `*`, which matches anything.
 pub(crate) fn split(mask: &str) -> [&str; 3] {
     let parts = match mask.rsplit_once('@') {
         Some((rest, host)) => {
+            // Without a `!`, the mask is `user@host`.
             let (nick, user) = rest.rsplit_once('!').unwrap_or(("", rest));
             [nick, user, host]
         }
         None => {
+            // Without a `!`, the mask is only a nickname.
             let (nick, user) = mask.rsplit_once('!').unwrap_or((mask, ""));
             [nick, user, ""]
         }

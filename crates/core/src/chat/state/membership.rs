@@ -1,4 +1,17 @@
-//! Room members and founders, taking into account bans and transfers, which are separate registers.
+//! Works out who is a member of a room, and who is its founder.
+//!
+//! No single register says either. A user's last join counts only if no ban cancels it, and if
+//! neither the room nor the account was deleted. The result is kept in two indexes.
+//!
+//! There are three steps to a room's founder:
+//!
+//! - The *creator* made the room.
+//! - The *appointed founder* is the user to whom the room was last transferred, or else the
+//!   creator.
+//! - The *founder* is the appointed founder, unless that account was deleted or is an app. Then it
+//!   is the member who inherits the room, its *heir* (see `deleted_accounts.rs`).
+//!
+//! This file also lists the events that may have taken away a user's access to a room.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,8 +24,8 @@ use crate::types::event::Rank;
 use crate::types::id::{AccountId, Log, RoomId};
 use crate::types::time::Key;
 
-/// Removes a value from a key's set, and then the set if it is empty. That way, the index does not depend on the order
-/// of earlier writes.
+/// Removes a value from a key's set, and then the set if it is empty. That way, the index does not
+/// depend on the order of earlier writes.
 pub(super) fn remove_from<K: Ord, V: Ord>(index: &mut BTreeMap<K, BTreeSet<V>>, key: K, value: &V) {
     if let Entry::Occupied(mut set) = index.entry(key) {
         set.get_mut().remove(value);
@@ -23,12 +36,11 @@ pub(super) fn remove_from<K: Ord, V: Ord>(index: &mut BTreeMap<K, BTreeSet<V>>, 
 }
 
 impl ReplicatedState {
-    /// Updates the membership indexes. A member has joined an existing room and has not left or
-    /// been kicked, banned or deleted since.
+    /// Works out again whether an account is a member of a room, and updates both indexes.
     pub(super) fn reindex_member(&mut self, room: RoomId, account: AccountId) {
-        let is_member = self.membership(room, account).is_some_and(|(key, state)| {
+        let is_member = self.membership(room, account).is_some_and(|(changed_at, state)| {
             *state == Membership::Joined
-                && !bans::overrides_join(self, room, account, key)
+                && !bans::overrides_join(self, room, account, changed_at)
                 && !self.is_deleted(room)
                 && (!self.is_account_deleted(account) || bug!(DeletedAccountJoins))
         });
@@ -42,7 +54,8 @@ impl ReplicatedState {
         }
     }
 
-    /// A room's founder: the appointed one, or their heir if that account was deleted or is an app.
+    /// A room's founder. If that account was deleted or is an app, this is the member who inherited
+    /// the room, or `None` if nobody did. A conversation has no founder.
     pub fn founder(&self, room: RoomId) -> Option<AccountId> {
         let founder = self.appointed_founder(room)?;
         if self.is_account_deleted(founder) || self.is_ineligible_app(founder) {
@@ -51,23 +64,26 @@ impl ReplicatedState {
         Some(founder)
     }
 
-    /// Whether an appointed founder is an app that can't hold the role. This happens because an app can create a
+    /// Whether an appointed founder is an app, which can't hold that role. An app can create a
     /// room, and version 0.4.0 let it inherit one.
     pub(super) fn is_ineligible_app(&self, founder: AccountId) -> bool {
         founder.is_app() && !self.can_hold_role(founder)
     }
 
-    /// Whether a user founded a room without ever joining it, such as by sending a message to a new name.
+    /// Whether a user is a room's founder but has never joined it. Sending a message to a new name
+    /// creates such a room. An external member never counts.
     pub(crate) fn is_unjoined_founder(&self, room: RoomId, account: AccountId) -> bool {
         self.founder(room) == Some(account)
             && self.membership(room, account).is_none()
             && !self.is_external(account)
     }
 
-    /// The member who would take over a room from its founder, if any can.
+    /// The member to whom a room should be transferred when its founder gives it up, if any member
+    /// can take it.
     ///
-    /// In order of importance, this prefers a member who is active, is not read-only, is a moderator, is not a
-    /// visitor, and joined earlier.
+    /// In order of importance, this prefers a member who is active, is not read-only, is a
+    /// moderator, is not a visitor, and joined earlier. The caller's `is_inactive` decides the
+    /// first.
     pub(crate) fn next_founder(
         &self,
         room: RoomId,
@@ -77,7 +93,7 @@ impl ReplicatedState {
         let candidates =
             self.members(room).filter(|member| *member != founder && self.can_hold_role(*member));
 
-        // `false` sorts first, so each flag is a disadvantage.
+        // `false` sorts first, so each flag is a disadvantage. `is_quiet` means read-only.
         candidates.min_by_key(|&member| {
             (
                 is_inactive(member),
@@ -94,7 +110,8 @@ impl ReplicatedState {
         rules::transferred_to(self, room).or_else(|| self.creator(room))
     }
 
-    /// The user who created a room, or who holds the imported identity that did. A group conversation has none.
+    /// The user who created a room. If that was an imported identity that an account has taken
+    /// over, it is that account. A group conversation has no creator.
     pub(super) fn creator(&self, room: RoomId) -> Option<AccountId> {
         match self.registers.get(&RegisterKey::Room(room)) {
             Some(Register::Room { founder, .. }) if !room.is_conversation() => {
@@ -104,8 +121,10 @@ impl ReplicatedState {
         }
     }
 
-    /// The last event in each log that changed who can read a room: a leave, kick, ban or change to
-    /// the room itself. For [`RoomId::cluster`], the last that affected all rooms: a suspension, a
+    /// For each log, its last event that may have stopped someone from reading a room: a leave, a
+    /// kick, a ban or a change to the room itself.
+    ///
+    /// For [`RoomId::cluster`], these are the events that affect all rooms, such as a suspension, a
     /// deleted account, a reassigned identity or a new owner.
     pub(crate) fn access_changes(&self, room: RoomId) -> BTreeMap<Log, Key> {
         let registers = room_access_registers(room).flat_map(|range| self.registers.range(range));
@@ -123,7 +142,7 @@ impl ReplicatedState {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chat::registers as kinds;
+    use crate::chat::registers;
     use crate::types::event::Merge;
     use crate::types::id::Origin;
     use crate::types::time::Hlc;
@@ -136,14 +155,16 @@ mod tests {
         Key { hlc: Hlc::at_ms(at), origin: Origin::new(1), seq: at }
     }
 
-    /// A ban of bob, or its removal.
+    /// A write at the time `at` that bans bob until `until_ms`. `Some(0)` is a permanent ban, and
+    /// `None` lifts the ban.
     fn ban(at: u64, until_ms: Option<u64>) -> (RegisterKey, Register) {
         let value = until_ms.map(|until_ms| (until_ms, "spam"));
         let value = postcard::to_allocvec(&value).unwrap();
         let value = Register::Feature { key: key(at), merge: Merge::Last, value, by: ANN };
-        (RegisterKey::Feature(kinds::BANS, ROOM, BOB.bits()), value)
+        (RegisterKey::Feature(registers::BANS, ROOM, BOB.bits()), value)
     }
 
+    /// A write with which bob joins at the time `at`.
     fn join(at: u64) -> (RegisterKey, Register) {
         let joined = Register::Member { key: key(at), state: Membership::Joined };
         (RegisterKey::Member(ROOM, BOB), joined)
@@ -154,8 +175,8 @@ mod tests {
     fn is_in(writes: [(RegisterKey, Register); 2]) -> bool {
         let in_order = |order: [usize; 2]| {
             let mut state = ReplicatedState::default();
-            for (name, value) in order.map(|nth| writes[nth].clone()) {
-                state.write(name, value);
+            for (register, value) in order.map(|nth| writes[nth].clone()) {
+                state.write(register, value);
             }
             state
         };
@@ -165,7 +186,7 @@ mod tests {
 
     #[test]
     fn ban_overrides_earlier_join_in_any_order() {
-        assert!(!is_in([ban(10, Some(0)), join(20)]), "permanently");
+        assert!(!is_in([ban(10, Some(0)), join(20)]), "the ban is permanent");
         assert!(!is_in([join(5), ban(10, Some(30))]));
         assert!(!is_in([ban(10, Some(30)), join(30)]));
         assert!(is_in([ban(10, Some(30)), join(31)]));
@@ -176,12 +197,12 @@ mod tests {
     #[test]
     fn transfer_changes_founder_and_keeps_previous_as_moderator() {
         let mut state = ReplicatedState::default();
-        let made = Register::Room { key: key(1), founder: ANN, name: "tea".into() };
-        state.write(RegisterKey::Room(ROOM), made);
+        let creation = Register::Room { key: key(1), founder: ANN, name: "tea".into() };
+        state.write(RegisterKey::Room(ROOM), creation);
         assert_eq!([ANN, BOB].map(|who| state.rank(ROOM, who)), [Rank::Founder, Rank::Member]);
         let value = postcard::to_allocvec(&BOB).unwrap();
-        let handed = Register::Feature { key: key(2), merge: Merge::Last, value, by: ANN };
-        state.write(RegisterKey::Feature(kinds::ROOM, ROOM, rules::FOUNDER), handed);
+        let transfer = Register::Feature { key: key(2), merge: Merge::Last, value, by: ANN };
+        state.write(RegisterKey::Feature(registers::ROOM, ROOM, rules::FOUNDER), transfer);
         assert_eq!([ANN, BOB].map(|who| state.rank(ROOM, who)), [Rank::Op, Rank::Founder]);
         let member = Register::Role { key: key(3), rank: Rank::Member };
         state.write(RegisterKey::Role(ROOM, ANN), member);
@@ -192,8 +213,8 @@ mod tests {
     fn mutual_demotion_removes_both_moderators_but_not_founder() {
         let mut state = ReplicatedState::default();
         let cid = AccountId::new(3);
-        let made = Register::Room { key: key(1), founder: ANN, name: "tea".into() };
-        state.write(RegisterKey::Room(ROOM), made);
+        let creation = Register::Room { key: key(1), founder: ANN, name: "tea".into() };
+        state.write(RegisterKey::Room(ROOM), creation);
         // The founder promotes both, and then they demote each other concurrently on two servers.
         for (at, rank) in [(2, Rank::Op), (5, Rank::Member)] {
             for (who, server) in [(BOB, 1), (cid, 2)] {
@@ -208,25 +229,27 @@ mod tests {
     #[test]
     fn access_changes_lists_last_revocation_per_log() {
         let mut state = ReplicatedState::default();
-        let other = Key { origin: Origin::new(2), ..key(9) };
+        let in_other_log = Key { origin: Origin::new(2), ..key(9) };
         let left = |key| Register::Member { key, state: Membership::Left };
-        for (name, value) in [
+        for (register, value) in [
             (RegisterKey::Member(ROOM, ANN), left(key(3))),
             ban(5, Some(0)),
             join(8),
             (RegisterKey::Member(RoomId::new(8), ANN), left(key(9))),
-            (RegisterKey::Member(ROOM, AccountId::new(3)), left(other)),
+            (RegisterKey::Member(ROOM, AccountId::new(3)), left(in_other_log)),
         ] {
-            state.write(name, value);
+            state.write(register, value);
         }
         let changes = state.access_changes(ROOM);
-        assert_eq!(changes.into_values().collect::<Vec<_>>(), [key(5), other]);
+        assert_eq!(changes.into_values().collect::<Vec<_>>(), [key(5), in_other_log]);
     }
 
     #[test]
     fn suspension_and_new_owner_change_access_but_invitation_does_not() {
         let mut state = ReplicatedState::default();
-        for (feature, at) in [(kinds::SUSPENDED, 3_u64), (kinds::OWNER, 4), (kinds::USED, 5)] {
+        for (feature, at) in
+            [(registers::SUSPENDED, 3_u64), (registers::OWNER, 4), (registers::USED, 5)]
+        {
             let key = Key { origin: Origin::new(at.into()), ..key(at) };
             let value = Register::Feature { key, merge: Merge::Last, value: Vec::new(), by: ANN };
             state.write(RegisterKey::Feature(feature, RoomId::cluster(), BOB.bits()), value);

@@ -1,5 +1,10 @@
-//! Stored room modes: the key, the member limit, the topic lock, voiced members and who can post.
-//! The lists of masks are in `masks.rs`, and [`crate::chat::access`] defines the effects.
+//! Reads a room's *modes*, which are the settings that it has in common with an IRC channel.
+//!
+//! They are the key (a password for joining), the member limit, the topic lock, the restrictions on
+//! posting, and the *voiced* members, who can post while otherwise only moderators can. This file
+//! also reads what IRC shows along with them: the moderators, the creation time and the topic.
+//!
+//! The lists of masks are in `masks.rs`, and [`crate::chat::access`] enforces the modes.
 
 use std::collections::BTreeSet;
 
@@ -16,24 +21,32 @@ use crate::store::register::RegisterKey;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 
-/// The restrictions on posting, as independent switches. They are stored after the strictest one's
-/// [`Writers`] in the same register, so that the two always agree.
+/// The restrictions on posting in a room, as independent switches.
+///
+/// [`Writers`] names only the strictest restriction. One register holds that, followed by this
+/// struct, so the two always agree.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Posting {
+    /// Only moderators and voiced members can post.
     pub(crate) moderated: bool,
+    /// Only moderators and users with a registered name can post.
     pub(crate) registered_only: bool,
-    /// `None` unless a moderator has decided it.
+    /// Whether only members can post. `None` has the effect of `false`, but means that no moderator
+    /// has decided it.
     pub(crate) members_only: Option<bool>,
 }
 
 impl Posting {
     pub(crate) fn of(state: &ReplicatedState, room: RoomId) -> Self {
-        let writers = match state.get_or(registers::writers(room), (Writers::Ops, Trailing::ABSENT))
-        {
+        // A value that this version can't decode counts as the strictest one.
+        let undecodable = (Writers::Ops, Trailing::ABSENT);
+        let writers = match state.get_or(registers::writers(room), undecodable) {
             Some((_, Trailing(Some(posting)))) => return posting,
             Some((writers, _)) => writers,
             None => Writers::All,
         };
+
+        // The switches are not stored, so derive them from the one restriction.
         Self {
             moderated: writers == Writers::Ops,
             registered_only: writers == Writers::Registered,
@@ -52,14 +65,14 @@ impl Posting {
     }
 }
 
-/// The key that users need to join a room.
+/// The password that users need to join a room, if it has one.
 pub(crate) fn key(state: &ReplicatedState, room: RoomId) -> Option<String> {
-    state.get(registers::room_key(room))?
+    state.get(registers::room_key(room)).flatten()
 }
 
-/// A room's maximum number of members.
+/// A room's maximum number of members, if it has one.
 pub(crate) fn limit(state: &ReplicatedState, room: RoomId) -> Option<u32> {
-    state.get(registers::member_limit(room))?
+    state.get(registers::member_limit(room)).flatten()
 }
 
 /// Whether only moderators can set a room's topic.
@@ -67,20 +80,32 @@ pub(crate) fn is_topic_locked(state: &ReplicatedState, room: RoomId) -> bool {
     state.get(registers::topic_locked(room)).unwrap_or(false)
 }
 
-/// Whether a user is a room's founder and has stopped moderating it. A later transfer ends that.
+/// Whether a user is a room's founder and has given up moderating it. That ends if the room is
+/// transferred afterwards.
 pub(crate) fn has_stepped_down(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
-    state.get(registers::stepped_down(room)) == Some(Some(account))
-        && state.founder(room) == Some(account)
-        && state.winner(&registers::stepped_down(room).raw())
-            > state.winner(&registers::founder(room).raw())
+    let stepped_down_founder = state.get(registers::stepped_down(room)).flatten();
+    if stepped_down_founder != Some(account) || state.founder(room) != Some(account) {
+        return false;
+    }
+
+    // `transferred_at` is `None`, which sorts first, if the room was never transferred.
+    let stepped_down_at = state.winner(&registers::stepped_down(room).raw());
+    let transferred_at = state.winner(&registers::founder(room).raw());
+    stepped_down_at > transferred_at
 }
 
-/// Whether a user can post in a moderated room while they are a member of it.
+/// Whether a user is voiced in a room. This has an effect only while they are a member of it.
 pub(crate) fn is_voiced(state: &ReplicatedState, room: RoomId, account: AccountId) -> bool {
-    state.get(registers::voiced(room, account)).unwrap_or(false)
-        && state.account_kind(account).can(Ability::HaveVoice)
-        && state.winner(&registers::external(account).raw())
-            <= state.winner(&registers::voiced(room, account).raw())
+    let was_given_voice = state.get(registers::voiced(room, account)).unwrap_or(false);
+    if !was_given_voice || !state.account_kind(account).can(Ability::HaveVoice) {
+        return false;
+    }
+
+    // Becoming an external member ends a voice permanently. For a user who never was one,
+    // `external_changed_at` is `None`, which sorts first.
+    let external_changed_at = state.winner(&registers::external(account).raw());
+    let voiced_at = state.winner(&registers::voiced(room, account).raw());
+    external_changed_at <= voiced_at
 }
 
 /// A room's voiced members.
@@ -88,8 +113,8 @@ pub(crate) fn voiced_members(
     state: &ReplicatedState,
     room: RoomId,
 ) -> impl Iterator<Item = AccountId> {
-    let stored = state.subjects(VOICED, room).map(AccountId::new);
-    stored
+    let ever_voiced = state.subjects(VOICED, room).map(AccountId::new);
+    ever_voiced
         .filter(move |account| state.is_member(room, *account) && is_voiced(state, room, *account))
 }
 
@@ -107,24 +132,35 @@ pub(crate) fn privileges(state: &ReplicatedState, room: RoomId, account: Account
 
 /// Everyone who moderates a room, whether or not they are in it.
 pub(crate) fn moderators(state: &ReplicatedState, room: RoomId) -> BTreeSet<AccountId> {
-    let [first, last] = [0, u128::MAX].map(|bits| RegisterKey::Role(room, AccountId::new(bits)));
+    let first = RegisterKey::Role(room, AccountId::new(0));
+    let last = RegisterKey::Role(room, AccountId::new(u128::MAX));
     let with_role = state.registers.range(first..=last).filter_map(|(key, _)| match key {
         RegisterKey::Role(_, account) => Some(*account),
         _ => None,
     });
+
+    // The founder and the creator need no role register to be moderators.
     let candidates = with_role.chain(state.founder(room)).chain(state.creator(room));
     candidates.filter(|account| privileges(state, room, *account).moderator).collect()
 }
 
-/// When a room was created, in Unix milliseconds.
+/// When a room was created, in Unix milliseconds, or 0 if this server doesn't know the room.
 pub(crate) fn created_ms(state: &ReplicatedState, room: RoomId) -> u64 {
     state.written_by(&RegisterKey::Room(room)).map_or(0, |key| key.hlc.ms())
 }
 
-/// A room's topic, unless it is empty. The register does not record who set it.
+/// A room's topic and when it was set, or `None` if the topic is empty. The result never names an
+/// author, because the register does not record one.
 pub(crate) fn topic_details(state: &ReplicatedState, room: RoomId) -> Option<TopicDetails> {
-    let text = Some(state.topic(room)).filter(|text| !text.is_empty())?.to_owned();
-    let set = state.written_by(&RegisterKey::Topic(room));
-    let at_ms = set.map_or_else(|| created_ms(state, room), |key| key.hlc.ms());
-    Some(TopicDetails { text, by: None, at_ms })
+    let text = state.topic(room);
+    if text.is_empty() {
+        return None;
+    }
+
+    let at_ms = match state.written_by(&RegisterKey::Topic(room)) {
+        Some(set_at) => set_at.hlc.ms(),
+        // The topic was imported with the room.
+        None => created_ms(state, room),
+    };
+    Some(TopicDetails { text: text.to_owned(), by: None, at_ms })
 }

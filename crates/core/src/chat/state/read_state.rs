@@ -1,19 +1,20 @@
-//! A user's read position in a room, stored as one compact change that replaces the previous one.
+//! What a user has read in a room, in a form that fits in one event.
 //!
-//! The position is a sequence number per log, and every server run starts a new log. To stay small,
-//! the change also names one entry up to which everything counts as read, and omits logs with
-//! nothing read after it. The user has read that entry, and it is either more than 30 days old or
-//! too far back to affect the unread count.
+//! A [`ReadState`] has the last timeline entry that the user has read in each log. Every run of a
+//! server starts a new log, so that list would grow for ever. The state therefore also has a
+//! *bound*: one entry up to which everything counts as read. A log with nothing read after the
+//! bound is left out.
 //!
-//! The bound is an entry and not a time, so later messages never count as read, whatever the
-//! servers' clocks say.
+//! The bound is an entry that the user has read, and that is either more than 30 days old or too
+//! far back to affect the unread count. It is an entry and not a time, so later messages never
+//! count as read, whatever the servers' clocks say.
 //!
 //! The cost is that a message arriving more than 30 days late may not count as unread for a user
 //! who has read past it. It still appears in its position, a month back in the history, where
 //! nobody would look for it.
 //!
-//! Clients report what they displayed with `mark_read.rs`. It is persisted later: see
-//! `chat/history/read_markers.rs`.
+//! Clients report what they displayed through `chat/features/timeline/mark_read.rs`.
+//! `chat/history/read_markers.rs` buffers the resulting states, and writes them to their registers.
 
 use std::collections::BTreeMap;
 
@@ -37,14 +38,14 @@ pub(crate) const LOGS_MAX: usize = 256;
 /// What an account has read in one room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct ReadState {
-    /// Everything up to this key counts as read.
+    /// The bound: everything up to this key counts as read.
     since: Key,
     /// The sequence number and timestamp of the last entry read in each log.
     logs: BTreeMap<Log, (u64, Hlc)>,
 }
 
-/// The key of the last entry read in a log.
-const fn last_of(log: Log, seq: u64, hlc: Hlc) -> Key {
+/// The key of the entry with this sequence number and timestamp in a log.
+const fn entry_key(log: Log, seq: u64, hlc: Hlc) -> Key {
     Key { hlc, origin: log.origin, seq }
 }
 
@@ -60,38 +61,43 @@ impl ReadState {
         state.get(registers::read_state(room, account)).unwrap_or_default()
     }
 
-    /// The stored state, merged with marks from before changes existed. Those stay valid and are
-    /// not rewritten.
+    /// The stored state, merged with the read marks that servers of the first release wrote. Those
+    /// marks stay valid, and are never converted.
     pub(crate) fn with_legacy_marks(
         state: &ReplicatedState,
         room: RoomId,
         account: AccountId,
     ) -> Self {
-        let mut known = Self::of(state, room, account);
+        let mut read = Self::of(state, room, account);
         if let Some(Register::Mark { seen }) = state.register(&RegisterKey::Mark(room, account)) {
-            seen.iter().for_each(|(log, upto)| known.raise(log, (upto, Key::MAX.hlc)));
+            // A mark has no timestamps. With the highest one, the bound never covers its logs.
+            for (log, seq) in seen.iter() {
+                read.raise(log, (seq, Key::MAX.hlc));
+            }
         }
-        known
+        read
     }
 
-    /// Decodes the account and state from an event of this feature.
+    /// The account and the state that an event writes, or `None` if it writes no read state.
     pub(crate) fn from_event(event: &Event) -> Option<(AccountId, Self)> {
         let change = event.change().filter(|change| change.feature == READ)?;
         let account = AccountId::new(change.about);
         Some((account, registers::read_state(event.room, account).decode(&change.value)?))
     }
 
-    fn raise(&mut self, log: Log, read: (u64, Hlc)) {
-        let held = self.logs.entry(log).or_default();
-        *held = read.max(*held);
+    /// Advances a log to an entry, given as its sequence number and timestamp. Does nothing if a
+    /// later entry of that log was read already.
+    fn raise(&mut self, log: Log, entry: (u64, Hlc)) {
+        let last_read = self.logs.entry(log).or_default();
+        *last_read = entry.max(*last_read);
     }
 
-    /// Records an entry as read.
+    /// Records an entry as read, and with it the earlier entries of its log.
     pub(crate) fn add(&mut self, key: Key) {
         self.raise(key.event().log, (key.seq, key.hlc));
     }
 
-    /// Marks everything up to this key as read.
+    /// Advances the bound, so that everything up to this key counts as read.
     pub(crate) fn mark_read_upto(&mut self, key: Key) {
         self.since = key.max(self.since);
     }
@@ -99,30 +105,40 @@ impl ReadState {
     /// Merges another state into this one.
     pub(crate) fn merge(&mut self, other: &Self) {
         self.mark_read_upto(other.since);
-        other.logs.iter().for_each(|(log, read)| self.raise(*log, *read));
+        for (log, last_read) in &other.logs {
+            self.raise(*log, *last_read);
+        }
     }
 
-    /// The part of this state that `known` does not cover.
+    /// A state with the same bound, and only the logs in which this state has read further than
+    /// `known`.
     pub(crate) fn difference(&self, known: &Self) -> Self {
-        let mut news = Self { since: self.since, ..Self::default() };
-        for (log, read) in &self.logs {
-            let is_known = known.logs.get(log).is_some_and(|held| held.0 >= read.0);
-            if !is_known && last_of(*log, read.0, read.1) > known.since {
-                news.raise(*log, *read);
+        let mut difference = Self { since: self.since, ..Self::default() };
+        for (&log, &(seq, hlc)) in &self.logs {
+            let is_known = known.logs.get(&log).is_some_and(|(known_seq, _)| *known_seq >= seq);
+            if !is_known && entry_key(log, seq, hlc) > known.since {
+                difference.raise(log, (seq, hlc));
             }
         }
-        news
+        difference
     }
 
-    /// Drops redundant logs, so that the state fits in an event.
+    /// Makes the state fit in an event. It drops the logs that the bound covers, and then those
+    /// beyond [`LOGS_MAX`].
     pub(crate) fn compact(&mut self) {
-        let since = self.since;
-        self.logs.retain(|log, read| last_of(*log, read.0, read.1) > since);
+        let bound = self.since;
+        self.logs.retain(|log, (seq, hlc)| entry_key(*log, *seq, *hlc) > bound);
         while self.logs.len() > LOGS_MAX
-            && let Some((_, oldest)) = self.logs.iter().map(|(log, (_, hlc))| (*hlc, *log)).min()
+            && let Some(log) = self.oldest_log()
         {
-            self.logs.remove(&oldest);
+            self.logs.remove(&log);
         }
+    }
+
+    /// The log whose last read entry is the oldest.
+    fn oldest_log(&self) -> Option<Log> {
+        let (_, log) = self.logs.iter().map(|(log, (_, hlc))| (*hlc, *log)).min()?;
+        Some(log)
     }
 
     /// The number of logs tracked.
@@ -130,19 +146,19 @@ impl ReadState {
         self.logs.len()
     }
 
-    /// Whether it tracks no logs, and so carries nothing new.
+    /// Whether no logs are tracked. For a [`Self::difference`], this means that nothing is new.
     pub(crate) fn is_empty(&self) -> bool {
         self.logs.is_empty()
     }
 
-    /// The key up to which everything counts as read.
+    /// The bound: the key up to which everything counts as read.
     pub(crate) const fn since(&self) -> Key {
         self.since
     }
 
-    /// What was read beyond that key.
+    /// The sequence number of the last entry read in each tracked log. The bound is not included.
     pub(crate) fn to_vector(&self) -> Vector {
-        self.logs.iter().map(|(log, (upto, _))| (*log, *upto)).collect()
+        self.logs.iter().map(|(log, (seq, _))| (*log, *seq)).collect()
     }
 }
 
@@ -157,6 +173,7 @@ mod tests {
         Key { hlc: Hlc::at_ms(ms), origin: Origin::new(log), seq }
     }
 
+    /// A state in which these entries were read.
     fn seen(keys: impl IntoIterator<Item = Key>) -> ReadState {
         let mut seen = ReadState::default();
         keys.into_iter().for_each(|key| seen.add(key));
@@ -165,15 +182,15 @@ mod tests {
 
     #[test]
     fn log_is_dropped_once_covered_by_read_bound() {
-        let mut all = seen([key_at(1, 7, 50), key_at(2, 8, 60), key_at(1, 6, 40)]);
-        all.mark_read_upto(key_at(1, 7, 49));
-        all.compact();
-        assert_eq!(all.to_vector(), seen([key_at(1, 7, 50), key_at(2, 8, 60)]).to_vector());
-        all.mark_read_upto(key_at(1, 7, 50));
-        all.mark_read_upto(key_at(1, 6, 40));
-        all.compact();
+        let mut read = seen([key_at(1, 7, 50), key_at(2, 8, 60), key_at(1, 6, 40)]);
+        read.mark_read_upto(key_at(1, 7, 49));
+        read.compact();
+        assert_eq!(read.to_vector(), seen([key_at(1, 7, 50), key_at(2, 8, 60)]).to_vector());
+        read.mark_read_upto(key_at(1, 7, 50));
+        read.mark_read_upto(key_at(1, 6, 40));
+        read.compact();
         assert_eq!(
-            (all.to_vector(), all.since()),
+            (read.to_vector(), read.since()),
             (seen([key_at(2, 8, 60)]).to_vector(), key_at(1, 7, 50))
         );
     }
@@ -182,20 +199,20 @@ mod tests {
     fn difference_omits_tracked_and_covered_entries() {
         let mut known = seen([key_at(1, 7, 70)]);
         known.mark_read_upto(key_at(3, 3, 30));
-        let all = seen([key_at(1, 7, 70), key_at(2, 2, 20), key_at(3, 3, 30), key_at(4, 4, 40)]);
-        assert_eq!(all.difference(&known), seen([key_at(4, 4, 40)]));
-        known.merge(&all);
-        assert!(all.difference(&known).is_empty());
+        let read = seen([key_at(1, 7, 70), key_at(2, 2, 20), key_at(3, 3, 30), key_at(4, 4, 40)]);
+        assert_eq!(read.difference(&known), seen([key_at(4, 4, 40)]));
+        known.merge(&read);
+        assert!(read.difference(&known).is_empty());
     }
 
     #[test]
     fn compaction_keeps_newest_logs_and_fits_an_event() {
         let many = LOGS_MAX as u128;
         let newest: Vec<Key> = (0..many).map(|log| key_at(log, u64::MAX, 1 << 47)).collect();
-        let mut all = seen([key_at(u128::MAX, 7, 20)]);
-        all.merge(&seen(newest.clone()));
-        all.compact();
-        assert_eq!(all, seen(newest));
+        let mut read = seen([key_at(u128::MAX, 7, 20)]);
+        read.merge(&seen(newest.clone()));
+        read.compact();
+        assert_eq!(read, seen(newest));
         assert!(
             registers::read_state(RoomId::new(1), AccountId::new(1)).change(&all).encode().len()
                 < BODY_BYTES_MAX

@@ -1,8 +1,12 @@
 //! Stores the reports in which users bring a message to the attention of moderators.
 //!
-//! A user has a few registers for each server, and they are reused. A server files reports only in
-//! its own registers, so the two sides of a partition don't overwrite each other's reports. Closing
-//! a report leaves only its [`Route`] in the register, and compaction erases the rest.
+//! Registers stay in memory for ever, so reports reuse them. Each user has [`REGISTERS_MAX`]
+//! registers for each server, which are told apart by their *subkeys*. A server files reports only
+//! in its own registers, so the two sides of a partition don't overwrite each other's reports.
+//!
+//! The register of an *open* report holds a [`Route`], the message's ID and the [`Evidence`].
+//! Closing the report overwrites it with only the route, and compaction then erases the old value
+//! from the disk. A report's *header* is the same register, read without the evidence.
 
 use chatty_protocol::features::moderation::reports::{OWN_REPORTS_MAX, REPORT_DAYS, Recipients};
 use serde::{Deserialize, Serialize};
@@ -18,20 +22,25 @@ const REGISTERS_MAX: u128 = 2 * OWN_REPORTS_MAX as u128;
 
 const DAY_MS: u64 = 86_400_000;
 
-/// What decides who receives a report.
+/// The facts that decide who receives a report.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Route {
+    /// The room of the reported message.
     pub(crate) room: RoomId,
+    /// The author of the reported message, who never receives the report.
     pub(crate) author: AccountId,
     pub(crate) recipients: Recipients,
 }
 
-/// What is erased when a report is closed, besides the message's ID.
+/// What the recipients of a report are shown. It is erased when the report is closed.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Evidence<'a> {
+    /// The reporter's explanation.
     pub(crate) reason: &'a str,
+    /// A copy of the reported message's text.
     pub(crate) text: &'a str,
-    /// The removals that a server must know of before it shows the text.
+    /// The events before the message that took away someone's access, such as kicks and bans. A
+    /// server must have them before it shows the text.
     pub(crate) access: Vec<EventId>,
 }
 
@@ -42,6 +51,7 @@ pub(crate) struct OpenReport {
     pub(crate) subkey: u128,
     pub(crate) route: Route,
     pub(crate) message: Mid,
+    /// When the report was written, in Unix milliseconds.
     pub(crate) at_ms: u64,
 }
 
@@ -55,38 +65,41 @@ impl ReplicatedState {
     /// The reports that were not closed, including expired ones.
     pub(crate) fn open_reports(&self) -> impl Iterator<Item = OpenReport> + '_ {
         self.features_everywhere(REPORT).filter_map(|(_, subkey, value, reporter)| {
-            let register = registers::report_header(reporter, subkey);
-            let (route, message) = register.decode(value)?;
-            Some(OpenReport {
-                reporter,
-                subkey,
-                route,
-                message: message?,
-                at_ms: self.written_ms(register),
-            })
+            let header = registers::report_header(reporter, subkey);
+            let (route, message) = header.decode(value)?;
+            // A closed report has no message.
+            let message = message?;
+            Some(OpenReport { reporter, subkey, route, message, at_ms: self.written_ms(header) })
         })
     }
 
+    /// A report's evidence, or `None` if the report has been closed since.
     pub(crate) fn evidence(&self, report: &OpenReport) -> Option<Evidence<'_>> {
         let (_, content) = self.get(registers::report(report.reporter, report.subkey))?;
         content.map(|(_, evidence)| evidence)
     }
 
-    /// The register for a user's next report at a server. It is the one that has been free for
-    /// longest, because the other side of a partition may still close the report that a register
-    /// last held.
+    /// The subkey of the register for a user's next report at a server, or `None` if all of those
+    /// registers hold open reports.
+    ///
+    /// It picks the register that has been free for longest, because the other side of a partition
+    /// may still close the report that a register last held.
     pub(crate) fn free_report_subkey(
         &self,
         reporter: AccountId,
         server: &ServerName,
     ) -> Option<u128> {
-        let first = first_sixteen(&blake3::hash(server.as_str().as_bytes()));
-        let register = |subkey: &u128| registers::report_header(reporter, *subkey);
-        let is_open = |subkey: &u128| matches!(self.get(register(subkey)), Some((_, Some(_))));
+        // A server's subkeys are the hash of its name, with different lowest bits.
+        let server_hash = first_sixteen(&blake3::hash(server.as_str().as_bytes()));
+        let subkeys = (0..REGISTERS_MAX).map(|index| server_hash ^ index);
 
-        (0..REGISTERS_MAX)
-            .map(|nth| first ^ nth)
-            .filter(|subkey| !is_open(subkey))
-            .min_by_key(|subkey| self.written_ms(register(subkey)))
+        let header = |subkey: u128| registers::report_header(reporter, subkey);
+        let is_open =
+            |subkey: u128| self.get(header(subkey)).is_some_and(|(_, message)| message.is_some());
+
+        // A register that was never written has the time 0, so it is used first.
+        subkeys
+            .filter(|subkey| !is_open(*subkey))
+            .min_by_key(|subkey| self.written_ms(header(*subkey)))
     }
 }

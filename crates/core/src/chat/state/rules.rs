@@ -1,4 +1,11 @@
-//! The registers that describe a room itself: its join policy, visibility, writers, names and founder.
+//! Reads the registers that describe a room itself.
+//!
+//! A room's [`RoomRules`] say who can join it ([`Door`]), whether it appears in the room list
+//! ([`Listing`]), and who can post in it ([`Writers`]). Further registers hold the names that it
+//! was given, its deletion, its founder, and whether it is archived.
+//!
+//! All but the last are registers of the kind `ROOM`. The constants here are their *subkeys*, which
+//! tell them apart. Each name has a subkey of its own, so that former names are kept.
 
 use chatty_protocol::features::room::policy::{Door, Listing, RoomRules, RoomRulesSource, Writers};
 
@@ -10,46 +17,48 @@ use crate::types::first_sixteen;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::strings::name::fold;
 
+// The subkeys of the three rules.
 pub(crate) const JOIN_POLICY: u128 = 1;
 pub(crate) const LISTING: u128 = 2;
 pub(crate) const WRITERS: u128 = 3;
-/// The subkey of the user to whom the room was transferred: see `transfer.rs`.
+
+/// The subkey of the register that names the user to whom the room was last transferred.
 pub(crate) const FOUNDER: u128 = 6;
 
-/// The subkey of the deletion marker. Its value is the Unix millisecond up to which messages were
-/// deleted.
+/// The subkey of the register that deletes the room. Its value is the Unix millisecond up to which
+/// messages were deleted.
 pub(crate) const DELETED: u128 = 5;
-/// Tags a subkey as a name. The higher bits identify the name.
-const NAME: u128 = 4;
-const NAME_BITS: u128 = 0xffff_ffff;
+
+/// The lowest 32 bits of every name's subkey. The higher bits are a hash of the name.
+const NAME_TAG: u128 = 4;
+/// The bits of a subkey that hold [`NAME_TAG`].
+const TAG_MASK: u128 = 0xffff_ffff;
 
 impl RoomRulesSource for ReplicatedState {
-    /// Reads a room's settings. A value that this version cannot decode counts as the strictest
-    /// one.
-    ///
-    /// A group ID makes the room private by default, so it stays private even if its server crashes
-    /// after replicating only the room's creation. An imported room is public if it was imported so.
+    /// Reads a room's rules. A value that this version cannot decode counts as the strictest one.
     fn room_rules(&self, room: RoomId) -> RoomRules {
-        let is_private =
+        // A room that is created private gets a group ID, which makes it private by default. So it
+        // stays private even if its server crashes after replicating only the creation. Every
+        // imported room has a group ID too, including those that were public.
+        let is_private_by_default =
             room.is_group() && !self.was_imported_public(room) && !bug!(GroupsBeginOpen);
-        let mut join_policy = if is_private { Door::Invited } else { Door::Open };
 
+        let mut join_policy = if is_private_by_default { Door::Invited } else { Door::Open };
         let mut listing = None;
         let mut writers = Writers::All;
-        for (about, value, _) in self.features(ROOM, room) {
-            match about {
+        for (subkey, value, _) in self.features(ROOM, room) {
+            match subkey {
                 JOIN_POLICY => {
-                    join_policy =
-                        registers::join_policy(room).decode(value).unwrap_or(Door::Invited)
+                    let decoded = registers::join_policy(room).decode(value);
+                    join_policy = decoded.unwrap_or(Door::Invited);
                 }
                 LISTING => {
-                    listing =
-                        Some(registers::listing(room).decode(value).unwrap_or(Listing::Hidden))
+                    let decoded = registers::listing(room).decode(value);
+                    listing = Some(decoded.unwrap_or(Listing::Hidden));
                 }
                 WRITERS => {
-                    writers = registers::writers(room)
-                        .decode(value)
-                        .map_or(Writers::Ops, |(writers, _)| writers)
+                    let decoded = registers::writers(room).decode(value);
+                    writers = decoded.map_or(Writers::Ops, |(writers, _)| writers);
                 }
                 _ => {}
             }
@@ -71,13 +80,13 @@ pub(crate) fn transferred_to(state: &ReplicatedState, room: RoomId) -> Option<Ac
     state.get(registers::founder(room))
 }
 
-/// Whether a subkey of a room's registers is one of its names.
-pub(crate) const fn is_name(about: u128) -> bool {
-    about & NAME_BITS == NAME
+/// Whether a subkey is that of a register that holds one of a room's names.
+pub(crate) const fn is_name(subkey: u128) -> bool {
+    subkey & TAG_MASK == NAME_TAG
 }
 
 /// The subkey for a name, which is the same for all its spellings.
 pub(crate) fn name_subkey(name: &str) -> u128 {
-    let bits = first_sixteen(&blake3::hash(fold(name).as_bytes()));
-    (bits & !NAME_BITS) | NAME
+    let hash = first_sixteen(&blake3::hash(fold(name).as_bytes()));
+    (hash & !TAG_MASK) | NAME_TAG
 }

@@ -1,36 +1,46 @@
-//! Reads registers by their [`TypedKey`].
+//! Reads the registers of features as typed values.
+//!
+//! A [`TypedKey`] identifies a register and the type of its value. The functions in
+//! `chat/registers/kinds.rs` return such keys. For example, `state.get(registers::archived(room))`
+//! is an `Option<bool>`.
+//!
+//! Registers hold encoded bytes, which are decoded at each read. Decoding can fail, for example if
+//! a newer server wrote the value.
 
 use serde::Deserialize;
 
 use super::ReplicatedState;
 use crate::chat::registers::TypedKey;
-use crate::store::register::Register;
+use crate::store::register::{FeatureKey, Register};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 
-/// A register's value, with the change that wrote it.
+/// A register's value, with who wrote it and when.
 pub(crate) struct Written<V> {
     pub(crate) value: V,
+    /// The author of the write.
     pub(crate) by: AccountId,
+    /// The key of the event that wrote the value, which includes its timestamp.
     pub(crate) key: Key,
 }
 
 impl ReplicatedState {
     /// A register's value, unless it was never written or this version can't decode it.
-    pub(crate) fn get<'a, V: Deserialize<'a>>(&'a self, key: TypedKey<V>) -> Option<V> {
-        self.written(key).map(|written| written.value)
+    pub(crate) fn get<'a, V: Deserialize<'a>>(&'a self, register: TypedKey<V>) -> Option<V> {
+        self.written(register).map(|written| written.value)
     }
 
-    /// Like [`Self::get`], with a substitute for a value that this version can't decode.
+    /// Like [`Self::get`], but returns `undecodable` in place of a value that this version can't
+    /// decode. `None` therefore means that the register was never written.
     pub(crate) fn get_or<'a, V: Deserialize<'a>>(
         &'a self,
-        key: TypedKey<V>,
+        register: TypedKey<V>,
         undecodable: V,
     ) -> Option<V> {
-        self.get(key).or_else(|| self.has(key).then_some(undecodable))
+        self.get(register).or_else(|| self.has(register).then_some(undecodable))
     }
 
-    /// Like [`Self::get`], with the change that wrote it.
+    /// Like [`Self::get`], with the author and the event of the write.
     pub(crate) fn written<'a, V: Deserialize<'a>>(
         &'a self,
         register: TypedKey<V>,
@@ -42,21 +52,23 @@ impl ReplicatedState {
     }
 
     /// Whether a register was ever written.
-    pub(crate) fn has<V>(&self, key: TypedKey<V>) -> bool {
-        self.register(&key.raw()).is_some()
+    pub(crate) fn has<V>(&self, register: TypedKey<V>) -> bool {
+        self.register(&register.raw()).is_some()
     }
 
     /// Who wrote a register's value.
-    pub(crate) fn author<V>(&self, key: TypedKey<V>) -> Option<AccountId> {
-        self.feature(key.key.feature, key.key.room, key.key.about).map(|(_, by)| by)
+    pub(crate) fn author<V>(&self, register: TypedKey<V>) -> Option<AccountId> {
+        let FeatureKey { feature, room, about } = register.key;
+        self.feature(feature, room, about).map(|(_, author)| author)
     }
 
-    /// When a register's value was written, in Unix milliseconds, or else 0.
-    pub(crate) fn written_ms<V>(&self, key: TypedKey<V>) -> u64 {
-        self.written_by(&key.raw()).map_or(0, |key| key.hlc.ms())
+    /// When a register's value was written, in Unix milliseconds. Returns 0 if it never was.
+    pub(crate) fn written_ms<V>(&self, register: TypedKey<V>) -> u64 {
+        self.written_by(&register.raw()).map_or(0, |key| key.hlc.ms())
     }
 
-    /// The subjects of the registers of one kind in a room.
+    /// The subjects of the registers of one kind in a room. A subject, also called a subkey, tells
+    /// those registers apart. For the kind `BANS`, it is the banned user's ID.
     pub(crate) fn subjects(&self, kind: u16, room: RoomId) -> impl Iterator<Item = u128> {
         self.features(kind, room).map(|(subject, ..)| subject)
     }

@@ -1,4 +1,11 @@
-//! The stored user groups.
+//! Reads the stored user groups.
+//!
+//! A *user group* is a named list of users, such as `@oncall`, who are mentioned or paged together.
+//! Its *editors* are the users who may change its members. Its *fallback* is a second group that is
+//! paged if nobody acknowledges an alert.
+//!
+//! The functions here find a group by its name in any case. A removed group keeps its register,
+//! which then holds `None`.
 
 use chatty_protocol::features::room::paging::Fallback;
 
@@ -7,12 +14,13 @@ use crate::chat::registers::{self, USER_GROUP};
 use crate::types::id::{AccountId, RoomId};
 
 impl ReplicatedState {
-    /// A group's name as it was written, and its editors.
+    /// A group's name in its stored spelling, and its editors. Returns `None` if there is no such
+    /// group.
     pub fn user_group(&self, name: &str) -> Option<(&str, Vec<AccountId>)> {
-        self.get(registers::user_group(name))?
+        self.get(registers::user_group(name)).flatten()
     }
 
-    /// The group that a name after `@` means.
+    /// The stored name of the group that `@name` mentions, if there is such a group.
     pub(crate) fn mentioned_group(&self, name: &str) -> Option<&str> {
         self.user_group(name).map(|(name, _)| name)
     }
@@ -24,19 +32,22 @@ impl ReplicatedState {
         members
     }
 
-    /// A group's fallback, unless that group was removed.
+    /// A group's fallback. Returns `None` if it has none, or if the fallback group was removed.
     pub(crate) fn fallback(&self, name: &str) -> Option<Fallback> {
         let fallback = self.get(registers::user_group_fallback(name)).flatten();
         fallback.filter(|fallback| self.user_group(&fallback.group).is_some())
     }
 
-    /// The names of all groups, sorted. `None` if there has never been one.
+    /// The names of all groups, sorted. Returns `None` if there has never been a group, and an
+    /// empty list if all were removed.
     pub(crate) fn user_group_names(&self) -> Option<Vec<&str>> {
-        let mut all = self.features(USER_GROUP, RoomId::cluster()).peekable();
-        all.peek()?;
-        let mut names: Vec<_> = all
-            .filter_map(|(_, value, _)| Some(registers::user_group("").decode(value)??.0))
-            .collect();
+        let mut group_registers = self.features(USER_GROUP, RoomId::cluster()).peekable();
+        group_registers.peek()?;
+
+        // Decoding needs only the type of a group's key, so the key of any name will do.
+        let groups = group_registers
+            .filter_map(|(_, value, _)| registers::user_group("").decode(value).flatten());
+        let mut names: Vec<_> = groups.map(|(name, _editors)| name).collect();
         names.sort_unstable();
         Some(names)
     }
