@@ -1,13 +1,20 @@
-//! The server state machine. It routes inputs between [`crate::node`], which replicates the logs,
-//! and [`crate::chat`], which interprets them.
+//! The state machine of one server.
 //!
-//! The driver calls [`Replica::handle`] for each input, [`Replica::handle_timeout`] when
-//! [`Replica::next_deadline`] is reached, [`Replica::flush`] once after the inputs of a tick, and
-//! then [`Replica::poll_output`] until it is empty. Everything that is sent, written or delivered
-//! is an [`Output`].
+//! A [`Replica`] has two halves, and routes inputs between them. The *node* ([`crate::node`])
+//! replicates the logs over *links*, which are the connections to other servers, its *peers*. The
+//! *chat* ([`crate::chat`]) interprets the events and serves the clients. The submodules add the
+//! methods that services such as email, imports and monitoring call.
 //!
-//! The [`Now`] that the driver passes has the host's clocks. [`Replica`] converts it to cluster time
-//! for the node and the chat.
+//! A *driver*, which is the runtime or the simulator, runs the replica in *ticks*. In each tick it:
+//!
+//! 1. calls [`Replica::handle`] for each input, and [`Replica::handle_timeout`] if
+//!    [`Replica::next_deadline`] is reached;
+//! 2. calls [`Replica::flush`] once;
+//! 3. calls [`Replica::poll_output`] until it returns `None`. Everything that the server sends,
+//!    writes or delivers is an [`Output`].
+//!
+//! The [`Now`] that the driver passes has the host's clocks. The replica converts it to cluster
+//! time for the node and the chat, usually with `Node::tick`.
 
 #[cfg(any(test, feature = "models"))]
 mod inspect;
@@ -71,7 +78,11 @@ pub struct Replica {
     pub(crate) chat: Chat,
 }
 
-/// The progress of a drain. See [`Input::Drain`].
+/// The progress of a drain, in which a server prepares to stop: it moves its clients away, and
+/// waits until its peers have its data. See [`Input::Drain`].
+///
+/// The *required* events are those that the server had when the drain began, and those that it has
+/// written since.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct DrainStatus {
     /// Clients still attached.
@@ -99,14 +110,16 @@ impl DrainStatus {
 impl Replica {
     /// Starts a new run from the state on disk. `seed` is the only source of randomness.
     pub fn new(config: Config, loaded: &LoadedState, seed: u64, now: Now) -> Self {
+        // `SINCE` tells the node which version of the server each feature needs.
         let mut node = Node::new(config, loaded, SINCE, Rng::new(seed), now);
         let mut chat = Chat::new(&node, loaded, node.cluster_time(now));
         cluster_settings::apply(&mut chat, &mut node);
         Self { node, chat }
     }
 
-    /// Sets the secret from which the random bytes in messages are derived. Unlike the seed, this
-    /// secret must not be logged.
+    /// Sets the secret from which the random bytes in messages are derived. Those bytes keep an
+    /// erased message from being guessed by its hash, so unlike the seed, this secret must not be
+    /// logged.
     #[must_use]
     pub const fn with_salt_key(mut self, key: [u8; 32]) -> Self {
         self.chat.salts = Salts::new(key);
@@ -123,15 +136,20 @@ impl Replica {
             Input::LinkUp(link, peer) => self.on_link_up(now, link, &peer),
             Input::LinkDown(link) => self.on_link_down(now, link),
             Input::Frame(link, frame) => self.on_frame(now, link, frame),
+            // The kernel reports that the peer's port is closed.
             Input::Hint(link) => node.health.hint(now, link),
             Input::Wrote(link, class, bytes) => node.broadcast.wrote(link, class, bytes),
             Input::SessionUp(session) => chat.on_session_up(node, now, session),
             Input::ClientSource(session, source) => chat.on_connected(node, session, source),
             Input::ClusterUrls(base_urls) => chat.public_urls = base_urls,
             Input::WebAddresses(addresses) => chat.listeners.configure_web(addresses),
-            Input::TcpAddresses(addresses) => chat.listeners.set(&node.config.me.slot, addresses),
+            Input::TcpAddresses(addresses) => {
+                let own_name = &node.config.me.slot;
+                chat.listeners.set(own_name, addresses);
+            }
             Input::Request(session, request) => chat.on_request(node, now, session, request),
             Input::SessionDown(session) => chat.on_session_down(node, now, session),
+            // Bytes have left a client's send queue. This has nothing to do with `Input::Drain`.
             Input::Drained(session, bytes) => chat.on_drained(node, session, bytes),
             Input::Persisted(token, committed) => self.on_persisted(now, token, &committed),
             Input::PersistFailed(_, reason) => {
@@ -152,13 +170,15 @@ impl Replica {
             Input::ReadDone(token, rows) => self.on_read_done(now, token, rows),
             Input::PasswordDone(token, done) => chat.password_done(node, now, token, done),
             Input::Drain => {
-                if node.drain() {
+                let has_started_draining = node.drain();
+                if has_started_draining {
                     chat.broadcast_load(node);
                     chat.drain_clients(node);
                 }
             }
             Input::Resume => {
-                if node.resume() {
+                let has_resumed = node.resume();
+                if has_resumed {
                     chat.broadcast_load(node);
                 }
             }
@@ -200,33 +220,51 @@ impl Replica {
         let now = self.node.cluster_time(now);
         self.forget_closed_links(now);
 
+        // Some responses wait until their event is settled, which means that this server knows of
+        // any competing event on its peers. `release` sends them and handles the requests queued
+        // behind them, whose events may settle in turn.
         let Self { node, chat } = self;
         while node.poll_settled(now) {
             chat.release(node, now);
         }
 
+        // Acknowledge the messages that are safe now, and accept those held back by overload.
         chat.check_acks(node, now);
         chat.resume_senders(node, now);
+
+        // Move clients if the list of servers has changed, and disconnect those that don't read.
         handover::advance(chat, node, now.time);
         chat.shed_slow_clients(node);
         health::notify_administrators(chat);
+
+        // Gateway sessions can change who is online, so they run before presence is sent.
         GatewayContext::new(chat, node, now).poll();
         chat.collect_presence_changes(now);
+        let links_in_site: Vec<LinkId> = node.local_links().map(|(link, _)| *link).collect();
+        send_presence_changes(chat, node, &links_in_site);
 
-        let local_links: Vec<LinkId> = node.local_links().map(|(link, _)| *link).collect();
-        send_presence_changes(chat, node, &local_links);
-
+        // Store the buffered read markers and gateway clients' positions that are due.
         chat.write_marks(node, now);
         positions::write_due(chat, node, now);
+
+        // Update the state of audio and video calls.
         crate::chat::calls::flush(chat, node, now);
+
+        // Ephemeral events, such as typing, are never stored. Other sites get them in batches, and
+        // this site at once. A barrier is a peer's request to confirm that this server has caught
+        // up with it, and the confirmation must follow those events.
         chat.site_batch.flush(node, now.time, &chat.ephemeral_outbox);
-        chat.broadcast_ephemeral(node, &local_links);
+        chat.broadcast_ephemeral(node, &links_in_site);
         GatewayContext::new(chat, node, now).confirm_barriers();
+
         node.flush(now);
     }
 
-    /// The changes that other servers may have acknowledged, and that this one is about to apply.
-    /// Empty unless this server is ready, because its disk may be full or far behind.
+    /// The changes that other servers may have acknowledged to their clients, but that are not on
+    /// this server's disk yet. A caller can wait until [`Self::durable`] covers them.
+    ///
+    /// The result is empty unless this server is ready, because otherwise its disk may be full or
+    /// far behind, and the wait could be long.
     #[doc(hidden)]
     pub fn unapplied_changes(&self) -> Vector {
         match self.node.reported_state() {
@@ -246,50 +284,57 @@ impl Replica {
         self.node.next_deadline().into_iter().chain(chat_deadline).min()
     }
 
-    /// Checks whether a server may link: it is or becomes the holder of its name, and its version
-    /// is new enough. Call this before its connection replaces another one.
+    /// Checks whether a peer may link: it is or becomes the holder of its server name, and its
+    /// version is new enough. Call this before the peer's new connection replaces an existing one.
     ///
     /// # Errors
-    /// Why the server may not link, and what its operator should do.
+    /// Why the peer may not link, and what its operator should do.
     pub fn admits(&self, peer: &Peer) -> Result<(), String> {
         self.node.admits(peer)
     }
 
-    /// Reads what a server's `Hello` says about the roster, and then checks as [`Self::admits`].
-    /// Call it for every `Hello`, since this is how servers that were away learn of changes.
+    /// Reads what a peer says about the roster in its `Hello`, the first frame on a link, and then
+    /// checks the peer as [`Self::admits`] does. Call this for every `Hello`, since it is how
+    /// servers that were away learn of changes to the roster.
     ///
     /// # Errors
-    /// Why the server may not link, and what its operator should do.
+    /// Why the peer may not link, and what its operator should do.
     pub fn greet(&mut self, now: Now, peer: &Peer, greeting: &Greeting) -> Result<(), String> {
         let node = &mut self.node;
         node.membership.greet(&mut node.broadcast, now.time, peer, greeting)?;
         node.admits(peer)
     }
 
-    /// Records what another server has announced, in its `Hello` or to an earlier run.
+    /// Records another server's settings, such as its retention. They come from its `Hello`, or
+    /// from what an earlier run of this server saved.
     pub fn set_peer_settings(&mut self, server: ServerName, settings: Settings) {
         self.node.settings.peers.insert(server, settings);
     }
 
-    /// What the other servers last announced.
+    /// The settings that the other servers last announced.
     pub const fn peer_settings(&self) -> &PeerSettings {
         &self.node.settings.peers
     }
 
-    /// Takes the next step towards a change of the roster. Call it until it is done or refused.
+    /// Takes the next step towards a change of the roster. Call it repeatedly, until the result
+    /// says that the change is done or refused.
     pub fn change_roster(&mut self, now: Now, change: &RosterChange) -> Progress {
+        // A server can be assigned to a site only if all servers are new enough to know sites.
         if let RosterChange::SetSite(_, Some(_)) = change
             && let Err(reason) = self.check_sites_supported()
         {
             return Progress::Refused(reason);
         }
 
-        let now = Now { time: self.node.tick(now).time, wall_ms: self.time_ms(now) };
+        // The roster protocol gets the wall time by which join links expire.
+        let time = self.node.tick(now).time;
+        let now = Now { time, wall_ms: self.time_ms(now) };
         self.node.membership.request(&mut self.node.broadcast, now, change)
     }
 
-    /// Replaces the fixed list of servers by a roster with the same voters. Does nothing if there already
-    /// is a roster. The adoption is complete once [`Membership::saved`] returns the roster.
+    /// Gives a server that has only a fixed list of servers in its configuration its first roster,
+    /// with the same voters. Does nothing if there already is a roster. The adoption is complete
+    /// once [`Membership::saved`] returns the roster.
     pub fn adopt(&mut self, now: Now, state: StoredRoster) {
         self.node.membership.adopt(&mut self.node.broadcast, now.time, state);
     }
@@ -299,23 +344,26 @@ impl Replica {
         &self.node.membership
     }
 
-    /// The cluster's current members.
+    /// The servers that are currently in the cluster.
     pub const fn members(&self) -> &Members {
         self.node.members()
     }
 
     fn on_link_up(&mut self, now: Now, link: LinkId, peer: &Peer) {
         let Self { node, chat } = self;
-        if !node.link_up(now, link, peer) {
+        let is_accepted = node.link_up(now, link, peer);
+        if !is_accepted {
             return;
         }
 
-        chat.presence.link_up(&peer.slot, peer.origin);
+        let peer_name = &peer.slot;
+        chat.presence.link_up(peer_name, peer.origin);
         chat.servers_changed();
 
         // The peer's configuration may have changed. It announces its listeners next.
-        chat.listeners.set(&peer.slot, Vec::new());
+        chat.listeners.set(peer_name, Vec::new());
 
+        // Tell the peer everything that is not in the logs, such as who is online here.
         for update in chat.presence.full_state() {
             node.broadcast.send_presence(vec![link], Frame::Presence(update));
         }
@@ -329,15 +377,16 @@ impl Replica {
         }
     }
 
-    /// Tells the chat about the links that the node has closed. This runs before anything else, because
-    /// such a server may reconnect in the same tick.
+    /// Tells the chat about the links that the node has closed by itself. This runs before anything
+    /// else, because such a peer may reconnect in the same tick.
     fn forget_closed_links(&mut self, now: Now) {
         for (link, peer) in self.node.take_cut_off() {
             self.forget_link(now, link, &peer);
         }
     }
 
-    /// Updates the parts of the chat that depend on a link, such as the presence of the peer's users.
+    /// Updates the parts of the chat that depend on a link that is down, such as the presence of
+    /// the peer's users.
     fn forget_link(&mut self, now: Now, link: LinkId, peer: &Peer) {
         self.chat.balance.link_down(link);
         self.chat.calls.link_down(link);
@@ -373,15 +422,23 @@ impl Replica {
         self.node.check_progress(now);
     }
 
+    /// Handles the completion of the disk write with this token. `committed` is what the write
+    /// changed.
     fn on_persisted(&mut self, now: Now, token: PersistToken, committed: &Committed) {
         let Self { node, chat } = self;
         let Some(batch) = node.persisted(now, token) else { return };
+
+        // Update the record of uploaded files, and let the chat apply and deliver the events.
         let own_log = node.own_log();
-        let own_upto = node.broadcast.durable().upto(own_log);
-        node.broadcast.files.committed(&committed.files, own_upto);
+        let own_durable_seq = node.broadcast.durable().upto(own_log);
+        node.broadcast.files.committed(&committed.files, own_durable_seq);
         chat.persisted(node, now, &batch, committed);
+
+        // A server that is catching up may be ready now.
         node.catch_up.saved(&batch, own_log);
         node.check_progress(now);
+
+        // Send the responses that were waiting for the disk.
         chat.release(node, now);
     }
 
@@ -399,7 +456,8 @@ impl Replica {
         self.node.round_trip(link)
     }
 
-    /// What this server can do now.
+    /// The state that this server reports to clients, peers and operators, such as ready or
+    /// catching up.
     pub fn state(&self) -> ServerState {
         self.node.reported_state()
     }
@@ -409,16 +467,18 @@ impl Replica {
         self.node.is_cut_off()
     }
 
-    /// What a drain still waits for. This counts only what the peers have announced, never what was merely sent to them.
+    /// What a drain still waits for. This only reports: [`Input::Drain`] starts the drain. A peer
+    /// counts as having an event only once it has said so, not once the event was sent to it.
     pub fn drain(&self) -> DrainStatus {
         let node = &self.node;
         let required = node.drain_target();
 
         let mut missing = Vec::new();
+        // These are all links, except those to servers at other sites that may be away.
         for (_, peer) in node.relied_links() {
-            let events = node.broadcast.missing_on(&peer.slot, &required);
-            if events > 0 {
-                missing.push((peer.slot.clone(), events));
+            let missing_count = node.broadcast.missing_on(&peer.slot, &required);
+            if missing_count > 0 {
+                missing.push((peer.slot.clone(), missing_count));
             }
         }
 
@@ -462,17 +522,21 @@ impl Replica {
         chat_name::name(&self.chat.state)
     }
 
-    /// What the holder of a link is shown before using it.
+    /// What a user is shown before they use a link, such as an invitation. `secret` is the link's
+    /// secret part.
     pub fn preview_link(&self, now: Now, secret: &Secret) -> LinkPreview {
         LinkPreview::of(&self.chat, &self.node.config, self.time_ms(now), secret)
     }
 
-    /// The full name of a valid invitation's creator, unless it could be taken for someone else's.
+    /// The full name of the user who created the invitation with this secret. Returns `None` if the
+    /// invitation is not valid, if its creator has no full name, or if that name could be mistaken
+    /// for another user's.
     pub fn inviter_name(&self, now: Now, secret: &Secret) -> Option<String> {
         self.preview_link(now, secret).creator_name(&self.chat, &self.node.config, secret)
     }
 
-    /// The cluster time by which links expire, in Unix milliseconds.
+    /// The cluster time in Unix milliseconds, as clients are told it. Invitations and similar links
+    /// expire by this time.
     pub fn time_ms(&self, now: Now) -> u64 {
         self.node.clock.client_time_ms(self.node.cluster_time(now))
     }
@@ -494,12 +558,13 @@ impl Replica {
     }
 }
 
-/// Sends the changes of presence at once to the links within this site, and batches them for the other sites.
-fn send_presence_changes(chat: &mut Chat, node: &mut Node, local_links: &[LinkId]) {
+/// Sends the changes of presence at once on the links within this site, and batches them for the
+/// other sites.
+fn send_presence_changes(chat: &mut Chat, node: &mut Node, links_in_site: &[LinkId]) {
     for update in chat.presence.changes() {
         chat.site_batch.add_presence(node, &update);
-        if !local_links.is_empty() {
-            node.broadcast.send_presence(local_links.to_vec(), Frame::Presence(update));
+        if !links_in_site.is_empty() {
+            node.broadcast.send_presence(links_in_site.to_vec(), Frame::Presence(update));
         }
     }
 }
